@@ -272,6 +272,7 @@ let package = Package(
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
                 "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
+                "Mirror",
             ], flags: settingsUnoptimised),
         module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
         executable("martlet-simulator", ["Environment", "SimulateOptions", "Simulator", argumentParser], flags: settingsUnoptimised),
@@ -321,7 +322,7 @@ let package = Package(
             [
                 "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator",
                 "KafkaMessages",
-                "KafkaProtocol", "KafkaRecords", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
+                "KafkaProtocol", "KafkaRecords", "Mirror", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
             ]),
         tests(
             "MirrorTests",

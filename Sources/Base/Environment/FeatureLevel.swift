@@ -92,6 +92,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let archivedDeliveries = FeatureLevel(15)
     /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
     public static let deadLetterOwners = FeatureLevel(15)
+    /// A link can have SeaweedMQ as its source.
+    public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.
     public static let publishingPositions = FeatureLevel(15)
 }

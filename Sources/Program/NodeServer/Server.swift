@@ -100,7 +100,9 @@ package struct Server {
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
-        configuration.sourceConnector = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
+        configuration.sourceConnector = ImportDialler(
+            try options.queue?.servers(environment), environment: environment,
+            others: SourceDialler { try ClientOptions(source: SourceSettings($0)) })
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())

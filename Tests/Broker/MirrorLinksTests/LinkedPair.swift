@@ -12,7 +12,7 @@ import Synchronization
 import Testing
 
 /// Queues what the nodes send to each other, until ``LinkedPair`` delivers it.
-private final class Wires: SourceConnector {
+final class Wires: SourceConnector {
     final class Wire: SourceConnection {
         let host: String
         let closed: @Sendable (SourceFailure) -> Void
@@ -51,6 +51,8 @@ final class LinkedPair {
     var unreachable: Set<String> = []
     /// Called whenever a node has had its turns.
     var observe: () -> Void = {}
+    /// The source of links that import.
+    let queue = SimulatedQueue()
     private let wires = Wires()
     private var connections: [(wire: Wires.Wire, client: NodeFixture.Client)] = []
     /// A closed connection would remove its group members.
@@ -105,11 +107,13 @@ final class LinkedPair {
         unreachable = ["source", "mirror"]
         _ = deliver()
         unreachable = []
+        queue.forgetNode()
         try node.restart()
     }
 
     private func step() throws {
         for node in [source, mirror] { node.advance(by: .milliseconds(50)) }
+        queue.now = mirror.environment.clock.now
         var rounds = 0
         while deliver() {
             rounds += 1
@@ -123,8 +127,9 @@ final class LinkedPair {
 
     private func deliver() -> Bool {
         func node(_ wire: Wires.Wire) -> NodeFixture { wire.host == "source" ? source : mirror }
-        var isActive = false
-        connections += wires.opened.withLock { exchange(&$0, with: []) }.map { ($0, node($0).connect()) }
+        let opened = wires.opened.withLock { exchange(&$0, with: []) }
+        var isActive = queue.serve(accepting: opened.filter { SourceAddress(importing: $0.host) != nil })
+        connections += opened.filter { SourceAddress(importing: $0.host) == nil }.map { ($0, node($0).connect()) }
         connections.removeAll { wire, client in
             guard unreachable.contains(wire.host) || wire.isClosed.withLock({ $0 }) else { return false }
             client.connection.closedByPeer()

@@ -29,6 +29,7 @@ struct LinkAdmin {
     }
 
     private func dispatch(_ operation: MirrorOperation) throws(MirrorReply) {
+        try ImportRules.check(operation, in: context.image)
         switch operation {
         case .status(let name, let withPartitions):
             let names = name.isEmpty ? context.image.mirrors.links.map(\.name) : [name]

@@ -75,8 +75,10 @@ struct LinkSetup {
     private func add(_ link: MirrorLink, matching: [SourceTopic], isDryRun: Bool) {
         let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
         var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
+        var linked = context.image
+        if linked.mirrors.link(link.name) == nil { linked.replay(.mirror(.setLink(link))) }
         for topic in matching {
-            if case .skip(let finding) = plan.verdict(on: topic, in: context.image) {
+            if case .skip(let finding) = plan.verdict(on: topic, in: linked) {
                 findings.append(finding)
             } else {
                 topics.append(topic)

@@ -44,6 +44,7 @@ struct TopicPlan: Sendable {
         func skip(_ code: FindingCode, _ reason: String, _ remedy: String) -> Verdict {
             .skip(MirrorFinding(code, "topic \(topic.name) is not copied: \(reason)", remedy: remedy))
         }
+        if ImportLoops(image).isPublished(topic.name, inSourceOf: link) { return skip(.topicLocal, "this cluster publishes to it", "") }
         guard let local = image.topics[topic.name] else {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
                 return skip(.topicDeleted, "it was deleted here", "To mirror it again, run `martlet mirror recopy \(link)`")

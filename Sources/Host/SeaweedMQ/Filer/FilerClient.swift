@@ -82,7 +82,7 @@ final class FilerClient {
     /// - Returns: nil for status 404.
     private func get(_ target: String, _ headers: HTTPHeaders) -> EventLoopFuture<ByteBuffer?> { filers.get(target, headers) }
 
-    private static func escaped(_ path: String) -> String {
+    static func escaped(_ path: String) -> String {
         let digits = Array("0123456789ABCDEF".utf8)
         return String(
             decoding: path.utf8.flatMap { byte -> [UInt8] in

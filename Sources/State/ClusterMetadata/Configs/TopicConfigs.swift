@@ -36,11 +36,13 @@ package enum TopicConfigs {
 
     /// Like ``problem(together:)``, with the constraints of the schema registry and of publishing.
     static func problem(
-        together configs: [String: String], at level: FeatureLevel, ofExisting topic: String? = nil, after former: [String: String] = [:]
+        together configs: [String: String], in image: MetadataImage, ofExisting topic: String? = nil, after former: [String: String] = [:]
     ) -> ConfigProblem? {
         if topic == RegistryTopic.name, let problem = RegistryTopic.problem(with: configs) { return ConfigProblem(problem) }
+        let level = image.featureLevel
         return problem(together: configs) ?? SchemaValidation.problem(with: configs, at: level)
             ?? PublishingSettings.problem(with: configs, at: level) ?? PublishingSettings.problem(with: configs, after: former)
+            ?? ImportLoops(image).problem(with: configs)
     }
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.

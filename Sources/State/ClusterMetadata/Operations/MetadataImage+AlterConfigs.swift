@@ -57,7 +57,7 @@ extension MetadataImage {
             return ConfigTable(
                 kind: "topic", current: topic.configs, definition: { TopicConfigs.definition($0)?.config }, fallback: fallback,
                 problemTogether: { configs in
-                    TopicConfigs.problem(together: configs, at: featureLevel, ofExisting: name, after: topic.configs)
+                    TopicConfigs.problem(together: configs, in: self, ofExisting: name, after: topic.configs)
                         ?? TopicConfigs.archiveProblem(
                             configs, after: topic.configs, hasArchive: hasArchive, level: featureLevel,
                             fallback: fallback)

@@ -162,7 +162,7 @@ extension MetadataImage {
             configs[change.name] = try Self.valid { () throws(ConfigProblem) in try TopicConfigs.normalized(change.name, value) }
         }
         let problem =
-            TopicConfigs.problem(together: configs, at: featureLevel) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
+            TopicConfigs.problem(together: configs, in: self) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
             ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive, level: featureLevel) { defaults.configs[$0] }
         if let problem { throw OperationError(.invalidConfig, problem.answer) }
         return configs

@@ -76,7 +76,10 @@ struct UpdateMirror: AsyncParsableCommand {
 
 /// The settings of a link, as `create` and `update` take them.
 struct MirrorLinkOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The source's bootstrap servers. Default: bootstrap.servers of --command-config.", valueName: "host:port"))
+    @Option(
+        help: ArgumentHelp(
+            "The source's bootstrap servers, or seaweedmq://NAMESPACE. Default: bootstrap.servers of --command-config.",
+            valueName: "host:port"))
     var from: String?
 
     @Option(
@@ -113,6 +116,11 @@ struct MirrorLinkOptions: ParsableArguments {
                 throw ValidationError("--rate \(rate): expected bytes a second, such as 50MiB, or 0 for no limit")
             }
             changes.bytesPerSecond = Int64(bytes)
+        }
+        if let address = from.flatMap(SourceAddress.init(importing:)) {
+            guard commandConfig == nil else { throw ValidationError("--command-config is for Kafka: the nodes have SeaweedMQ's settings") }
+            (changes.bootstrap, changes.forwardsWrites) = ([address], changes.forwardsWrites ?? false)
+            return changes
         }
         guard from != nil || commandConfig != nil else { return changes }
         let source = try LinkAccess(address: from, flag: "--from", path: commandConfig)

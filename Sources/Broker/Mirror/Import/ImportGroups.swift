@@ -1,0 +1,91 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+
+/// Responds to a mirror's requests about groups, from the offsets that SeaweedMQ's Kafka gateway has stored.
+///
+/// The gateway keeps members only in its memory. Every group therefore appears as one that commits without members, which counts as
+/// stopped once its offsets stay the same.
+struct ImportGroups {
+    /// The gateway serves only this namespace.
+    private static let namespace = "kafka"
+
+    let catalog: ImportCatalog
+
+    private var directory: String { "\(catalog.directory)/.meta/consumer_offsets" }
+
+    func list(done: @escaping ImportDone<ListGroupsResponse>) {
+        names(in: directory) { result in
+            done(result.map { names in .with { $0.groups = names.map { name in .with { $0.groupId = name } } } })
+        }
+    }
+
+    func describe(_ request: DescribeGroupsRequest, done: @escaping ImportDone<DescribeGroupsResponse>) {
+        typealias Group = DescribeGroupsResponse.DescribedGroup
+        let finish: ImportDone<[Group]> = { done($0.map { groups in .with { $0.groups = groups } }) }
+        request.groups.gather(done: finish) { name, done in
+            topics(of: name) { result in
+                done(result.map { topics in Group.with { ($0.groupId, $0.groupState) = (name, topics.isEmpty ? "Dead" : "Empty") } })
+            }
+        }
+    }
+
+    /// All offsets of a group.
+    func offsets(of group: String, done: @escaping ImportDone<OffsetFetchResponse>) {
+        let finish: ImportDone<[OffsetFetchResponse.OffsetFetchResponseTopic]> = {
+            done($0.map { topics in .with { $0.topics = topics } })
+        }
+        topics(of: group) { result in
+            let topics: [String]
+            do throws(SourceFailure) { topics = try result.get() } catch { return done(.failure(error)) }
+            topics.gather(done: finish) { offsets(of: group, in: $0, done: $1) }
+        }
+    }
+
+    private func offsets(of group: String, in name: String, done: @escaping ImportDone<OffsetFetchResponse.OffsetFetchResponseTopic>) {
+        let finish: ImportDone<[OffsetFetchResponse.OffsetFetchResponsePartition]> = {
+            done($0.map { partitions in .with { ($0.name, $0.partitions) = (name, partitions) } })
+        }
+        catalog.lookUp(name) { result in
+            let found: ImportCatalog.Topic?
+            do throws(SourceFailure) { found = try result.get() } catch { return done(.failure(error)) }
+            guard let topic = found else { return finish(.success([])) }
+            Array(topic.partitions.enumerated()).gather(done: finish) { item, done in
+                catalog.files.commit(at: "\(directory)/\(group)/\(name)/\(item.offset)/offset") { result in
+                    let commit: ImportCommit?
+                    do throws(SourceFailure) { commit = try result.get() } catch { return done(.failure(error)) }
+                    // The gateway keeps the offsets of a topic's earlier generations, which say nothing about this one.
+                    let current = commit.flatMap { $0.committedAt >= topic.layout.generation / 1_000_000 ? $0 : nil }
+                    Self.translate(current, in: item.element, number: Int32(item.offset)) { done(.success($0)) }
+                }
+            }
+        }
+    }
+
+    private static func translate(
+        _ commit: ImportCommit?, in partition: ImportPartition, number: Int32,
+        done: @escaping (OffsetFetchResponse.OffsetFetchResponsePartition) -> Void
+    ) {
+        func respond(_ offset: Int64, _ code: ErrorCode = .none) {
+            done(.with { ($0.partitionIndex, $0.committedOffset, $0.metadata, $0.errorCode) = (number, offset, commit?.metadata, code) })
+        }
+        guard let commit, commit.offset >= 0 else { return respond(-1) }
+        if let offset = partition.index.translate(commit.offset) { return respond(offset) }
+        partition.refresh { result in
+            guard case .success = result else { return respond(-1, .kafkaStorageError) }
+            // The group has read records from the broker's memory. If those are lost, others may get their offsets.
+            respond(partition.index.translate(commit.offset) ?? partition.index.end)
+        }
+    }
+
+    private func topics(of group: String, done: @escaping ImportDone<[String]>) {
+        // A client chooses the name, which must not lead out of the directory.
+        let isPath = group.split(separator: "/", omittingEmptySubsequences: false).allSatisfy { !["", ".", ".."].contains($0) }
+        if isPath { names(in: "\(directory)/\(group)", done: done) } else { done(.success([])) }
+    }
+
+    private func names(in directory: String, done: @escaping ImportDone<[String]>) {
+        guard catalog.namespace == Self.namespace else { return done(.success([])) }
+        catalog.files.list(directory, after: "") { done($0.map { $0.map(\.name) }) }
+    }
+}

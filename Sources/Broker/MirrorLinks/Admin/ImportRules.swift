@@ -1,0 +1,40 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import PeerCalls
+
+/// Rejects what a link from SeaweedMQ cannot do. It only reads the files there.
+enum ImportRules {
+    static func check(_ operation: MirrorOperation, in image: MetadataImage) throws(MirrorReply) {
+        func imports(_ link: String) -> Bool { image.mirrors.link(link)?.settings.importedNamespace != nil }
+        switch operation {
+        case .create(_, let settings, _):
+            guard let namespace = settings.importedNamespace else { return }
+            guard image.featureLevel >= FeatureLevel.imports else {
+                throw MirrorReply(.unsupportedVersion, "a link can import from SeaweedMQ once every node is upgraded")
+            }
+            try reject(
+                settings.bootstrap.count > 1 || NamespacedName("\(namespace)/topic") == nil,
+                "has one address, seaweedmq://NAMESPACE, with letters, digits, '.', '_' and '-' in the namespace")
+            try checkOptions(settings.security, forwards: settings.forwardsWrites, copies: settings.copiesAcls || settings.copiesQuotas)
+        case .update(let link, let changes) where imports(link):
+            try reject(changes.bootstrap.map { $0 != image.mirrors.link(link)?.settings.bootstrap } ?? false, "cannot change its source")
+            try checkOptions(
+                changes.security, forwards: changes.forwardsWrites == true,
+                copies: changes.copiesAcls == true || changes.copiesQuotas == true)
+        case .revert(let link, _, _), .reverse(let link, _, _, _, _), .fenceSource(let link, _, _):
+            try reject(imports(link), "changes nothing there: stop its publishers yourself, or publish topics with seaweedmq.topic")
+        default: return
+        }
+    }
+
+    private static func checkOptions(_ security: SourceSecurity?, forwards: Bool, copies: Bool) throws(MirrorReply) {
+        try reject(security?.settings.isEmpty == false, "uses the nodes' seaweedmq settings, and takes no credentials")
+        try reject(forwards, "is read-only, and cannot forward writes")
+        try reject(copies, "has no ACLs or quotas to copy")
+    }
+
+    private static func reject(_ condition: Bool, _ rule: String) throws(MirrorReply) {
+        if condition { throw MirrorReply(.invalidRequest, "a link from SeaweedMQ \(rule)") }
+    }
+}

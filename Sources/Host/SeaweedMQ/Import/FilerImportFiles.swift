@@ -1,0 +1,87 @@
+package import Environment
+import Foundation
+package import NIOCore
+import NIOHTTP1
+
+/// Reads SeaweedMQ's topics from the filers. It asks no broker: a broker returns records without their offsets, and records that a crash
+/// may still lose. Confined to one event loop.
+package final class FilerImportFiles: ImportFiles {
+    private static let pieceBytes = 8 << 20
+    private static let entriesMax = 1000
+
+    private let filers: FilerPool
+    private let environment: any NodeEnvironment
+    private let loop: any EventLoop
+
+    package init(_ servers: SeaweedServers, environment: any NodeEnvironment, on loop: any EventLoop) {
+        filers = FilerPool(servers, clock: environment.clock, on: loop, PublisherTimeouts())
+        (self.environment, self.loop) = (environment, loop)
+    }
+
+    package var now: Instant { environment.clock.now }
+
+    package func after(_ delay: Duration, _ action: @escaping () -> Void) {
+        loop.assumeIsolated().scheduleTask(in: TimeAmount(delay), action)
+    }
+
+    package func warn(_ text: String) { environment.log(.warning, text) }
+
+    package func list(_ directory: String, after name: String, done: @escaping ImportDone<[ImportFile]>) {
+        let target = "\(FilerClient.escaped(directory))/?limit=\(Self.entriesMax)&lastFileName=\(FilerClient.escaped(name))"
+        decode(ImportListingJSON.self, at: target, ["accept": "application/json"]) { [self] result in
+            let listing: ImportListingJSON?
+            do throws(SourceFailure) { listing = try result.get() } catch { return done(.failure(error)) }
+            let page = listing?.files ?? []
+            guard listing?.hasMore == true, let last = page.last?.name, last != name else { return done(.success(page)) }
+            list(directory, after: last) { done($0.map { page + $0 }) }
+        }
+    }
+
+    package func layout(ofTopic directory: String, done: @escaping ImportDone<ImportLayout?>) {
+        decode(ImportTopicJSON.self, at: FilerClient.escaped("\(directory)/topic.conf")) { done($0.map { $0?.layout(in: directory) }) }
+    }
+
+    package func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
+        decode(ImportCommitJSON.self, at: FilerClient.escaped(path)) { done($0.map { $0?.commit }) }
+    }
+
+    package func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>) {
+        read(range, ofChunk: id, after: nil, done: done)
+    }
+
+    private func read(_ range: Range<Int>, ofChunk id: String, after former: ByteBuffer?, done: @escaping ImportDone<ByteBuffer>) {
+        let piece = range.prefix(Self.pieceBytes)
+        get("/?proxyChunkId=\(id)", ["range": "bytes=\(piece.lowerBound)-\(piece.upperBound - 1)"]) { [self] result in
+            let content: ByteBuffer?
+            do throws(SourceFailure) { content = try result.get() } catch { return done(.failure(error)) }
+            guard let content, content.readableBytes == piece.count else {
+                return done(.failure(SourceFailure(.invalidResponse, "the filer lacks its bytes from position \(piece.lowerBound) on")))
+            }
+            var all = former ?? content
+            if former != nil { all.writeImmutableBuffer(content) }
+            guard piece.upperBound < range.upperBound else { return done(.success(all)) }
+            read(piece.upperBound..<range.upperBound, ofChunk: id, after: all, done: done)
+        }
+    }
+
+    private func decode<Value: Decodable>(
+        _ type: Value.Type, at target: String, _ headers: HTTPHeaders = [:], done: @escaping ImportDone<Value?>
+    ) {
+        get(target, headers) { result in
+            done(
+                result.flatMap { content in
+                    Result { try content.map { try JSONDecoder().decode(type, from: Data($0.readableBytesView)) } }.mapError { _ in
+                        SourceFailure(.invalidResponse, "the filer's response to \(target) cannot be decoded")
+                    }
+                })
+        }
+    }
+
+    /// - Parameter done: gets nil for status 404.
+    private func get(_ target: String, _ headers: HTTPHeaders, done: @escaping ImportDone<ByteBuffer?>) {
+        filers.get(target, headers).assumeIsolated().whenComplete { [loop] result in
+            // A request that cannot be signed fails at once, but `done` must not run before this call has returned.
+            loop.assumeIsolated().execute { done(result.mapError { SourceFailure(.unreachable, "\($0)") }) }
+        }
+    }
+}

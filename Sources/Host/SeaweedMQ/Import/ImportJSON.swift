@@ -1,0 +1,95 @@
+import Environment
+
+/// A page of a directory, as the filer lists it. Go omits fields that are zero.
+struct ImportListingJSON: Decodable {
+    private struct Chunk: Decodable {
+        enum CodingKeys: String, CodingKey {
+            case id = "file_id"
+            case size
+            case writtenAt = "modified_ts_ns"
+        }
+
+        var id: String?
+        var size: Int?
+        var writtenAt: Int64?
+    }
+
+    private struct Entry: Decodable {
+        enum CodingKeys: String, CodingKey {
+            case path = "FullPath"
+            case chunks
+        }
+
+        var path: String
+        var chunks: [Chunk]?
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case entries = "Entries"
+        case hasMore = "ShouldDisplayLoadMore"
+    }
+
+    private var entries: [Entry]?
+    var hasMore: Bool
+
+    var files: [ImportFile] {
+        (entries ?? []).map { entry in
+            var file = ImportFile(name: String(entry.path.split(separator: "/").last ?? ""))
+            file.chunks = (entry.chunks ?? []).map {
+                ImportFile.Chunk(id: $0.id ?? "", size: $0.size ?? 0, writtenAt: $0.writtenAt ?? 0)
+            }
+            return file
+        }
+    }
+}
+
+/// A topic's `topic.conf`. Protobuf's JSON has numbers of 64 bits as strings.
+struct ImportTopicJSON: Decodable {
+    private struct Assignment: Decodable {
+        struct Partition: Decodable {
+            var rangeStart: Int32?
+            var rangeStop: Int32
+            var unixTimeNs: String
+        }
+
+        var partition: Partition
+    }
+
+    private struct Retention: Decodable {
+        var retentionSeconds: String?
+        var enabled: Bool?
+    }
+
+    private var brokerPartitionAssignments: [Assignment]?
+    private var retention: Retention?
+
+    /// Nil while the topic has no partitions.
+    func layout(in directory: String) -> ImportLayout? {
+        func padded(_ number: Int32) -> String { String(repeating: "0", count: max(0, 4 - "\(number)".count)) + "\(number)" }
+        let partitions = (brokerPartitionAssignments ?? []).map(\.partition).sorted { $0.rangeStart ?? 0 < $1.rangeStart ?? 0 }
+        guard let generation = partitions.first.flatMap({ Int64($0.unixTimeNs) }) else { return nil }
+        let directories = partitions.map {
+            "\(directory)/v\(RecordTimes.name(generation))/\(padded($0.rangeStart ?? 0))-\(padded($0.rangeStop))"
+        }
+        let seconds = retention?.enabled == true ? retention?.retentionSeconds.flatMap { Int64($0) } : nil
+        return ImportLayout(generation: generation, directories: directories, retentionSeconds: seconds)
+    }
+}
+
+/// An offset, as SeaweedMQ's Kafka gateway stores it.
+struct ImportCommitJSON: Decodable {
+    /// The format also has positions that are times. The gateway writes none, and they must not be taken for offsets.
+    private enum Kind: String, Decodable { case offset }
+
+    private enum CodingKeys: String, CodingKey {
+        case type, value, metadata
+        case committedAt = "committed_at"
+    }
+
+    private var type: Kind
+    private var value: Int64
+    private var committedAt: Int64
+    private var metadata: String?
+
+    var commit: ImportCommit { ImportCommit(offset: value, committedAt: committedAt, metadata: metadata ?? "") }
+}

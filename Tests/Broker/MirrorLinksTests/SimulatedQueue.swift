@@ -1,0 +1,139 @@
+import Environment
+import Mirror
+import NIOCore
+import Synchronization
+
+/// SeaweedMQ with the topic `kafka/orders`: a broker that acknowledges from memory, and the files of a filer.
+final class SimulatedQueue: ImportFiles {
+    static let topic = "/topics/kafka/orders"
+    private static let commits = "/topics/kafka/.meta/consumer_offsets"
+
+    var now = Instant.origin
+    var isFilerDown = false
+    var layout: ImportLayout? = ImportLayout(generation: 1_000_000_000, directories: ["\(SimulatedQueue.topic)/v1/0000-2520"])
+    /// The log files of partition 0, by name.
+    var logs: [String: [ImportFile.Chunk]] = [:]
+    var chunks: [String: ByteBuffer] = [:]
+    /// The offset of the group `g` in partition 0.
+    var committed: ImportCommit?
+    /// The offset that the broker assigns next.
+    private(set) var nextOffset: Int64 = 0
+    /// The values that have reached the filer, in order.
+    private(set) var stored: [String] = []
+    private(set) var warnings: [String] = []
+    private var memory: [(offset: Int64, value: String)] = []
+    private var serial: Int64 = 0
+    private var tasks: [(at: Instant, run: () -> Void)] = []
+    private var source: ImportSource?
+    private var connections: [(wire: Wires.Wire, connection: ImportConnection)] = []
+
+    // MARK: - The broker
+
+    func publish(_ count: Int) {
+        for _ in 0..<count {
+            serial += 1
+            append("record \(serial)")
+        }
+    }
+
+    /// An empty value is what a publisher's close message leaves.
+    func append(_ value: String) {
+        memory.append((nextOffset, value))
+        nextOffset += 1
+    }
+
+    /// - Parameters:
+    ///   - file: by default a new one, which sorts last.
+    ///   - copies: above 1, the broker has missed the filer's response and tried again.
+    func flush(to file: String? = nil, copies: Int = 1) {
+        guard !memory.isEmpty else { return }
+        var bytes = ByteBuffer()
+        for (offset, value) in memory {
+            let parts: [[UInt8]] = [
+                [8], Self.number(1_600_000_000_000_000_000 + offset * 1_000_000), [26], Self.number(Int64(value.utf8.count)),
+                Array(value.utf8), [40], Self.number(offset),
+            ]
+            let entry = Array(parts.joined())
+            bytes.writeInteger(UInt32(entry.count))
+            bytes.writeBytes(entry)
+        }
+        let name = file ?? "\(200_000 + serial)0"
+        for _ in 0..<copies {
+            serial += 1
+            chunks["1,\(serial)"] = bytes
+            logs[name, default: []].append(ImportFile.Chunk(id: "1,\(serial)", size: bytes.readableBytes, writtenAt: serial))
+        }
+        stored += memory.map(\.value).filter { !$0.isEmpty }
+        memory = []
+    }
+
+    /// The broker loses its memory, and continues from a checkpoint that may be older or newer than its files.
+    func killBroker(resumingAt offset: Int64) { (memory, nextOffset) = ([], max(0, offset)) }
+
+    private static func number(_ value: Int64) -> [UInt8] { value < 128 ? [UInt8(value)] : [UInt8(value & 127) | 128] + number(value >> 7) }
+
+    // MARK: - The node's side
+
+    /// The node has restarted, and knows nothing about the files.
+    func forgetNode() { (source, connections, tasks) = (nil, [], []) }
+
+    /// - Returns: whether anything has happened.
+    func serve(accepting opened: [Wires.Wire]) -> Bool {
+        let source = source ?? ImportSource(self)
+        self.source = source
+        connections += opened.map { ($0, source.connect(to: SourceAddress(host: $0.host, port: 0), closed: $0.closed)) }
+        var isActive = false
+        for (wire, connection) in connections {
+            if wire.isClosed.withLock({ $0 }) { connection.close() }
+            for frame in wire.frames.withLock({ exchange(&$0, with: []) }) {
+                let respond = wire.responders.withLock { $0.removeFirst() }
+                connection.send(frame, response: respond)
+                isActive = true
+            }
+        }
+        connections.removeAll { $0.wire.isClosed.withLock { $0 } }
+        while let due = tasks.firstIndex(where: { $0.at <= now }) {
+            tasks.remove(at: due).run()
+            isActive = true
+        }
+        return isActive
+    }
+
+    // MARK: - ImportFiles
+
+    func after(_ delay: Duration, _ action: @escaping () -> Void) { tasks.append((now + delay, action)) }
+
+    func warn(_ text: String) { warnings.append(text) }
+
+    func list(_ directory: String, after name: String, done: @escaping ImportDone<[ImportFile]>) {
+        let all: [ImportFile] =
+            switch directory {
+            case "/topics/kafka": [ImportFile(name: ".meta"), ImportFile(name: "orders")]
+            case Self.commits where committed != nil: [ImportFile(name: "g")]
+            case "\(Self.commits)/g" where committed != nil: [ImportFile(name: "orders")]
+            case _ where directory == layout?.directories.first:
+                logs.map { ImportFile(name: $0.key, chunks: $0.value) } + [ImportFile(name: "checkpoint.offset")]
+            default: []
+            }
+        respond(all.filter { $0.name > name }.sorted { $0.name < $1.name }, done)
+    }
+
+    func layout(ofTopic directory: String, done: @escaping ImportDone<ImportLayout?>) {
+        respond(directory == Self.topic ? layout : nil, done)
+    }
+
+    func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>) {
+        guard let bytes = chunks[id]?.getSlice(at: range.lowerBound, length: range.count) else {
+            return after(.zero) { done(.failure(SourceFailure(.invalidResponse, "the volume is lost"))) }
+        }
+        respond(bytes, done)
+    }
+
+    func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
+        respond(path == "\(Self.commits)/g/orders/0/offset" ? committed : nil, done)
+    }
+
+    private func respond<Value>(_ value: Value, _ done: @escaping ImportDone<Value>) {
+        after(.zero) { [isFilerDown] in done(isFilerDown ? .failure(SourceFailure(.unreachable, "the filer is down")) : .success(value)) }
+    }
+}

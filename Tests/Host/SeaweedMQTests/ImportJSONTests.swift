@@ -1,0 +1,36 @@
+import Environment
+import Foundation
+import Testing
+
+@testable import SeaweedMQ
+
+@Suite struct ImportJSONTests {
+    private func decode<Value: Decodable>(_ text: String) throws -> Value { try JSONDecoder().decode(Value.self, from: Data(text.utf8)) }
+
+    @Test func aListingKeepsTheNanosecondsOfItsChunks() throws {
+        let chunk = #"{"file_id":"1,016b981b47","size":700,"modified_ts_ns":1798692947734236713}"#
+        let listing: ImportListingJSON = try decode(
+            #"{"Entries":[{"FullPath":"/a/2026","chunks":[\#(chunk)]},{"FullPath":"/a/b"}],"ShouldDisplayLoadMore":false}"#)
+        #expect(listing.files.map(\.name) == ["2026", "b"])
+        #expect(listing.files[0].chunks == [ImportFile.Chunk(id: "1,016b981b47", size: 700, writtenAt: 1_798_692_947_734_236_713)])
+        let empty: ImportListingJSON = try decode(#"{"Entries":null,"ShouldDisplayLoadMore":false}"#)
+        #expect(empty.files.isEmpty)
+    }
+
+    @Test func partitionsAreNumberedByTheirRanges() throws {
+        let second = #"{"partition":{"rangeStart":1260,"rangeStop":2520,"unixTimeNs":"1798692946359148568"}}"#
+        let first = #"{"partition":{"rangeStop":1260,"unixTimeNs":"1798692946359148568"}}"#
+        let topic: ImportTopicJSON = try decode(
+            #"{"brokerPartitionAssignments":[\#(second),\#(first)],"retention":{"retentionSeconds":"60","enabled":true}}"#)
+        let layout = try #require(topic.layout(in: "/t"))
+        #expect(layout.directories == ["/t/v2026-12-31-04-55-46/0000-1260", "/t/v2026-12-31-04-55-46/1260-2520"])
+        #expect(layout.retentionSeconds == 60)
+    }
+
+    @Test func aPositionInTimeIsNotTakenForAnOffset() throws {
+        let text = #"{"type":"offset","value":4,"committed_at":1798692953093,"metadata":""}"#
+        let stored: ImportCommitJSON = try decode(text)
+        #expect(stored.commit.offset == 4)
+        #expect(throws: DecodingError.self) { try decode(text.replacing("offset", with: "timestamp")) as ImportCommitJSON }
+    }
+}
