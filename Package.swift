@@ -159,8 +159,8 @@ let package = Package(
             "Mirror",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
-                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway", bytes,
-                deque,
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
+                "RecordFormats", bytes, deque,
             ]),
         module(
             "MirrorLinks",

@@ -45,6 +45,8 @@ package struct ImportLayout: Sendable {
     package var directories: [String]
     /// Nil if records are kept for ever.
     package var retentionSeconds: Int64?
+    /// The names in the topic's record type. Empty if it has none.
+    package var columns: Set<String> = []
 
     package init(generation: Int64, directories: [String], retentionSeconds: Int64? = nil) {
         (self.generation, self.directories, self.retentionSeconds) = (generation, directories, retentionSeconds)

@@ -160,6 +160,19 @@ import Testing
         #expect(try pair.perform(.create(link: "old", settings: LinkedPair.settings, isDryRun: true)).code == .clusterAuthorizationFailed)
     }
 
+    @Test func onlyAnAdministratorImportsFromSeaweedMQ() throws {
+        let pair = try withAuthorizer()
+        var settings = LinkSettings()
+        (settings.bootstrap, settings.topics) = ([SourceAddress(host: "seaweedmq://kafka", port: 0)], ["orders"])
+        settings.forwardsWrites = false
+        let creation = MirrorOperation.create(link: "old", settings: settings, isDryRun: true)
+        let everyTopic = AccessRule(.allow, .all, on: ResourcePattern(.topic, "*"), to: "User:*")
+        commit([.addRules([AccessRule(.allow, .describe, on: .cluster, to: "User:*"), everyTopic])], on: pair.mirror)
+        #expect(try pair.perform(creation).code == .clusterAuthorizationFailed)
+        commit([.addRules([AccessRule(.allow, .alter, on: .cluster, to: "User:*")])], on: pair.mirror)
+        #expect(try pair.succeed(creation).topics == ["orders"])
+    }
+
     @Test func secretsAreNeitherPrintedNorSentToANewAddress() throws {
         let pair = try LinkedPair()
         try pair.link()

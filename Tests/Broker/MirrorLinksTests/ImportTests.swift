@@ -115,6 +115,55 @@ import Testing
         #expect(try values() == queue.stored)
     }
 
+    @Test func aClockThatIsSetBackRepeatsNothing() throws {
+        try link()
+        for (error, restarts) in [(0, false), (0, false), (-15, false), (-15, true), (-1000, true)] as [(Int64, Bool)] {
+            queue.clockError = error
+            queue.publish(5)
+            queue.flush()
+            if restarts { try pair.restart(node) }
+            try pair.run { node.end ?? 0 >= queue.nextOffset }
+            #expect(try values() == queue.stored)
+        }
+    }
+
+    @Test func offsetsThatFillAGapAfterACrashComeLast() throws {
+        try link()
+        for offset: Int64 in [15, 10] {
+            queue.killBroker(resumingAt: offset)
+            queue.publish(5)
+            queue.flush()
+        }
+        try pair.run { node.end == 25 }
+        #expect(try values() == queue.stored)
+    }
+
+    @Test func rowsBecomeJSONOnlyInATopicWithARecordType() throws {
+        let row = "\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}"
+        queue.append(row)
+        queue.flush()
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 1 }
+        queue.layout?.columns = ["a"]
+        try pair.run(for: .seconds(2))
+        queue.append(row)
+        queue.append("text")
+        queue.flush()
+        try pair.run { node.end == 3 }
+        #expect(try values() == [row, #"{"a":5}"#, "text"])
+    }
+
+    @Test func aLinkFromKafkaCannotBeTurnedToSeaweedMQ() throws {
+        try pair.link()
+        var update = LinkUpdate()
+        (update.bootstrap, update.security) = (Self.settings.bootstrap, SourceSecurity())
+        let operations: [MirrorOperation] = [
+            .update(link: "old", changes: update), .reversal(to: "seaweedmq://kafka"),
+            .yield(link: "new", cluster: "other", settings: Self.settings, topics: [], isDryRun: false),
+        ]
+        for operation in operations { #expect(try pair.perform(operation).message.hasPrefix("a link from SeaweedMQ")) }
+    }
+
     @Test func aLeaderContinuesInsideAChunk() throws {
         queue.publish(200)
         queue.flush()

@@ -16,6 +16,8 @@ final class SimulatedQueue: ImportFiles {
     var chunks: [String: ByteBuffer] = [:]
     /// The offset of the group `g` in partition 0.
     var committed: ImportCommit?
+    /// Added to the time at which a chunk is written, which otherwise rises by one for each record and chunk.
+    var clockError: Int64 = 0
     /// The offset that the broker assigns next.
     private(set) var nextOffset: Int64 = 0
     /// The values that have reached the filer, in order.
@@ -23,6 +25,8 @@ final class SimulatedQueue: ImportFiles {
     private(set) var warnings: [String] = []
     private var memory: [(offset: Int64, value: String)] = []
     private var serial: Int64 = 0
+    /// The first record's timestamp, in milliseconds.
+    private var startedAt: Int64 = 1_600_000_000_000
     private var tasks: [(at: Instant, run: () -> Void)] = []
     private var source: ImportSource?
     private var connections: [(wire: Wires.Wire, connection: ImportConnection)] = []
@@ -50,7 +54,7 @@ final class SimulatedQueue: ImportFiles {
         var bytes = ByteBuffer()
         for (offset, value) in memory {
             let parts: [[UInt8]] = [
-                [8], Self.number(1_600_000_000_000_000_000 + offset * 1_000_000), [26], Self.number(Int64(value.utf8.count)),
+                [8], Self.number((startedAt + offset) * 1_000_000), [26], Self.number(Int64(value.utf8.count)),
                 Array(value.utf8), [40], Self.number(offset),
             ]
             let entry = Array(parts.joined())
@@ -61,14 +65,14 @@ final class SimulatedQueue: ImportFiles {
         for _ in 0..<copies {
             serial += 1
             chunks["1,\(serial)"] = bytes
-            logs[name, default: []].append(ImportFile.Chunk(id: "1,\(serial)", size: bytes.readableBytes, writtenAt: serial))
+            logs[name, default: []].append(ImportFile.Chunk(id: "1,\(serial)", size: bytes.readableBytes, writtenAt: serial + clockError))
         }
         stored += memory.map(\.value).filter { !$0.isEmpty }
         memory = []
     }
 
     /// The broker loses its memory, and continues from a checkpoint that may be older or newer than its files.
-    func killBroker(resumingAt offset: Int64) { (memory, nextOffset) = ([], max(0, offset)) }
+    func killBroker(resumingAt offset: Int64) { (memory, nextOffset, startedAt) = ([], max(0, offset), startedAt + 1000) }
 
     private static func number(_ value: Int64) -> [UInt8] { value < 128 ? [UInt8(value)] : [UInt8(value & 127) | 128] + number(value >> 7) }
 

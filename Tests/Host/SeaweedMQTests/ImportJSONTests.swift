@@ -25,6 +25,9 @@ import Testing
         let layout = try #require(topic.layout(in: "/t"))
         #expect(layout.directories == ["/t/v2026-12-31-04-55-46/0000-1260", "/t/v2026-12-31-04-55-46/1260-2520"])
         #expect(layout.retentionSeconds == 60)
+        let typed: ImportTopicJSON = try decode(
+            #"{"brokerPartitionAssignments":[\#(first)],"messageRecordType":{"fields":[{"name":"a"}]}}"#)
+        #expect(layout.columns.isEmpty && typed.layout(in: "/t")?.columns == ["a"])
     }
 
     @Test func aPositionInTimeIsNotTakenForAnOffset() throws {

@@ -7,6 +7,8 @@ final class ImportChunkReader {
     struct Summary: Hashable {
         /// The offsets that the chunk takes in SeaweedMQ's numbering.
         var offsets: ClosedRange<Int64>
+        /// Those of its entries, in nanoseconds since 1970.
+        var times: ClosedRange<Int64>
         /// Equal for chunks with the same entries. It differs between processes.
         var fingerprint: Int
     }
@@ -31,24 +33,27 @@ final class ImportChunkReader {
     /// Reads a whole chunk.
     func summarize(_ chunk: ImportFile.Chunk, done: @escaping ImportDone<Summary>) {
         var (lowest, highest, hasher) = (Int64.max, Int64.min, Hasher())
+        var (earliest, latest) = (Int64.max, Int64.min)
         func scan(from start: Cursor) {
             read(chunk, from: start, bytes: Self.scanBytes, failed: { done(.failure($0)) }) { piece, next in
                 for entry in piece.entries {
                     (lowest, highest) = (min(lowest, entry.offset), max(highest, entry.offset))
+                    (earliest, latest) = (min(earliest, entry.nanoseconds), max(latest, entry.nanoseconds))
                     hasher.combine(entry)
                 }
                 guard next.position == chunk.size else { return scan(from: next) }
                 guard ImportIndex.isPlausible(lowest...highest) else {
                     return done(.failure(Self.failure(chunk, "its offsets are impossible")))
                 }
-                done(.success(Summary(offsets: lowest...max(highest, lowest + next.count - 1), fingerprint: hasher.finalize())))
+                let offsets = lowest...max(highest, lowest + next.count - 1)
+                done(.success(Summary(offsets: offsets, times: earliest...latest, fingerprint: hasher.finalize())))
             }
         }
         scan(from: Cursor(chunk: chunk.id))
     }
 
     /// Reads at least one batch of a span, beginning at `offset` or after it.
-    func batches(of span: ImportIndex.Span, from offset: Int64, bytes: Int, done: @escaping ImportDone<ByteBuffer>) {
+    func batches(of span: ImportIndex.Span, from offset: Int64, bytes: Int, columns: Set<String>, done: @escaping ImportDone<ByteBuffer>) {
         let (chunk, first) = (span.chunk, max(offset, span.base))
         let resumes = cursor.chunk == chunk.id && cursor.position < chunk.size && span.base + cursor.count <= first
         let start = resumes ? cursor : Cursor(chunk: chunk.id)
@@ -56,8 +61,10 @@ final class ImportChunkReader {
         read(chunk, from: start, bytes: base < first ? Self.scanBytes : bytes, failed: { done(.failure($0)) }) { [self] piece, next in
             cursor = next
             let end = next.position == chunk.size ? span.end : span.base + next.count
-            guard end > first else { return batches(of: span, from: offset, bytes: bytes, done: done) }
-            let converted = Result { () throws(RecordsError) in try piece.batches(base: base, wanted: first..<end, epoch: span.epoch) }
+            guard end > first else { return batches(of: span, from: offset, bytes: bytes, columns: columns, done: done) }
+            let converted = Result { () throws(RecordsError) in
+                try piece.batches(base: base, wanted: first..<end, epoch: span.epoch, columns: columns)
+            }
             done(converted.mapError { Self.failure(chunk, "\($0)") })
         }
     }

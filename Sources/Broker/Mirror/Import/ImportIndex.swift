@@ -11,6 +11,8 @@ struct ImportIndex {
         var file: String
         /// In SeaweedMQ. The chunk has at most this many entries.
         var offsets: ClosedRange<Int64>
+        /// Those of its entries. A running broker keeps them rising, whatever its clock does.
+        var times: ClosedRange<Int64> = 0...0
         var shift: Int64 = 0
 
         var base: Int64 { offsets.lowerBound + shift }

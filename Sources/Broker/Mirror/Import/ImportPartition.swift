@@ -20,6 +20,8 @@ final class ImportPartition {
     private(set) var index = ImportIndex()
     /// Whether records have lost or changed their offsets. The next fetch clears it and fails, so that the mirror checks its history.
     var isRenumbered = false
+    /// The names in the topic's record type.
+    var columns: Set<String> = []
 
     private let files: any ImportFiles
     private let reader: ImportChunkReader
@@ -54,7 +56,7 @@ final class ImportPartition {
     /// - Parameter offset: below the index's end.
     func read(from offset: Int64, bytes: Int, done: @escaping ImportDone<ByteBuffer>) {
         guard let span = index.span(from: offset) else { return done(.success(ByteBuffer())) }
-        reader.batches(of: span, from: offset, bytes: bytes) { [self] result in
+        reader.batches(of: span, from: offset, bytes: bytes, columns: columns) { [self] result in
             if case .failure(let failure) = result { warn(failure) } else { lastWarning = nil }
             done(result)
         }
@@ -101,12 +103,10 @@ final class ImportPartition {
 
     /// - Returns: false if a chunk must wait for a full listing.
     private func add(_ logs: [ImportFile], isFull: Bool) -> Bool {
-        let spans = logs.flatMap(distinctSpans).sorted {
-            ($0.chunk.writtenAt, $0.offsets.lowerBound, $0.chunk.id) < ($1.chunk.writtenAt, $1.offsets.lowerBound, $1.chunk.id)
-        }
+        let spans = ImportOrder.sorted(logs.flatMap(distinctSpans))
         let former = isFull ? exchange(&index, with: ImportIndex()).spans : []
         let listedBefore = horizon
-        horizon = max(horizon, spans.last?.chunk.writtenAt ?? .min)
+        horizon = max(horizon, spans.map(\.chunk.writtenAt).max() ?? .min)
         defer { if !index.spans.starts(with: former) { isRenumbered = true } }
         for span in spans where !index.contains(span.chunk) {
             guard index.continues(with: span) || isFull && span.chunk.writtenAt <= listedBefore else { return false }
@@ -122,7 +122,7 @@ final class ImportPartition {
         var seen: Set<ImportChunkReader.Summary> = []
         return file.chunks.compactMap { chunk in
             guard let summary = summaries[chunk.id], seen.insert(summary).inserted else { return nil }
-            return ImportIndex.Span(chunk: chunk, file: file.name, offsets: summary.offsets)
+            return ImportIndex.Span(chunk: chunk, file: file.name, offsets: summary.offsets, times: summary.times)
         }
     }
 

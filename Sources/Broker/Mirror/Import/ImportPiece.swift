@@ -1,6 +1,7 @@
 import Environment
 import KafkaRecords
 import NIOCore
+import RecordFormats
 
 /// Consecutive entries of a log file. Each is a Protobuf message, after its length in four bytes.
 struct ImportPiece {
@@ -39,7 +40,8 @@ struct ImportPiece {
     /// Numbers the entries from `base` on, and converts those in `wanted` to batches that end exactly where that range does.
     ///
     /// An entry without a key and a value is left out. Publishers write one when they close their stream.
-    func batches(base: Int64, wanted: Range<Int64>, epoch: Int32) throws(RecordsError) -> ByteBuffer {
+    /// - Parameter columns: of the topic's record type. Its rows become JSON.
+    func batches(base: Int64, wanted: Range<Int64>, epoch: Int32, columns: Set<String>) throws(RecordsError) -> ByteBuffer {
         var (output, builder) = (ByteBuffer(), RecordBatchBuilder())
         for (entry, offset) in zip(entries, base...) where wanted.contains(offset) && (entry.key != nil || entry.value != nil) {
             let isAdjacent = offset == builder.options.baseOffset + Int64(builder.recordCount)
@@ -49,12 +51,18 @@ struct ImportPiece {
                 (options.baseOffset, options.partitionLeaderEpoch) = (offset, epoch)
                 builder = RecordBatchBuilder(options)
             }
-            try builder.append(key: entry.key, value: entry.value, timestamp: max(0, entry.nanoseconds / 1_000_000))
+            let value = columns.isEmpty ? entry.value : entry.value.map { Self.readable($0, columns: columns) }
+            try builder.append(key: entry.key, value: value, timestamp: max(0, entry.nanoseconds / 1_000_000))
         }
         let last = wanted.upperBound - 1
         guard !builder.isEmpty else { return RecordBatchBuilder.empty(at: last, leaderEpoch: epoch) }
         output.writeImmutableBuffer(try builder.finish(lastOffsetDelta: Int32(clamping: last - builder.options.baseOffset)))
         return output
+    }
+
+    private static func readable(_ value: ByteBuffer, columns: Set<String>) -> ByteBuffer {
+        let json = SeaweedRow.json(of: [UInt8](buffer: value)[...], columns: columns, bytesMax: entryBytesMax)
+        return json.map { ByteBuffer(string: $0) } ?? value
     }
 
     private static func entry(_ message: ByteBuffer) -> Entry? {

@@ -180,6 +180,8 @@ package final class SourceClient {
 
     private func learn(broker: Int32, host: String, port: Int32) {
         let address = SourceAddress(host: host, port: Int(port))
+        // A Kafka cluster must not direct its link to this cluster's SeaweedMQ.
+        guard address.importedNamespace == nil || options.bootstrap.contains(address) else { return }
         guard addresses.updateValue(address, forKey: broker) != address else { return }
         for known in channels where known.broker == broker { known.channel.move(to: address) }
     }

@@ -22,10 +22,18 @@ enum ImportRules {
             try checkOptions(
                 changes.security, forwards: changes.forwardsWrites == true,
                 copies: changes.copiesAcls == true || changes.copiesQuotas == true)
-        case .revert(let link, _, _), .reverse(let link, _, _, _, _), .fenceSource(let link, _, _):
-            try reject(imports(link), "changes nothing there: stop its publishers yourself, or publish topics with seaweedmq.topic")
+        case .revert(let link, _, _) where imports(link), .reverse(let link, _, _, _, _) where imports(link),
+            .fenceSource(let link, _, _) where imports(link):
+            try reject(true, "changes nothing there: stop its publishers yourself, or publish topics with seaweedmq.topic")
+        case .update(_, let changes): try rejectImports(among: changes.bootstrap ?? [])
+        case .reverse(_, _, let bootstrap, _, _): try rejectImports(among: bootstrap)
+        case .yield(_, _, let settings, _, _): try rejectImports(among: settings.bootstrap)
         default: return
         }
+    }
+
+    private static func rejectImports(among addresses: [SourceAddress]) throws(MirrorReply) {
+        try reject(addresses.contains { $0.importedNamespace != nil }, "must be a new one: run `martlet mirror create`")
     }
 
     private static func checkOptions(_ security: SourceSecurity?, forwards: Bool, copies: Bool) throws(MirrorReply) {

@@ -60,6 +60,13 @@ struct ImportTopicJSON: Decodable {
         var enabled: Bool?
     }
 
+    private struct RecordType: Decodable {
+        struct Field: Decodable { var name: String? }
+
+        var fields: [Field]?
+    }
+
+    private var messageRecordType: RecordType?
     private var brokerPartitionAssignments: [Assignment]?
     private var retention: Retention?
 
@@ -72,7 +79,9 @@ struct ImportTopicJSON: Decodable {
             "\(directory)/v\(RecordTimes.name(generation))/\(padded($0.rangeStart ?? 0))-\(padded($0.rangeStop))"
         }
         let seconds = retention?.enabled == true ? retention?.retentionSeconds.flatMap { Int64($0) } : nil
-        return ImportLayout(generation: generation, directories: directories, retentionSeconds: seconds)
+        var layout = ImportLayout(generation: generation, directories: directories, retentionSeconds: seconds)
+        layout.columns = Set((messageRecordType?.fields ?? []).compactMap(\.name))
+        return layout
     }
 }
 
