@@ -44,6 +44,7 @@ struct TopicPlan: Sendable {
         func skip(_ code: FindingCode, _ reason: String, _ remedy: String) -> Verdict {
             .skip(MirrorFinding(code, "topic \(topic.name) is not copied: \(reason)", remedy: remedy))
         }
+        if ImportLoops(image).isPublished(topic.name, inSourceOf: link) { return skip(.topicLocal, "this cluster publishes to it", "") }
         var commands: TopicRemedy { TopicRemedy(link: link, topics: [topic.name]) }
         guard let local = image.topics[topic.name] else {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
