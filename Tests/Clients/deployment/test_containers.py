@@ -134,6 +134,7 @@ def test_the_manuals_commands_for_seaweedmq_work_with_compose(scratch: Path, mon
         print(docker(*compose, "logs", "--tail", "40"))
         docker(*compose, "down", "--volumes", "--timeout", "0")
     assert "0000-2520" in printed, "the directory of the partition's files"
+    assert "imported first order" in printed.splitlines()
 
 
 def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_and_reachable(scratch: Path) -> None:
