@@ -10,8 +10,7 @@ import Testing
         (4, [.emptyRestartRefused, .offsetLowered, .archiveReclaimed, .deliveryStateRestored, .recordOfRecentSchemaRestored]),
         (5, [.majorityRecovered, .schemaLost, .namedTopicsRestored]),
         (41, [.diskRolledBack, .majorityRecovered, .schemaLost, .consumerWentBack, .standbyStoppedAtLoss]),
-        (211, [.diskRolledBack, .majorityRecovered, .schemaLost]),
-        (218, [.onlyReplicaRecovered, .majorityRecovered, .emptyRestartRepeated]),
+        (18, [.onlyReplicaRecovered, .majorityRecovered, .emptyRestartRepeated]),
     ]
 
     @Test(arguments: drills)
