@@ -55,7 +55,7 @@ extension LinkedPair {
     }
 
     @Test func aStreamsApplicationWaitsForItsChangelog() throws {
-        try pair.create("g-totals-changelog", on: source)
+        for topic in ["g-totals-changelog", "g-changelog", "g2-totals-changelog"] { try pair.create(topic, on: source) }
         try runOnSource()
         try update(excluding: [".*-changelog"])
         #expect(try pair.blockers() == ["group-partly-mirrored"])

@@ -1,6 +1,8 @@
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import Node
 import NodeFixtures
 import PeerCalls
 import Testing
@@ -71,6 +73,26 @@ import Testing
         let local = try start(on: pair.mirror)
         try pair.succeed(.promotion(["orders-3"]))
         #expect(try begin(local, on: pair.mirror) == .none)
+    }
+
+    @Test func aPromotionFailsWithoutMemoryForTheIDsAndIsRepeatedAfterARestart() throws {
+        let old = try commitOnSource(version: 3)
+        let usual = pair.mirror.reconfigure
+        pair.mirror.reconfigure = {
+            usual(&$0)
+            $0.limits.memory.shardBytesMax = 1
+        }
+        try pair.restart(pair.mirror)
+        try pair.run(for: .seconds(2))
+        let reply = try pair.perform(.promotion())
+        let codes: [String] = reply.findings.map(\.code)
+        #expect(reply.code == .policyViolation && codes.contains("transactions-not-copied"))
+        #expect(pair.mirror.orders?.phase == .promoted)
+        pair.mirror.reconfigure = usual
+        try pair.restart(pair.mirror)
+        try pair.run(for: .seconds(1))
+        try pair.succeed(.promotion())
+        #expect(try end(old, version: 3, on: pair.mirror) == .none)
     }
 
     @Test func aForcedPromotionConfirmsNoCommit() throws {

@@ -15,11 +15,7 @@ struct LinkPromotion {
     func promote(_ options: PromotionOptions, postpone: @escaping (Duration) -> Bool) throws(MirrorReply) {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
-        // A repeated request only waits for the first.
-        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else {
-            guard !target.session.transactions.findings.isEmpty else { return awaitEnd(of: target.topics, []) }
-            return target.session.transactions.copy { _ in awaitEnd(of: target.topics, []) }
-        }
+        guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return resume() }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
@@ -32,6 +28,17 @@ struct LinkPromotion {
             } then: {
                 awaitEnd(of: topics, findings)
             }
+        }
+    }
+
+    /// A repeated request waits for the first. It copies the transactional ids again unless this controller knows that they are here.
+    private func resume() {
+        let (topics, transactions) = (target.topics, target.session.transactions)
+        let hasEnded = topics.allSatisfy { $0.state.phase == .promoted && $0.state.groupRule != .all && !$0.state.isReversed }
+        guard hasEnded, !transactions.isCopied else { return awaitEnd(of: topics, []) }
+        transactions.copy { isSettled in
+            guard !isSettled else { return awaitEnd(of: topics, []) }
+            admin.retry("promoted, but still copying the transactional ids", advice: "repeat the command") { resume() }
         }
     }
 

@@ -16,6 +16,8 @@ final class TransactionCopier {
     /// The approximate size of one request to the source, and so of one log entry here.
     private static let batchBytes = 64 << 10
 
+    /// Whether the last copy has succeeded. A new controller does not know.
+    private(set) var isCopied = false
     private let source: LinkSource
     private var failure: (reason: String, since: Instant)?
 
@@ -36,6 +38,7 @@ final class TransactionCopier {
         guard context.image.featureLevel >= FeatureLevel.mirroredTransactionalIDs else { return done(true) }
         copyAll { [self] reason in
             failure = reason.map { ($0, failure?.since ?? context.now) }
+            isCopied = reason == nil
             guard let failure else { return done(true) }
             let givesUp = context.now - failure.since >= context.limits.stallMax
             if givesUp { source.log(.warning, "the source's transactional ids are not copied: \(failure.reason)") }

@@ -10,15 +10,20 @@ struct SourceCatalog {
     private static let stateSuffixes = ["-changelog", "-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
 
     private let ids: [String: KafkaUUID]
-    private let stateTopics: [String]
+    /// By each group id that their names could begin with.
+    private var statesByGroup: [String: [String]] = [:]
 
     init(_ topics: [SourceTopic]) {
         ids = Dictionary(topics.filter { $0.partitionCount > 0 }.map { ($0.name, $0.id) }) { first, _ in first }
-        stateTopics = ids.keys.filter { name in Self.stateSuffixes.contains { name.hasSuffix($0) } }.sorted()
+        for name in ids.keys.sorted() {
+            guard let suffix = Self.stateSuffixes.first(where: { name.hasSuffix($0) }) else { continue }
+            let stem = name.dropLast(suffix.count)
+            for index in stem.indices where stem[index] == "-" { statesByGroup[String(stem[..<index]), default: []].append(name) }
+        }
     }
 
     /// The internal topics of the Kafka Streams application with this group id. It commits no offsets in its changelogs.
-    func stateTopics(of group: String) -> [String] { stateTopics.filter { $0.hasPrefix(group + "-") } }
+    func stateTopics(of group: String) -> [String] { statesByGroup[group] ?? [] }
 
     /// Whether this cluster has the source's topic. An earlier link may have promoted it, or the source may mirror it.
     func isPresent(_ name: String, in image: MetadataImage) -> Bool {
