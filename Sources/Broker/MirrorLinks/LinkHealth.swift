@@ -54,7 +54,8 @@ final class LinkHealth {
 
     private func set(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding]) {
         let others = findings.count > 1 ? " (`martlet mirror status \(source.name)` lists \(findings.count - 1) more)" : ""
-        let problem = findings.first.map { NodeProblem(kind, "mirror \(source.name): \($0.text)\(others)", remedy: $0.remedy) }
+        let first = ImportRemedies.adapt(findings, to: source.link).first
+        let problem = first.map { NodeProblem(kind, "mirror \(source.name): \($0.text)\(others)", remedy: $0.remedy) }
         problems.set("\(kind.rawValue) \(source.name)", problem)
     }
 }

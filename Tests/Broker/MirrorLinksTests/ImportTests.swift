@@ -195,6 +195,17 @@ import Testing
         #expect(try publish("orders", to: "kafka/orders") == .none)
     }
 
+    @Test func aLatePublisherIsReportedWithoutAdviceToFenceIt() throws {
+        try link()
+        try pair.run(for: .seconds(4))
+        try pair.succeed(.promotion())
+        queue.publish(2)
+        queue.flush()
+        try pair.run { node.problems.contains(.mirrorSourceWritten) }
+        let remedies = try pair.status.findings.map(\.remedy) + node.node.problems.all.map(\.remedy)
+        #expect(remedies.count == 2 && remedies.allSatisfy { $0.hasPrefix("Move the publisher") })
+    }
+
     @Test func aCommittedOffsetNeverSkipsARecord() {
         var index = ImportIndex()
         for offsets in [0...9, 6...15, 20...29] as [ClosedRange<Int64>] {

@@ -131,7 +131,7 @@ struct LinkAdmin {
             return true
         }
         let message = blockers.isEmpty ? "would \(action)" : "cannot \(action) because of \(Phrase.count(blockers.count, "problem"))"
-        let ordered = blockers + findings.filter { $0.severity != .blocker }
+        let ordered = ImportRemedies.adapt(blockers + findings.filter { $0.severity != .blocker }, to: context.image.mirrors.link(link))
         respond(MirrorReply(blockers.isEmpty ? .none : .policyViolation, message, topics: topics, findings: ordered))
         return false
     }

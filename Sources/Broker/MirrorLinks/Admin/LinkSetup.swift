@@ -210,7 +210,8 @@ struct LinkSetup {
             let ended = MirrorChange.setTopics(returning.map { ($0.record.id, $0.state.entering(.promoted)) })
             return mirrors.map { .deleteTopic(id: $0.record.id) } + [.mirror(ended), .mirror(.deleteLink(name))]
         } then: {
-            admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: findings))
+            let warnings = ImportRemedies.adapt(findings, to: target.link)
+            admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: warnings))
         }
     }
 }

@@ -28,6 +28,7 @@ extension LinkStatus {
                 if !session.topics.backlog.isEmpty {
                     status.findings.append(MirrorFinding(.topicsPending, "still creating \(Phrase.list(session.topics.backlog))"))
                 }
+                status.findings = ImportRemedies.adapt(status.findings, to: link)
                 done(status)
             }
         }

@@ -1,0 +1,21 @@
+import ClusterMetadata
+import PeerCalls
+
+/// Replaces the remedies that need a Kafka cluster as the source, such as the commands that ``ImportRules`` rejects.
+enum ImportRemedies {
+    static func adapt(_ findings: [MirrorFinding], to link: MirrorLink?) -> [MirrorFinding] {
+        guard let link, link.settings.importedNamespace != nil else { return findings }
+        return findings.map { MirrorFinding($0.severity, $0.code, $0.text, remedy: remedy(for: $0.code, of: link.name) ?? $0.remedy) }
+    }
+
+    private static func remedy(for code: String, of link: String) -> String? {
+        switch code {
+        case FindingCode.sourceUnavailable.text:
+            "Check the filers in seaweedmq.filer. If they are lost, run `martlet mirror promote \(link) --force`"
+        case FindingCode.partitionStalled.text: "Check SeaweedFS, and the log of the partition's leader. The import resumes by itself"
+        case FindingCode.forgottenProducer.text: "Move the publisher to this cluster, and send these records again"
+        case FindingCode.groupMoved.text: "To keep them, promote the topics instead"
+        default: nil
+        }
+    }
+}
