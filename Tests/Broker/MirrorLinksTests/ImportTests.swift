@@ -115,6 +115,18 @@ import Testing
         #expect(try values() == queue.stored)
     }
 
+    @Test(arguments: [0, 4])
+    func whatAFollowerWritesAgainIsImportedOnce(unflushed: Int) throws {
+        try link()
+        queue.publish(2)
+        queue.flush()
+        queue.publish(unflushed)
+        queue.flushFollower(repeating: 5)
+        try pair.restart(node)
+        try pair.run { node.end == Int64(17 + unflushed) }
+        #expect(try values() == queue.stored)
+    }
+
     @Test func aClockThatIsSetBackRepeatsNothing() throws {
         try link()
         for (error, restarts) in [(0, false), (0, false), (-15, false), (-15, true), (-1000, true)] as [(Int64, Bool)] {

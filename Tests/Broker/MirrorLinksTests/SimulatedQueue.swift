@@ -23,7 +23,8 @@ final class SimulatedQueue: ImportFiles {
     /// The values that have reached the filer, in order.
     private(set) var stored: [String] = []
     private(set) var warnings: [String] = []
-    private var memory: [(offset: Int64, value: String)] = []
+    private var memory: [(offset: Int64, time: Int64, value: String)] = []
+    private var flushed: [(offset: Int64, time: Int64, value: String)] = []
     private var serial: Int64 = 0
     /// The first record's timestamp, in milliseconds.
     private var startedAt: Int64 = 1_600_000_000_000
@@ -42,7 +43,7 @@ final class SimulatedQueue: ImportFiles {
 
     /// An empty value is what a publisher's close message leaves.
     func append(_ value: String) {
-        memory.append((nextOffset, value))
+        memory.append((nextOffset, (startedAt + nextOffset) * 1_000_000, value))
         nextOffset += 1
     }
 
@@ -52,9 +53,9 @@ final class SimulatedQueue: ImportFiles {
     func flush(to file: String? = nil, copies: Int = 1) {
         guard !memory.isEmpty else { return }
         var bytes = ByteBuffer()
-        for (offset, value) in memory {
+        for (offset, time, value) in memory {
             let parts: [[UInt8]] = [
-                [8], Self.number((startedAt + offset) * 1_000_000), [26], Self.number(Int64(value.utf8.count)),
+                [8], Self.number(time), [26], Self.number(Int64(value.utf8.count)),
                 Array(value.utf8), [40], Self.number(offset),
             ]
             let entry = Array(parts.joined())
@@ -68,7 +69,17 @@ final class SimulatedQueue: ImportFiles {
             logs[name, default: []].append(ImportFile.Chunk(id: "1,\(serial)", size: bytes.readableBytes, writtenAt: serial + clockError))
         }
         stored += memory.map(\.value).filter { !$0.isEmpty }
+        flushed += memory
         memory = []
+    }
+
+    /// The leader dies, and its follower writes the records in memory and some flushed ones, with offsets of its own.
+    func flushFollower(repeating count: Int) {
+        let expected = stored + memory.map(\.value)
+        memory = zip(Int64(0)..., flushed.suffix(count) + memory).map { ($0, $1.time, $1.value) }
+        flush()
+        stored = expected
+        killBroker(resumingAt: nextOffset)
     }
 
     /// The broker loses its memory, and continues from a checkpoint that may be older or newer than its files.

@@ -52,8 +52,24 @@ final class ImportChunkReader {
         scan(from: Cursor(chunk: chunk.id))
     }
 
+    /// Reads whole chunks, for the records that have these timestamps.
+    func identify(_ times: ClosedRange<Int64>, in chunks: [ImportFile.Chunk], done: @escaping ImportDone<Set<ImportPiece.Identity>>) {
+        var found: Set<ImportPiece.Identity> = []
+        func scan(_ rest: ArraySlice<ImportFile.Chunk>, from start: Cursor?) {
+            guard let chunk = rest.first else { return done(.success(found)) }
+            read(chunk, from: start ?? Cursor(chunk: chunk.id), bytes: Self.scanBytes, failed: { done(.failure($0)) }) { piece, next in
+                for entry in piece.entries where times.contains(entry.nanoseconds) { found.insert(entry.identity) }
+                if next.position == chunk.size { scan(rest.dropFirst(), from: nil) } else { scan(rest, from: next) }
+            }
+        }
+        scan(chunks[...], from: nil)
+    }
+
     /// Reads at least one batch of a span, beginning at `offset` or after it.
-    func batches(of span: ImportIndex.Span, from offset: Int64, bytes: Int, columns: Set<String>, done: @escaping ImportDone<ByteBuffer>) {
+    func batches(
+        of span: ImportIndex.Span, from offset: Int64, bytes: Int, _ conversion: ImportPiece.Conversion,
+        done: @escaping ImportDone<ByteBuffer>
+    ) {
         let (chunk, first) = (span.chunk, max(offset, span.base))
         let resumes = cursor.chunk == chunk.id && cursor.position < chunk.size && span.base + cursor.count <= first
         let start = resumes ? cursor : Cursor(chunk: chunk.id)
@@ -61,10 +77,8 @@ final class ImportChunkReader {
         read(chunk, from: start, bytes: base < first ? Self.scanBytes : bytes, failed: { done(.failure($0)) }) { [self] piece, next in
             cursor = next
             let end = next.position == chunk.size ? span.end : span.base + next.count
-            guard end > first else { return batches(of: span, from: offset, bytes: bytes, columns: columns, done: done) }
-            let converted = Result { () throws(RecordsError) in
-                try piece.batches(base: base, wanted: first..<end, epoch: span.epoch, columns: columns)
-            }
+            guard end > first else { return batches(of: span, from: offset, bytes: bytes, conversion, done: done) }
+            let converted = Result { () throws(RecordsError) in try piece.batches(base: base, wanted: first..<end, conversion) }
             done(converted.mapError { Self.failure(chunk, "\($0)") })
         }
     }

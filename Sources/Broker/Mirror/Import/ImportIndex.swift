@@ -20,6 +20,9 @@ struct ImportIndex {
         var epoch: Int32 { Int32(clamping: shift) }
     }
 
+    /// A follower's chunk covers five seconds, and a leader flushes at most once a second unless its buffer is full.
+    private static let overlapsMax = 16
+
     /// In the order in which they were written.
     private(set) var spans: [Span] = []
     private var ids: Set<String> = []
@@ -47,13 +50,21 @@ struct ImportIndex {
     }
 
     /// The span that holds an offset, or else the next one.
-    func span(from offset: Int64) -> Span? {
+    func span(from offset: Int64) -> Span? { spans.dropFirst(position(of: offset)).first }
+
+    /// The chunks whose records a span may repeat. When a leader dies, its follower writes the last seconds of records from its memory,
+    /// without leaving out those that the leader has flushed.
+    func overlapping(_ span: Span) -> [ImportFile.Chunk] {
+        spans[..<position(of: span.base)].suffix(Self.overlapsMax).filter { $0.times.overlaps(span.times) }.map(\.chunk)
+    }
+
+    private func position(of offset: Int64) -> Int {
         var (low, high) = (0, spans.count)
         while low < high {
             let middle = (low + high) / 2
             if spans[middle].end <= offset { low = middle + 1 } else { high = middle }
         }
-        return low < spans.count ? spans[low] : nil
+        return low
     }
 
     func end(ofEpoch epoch: Int32) -> Int64? { spans.last { $0.epoch == epoch }?.end }

@@ -35,6 +35,8 @@ final class ImportPartition {
     private var fullListingAt = Instant.origin
     private var grownAt: Instant
     private var lastWarning: String?
+    /// The records of earlier chunks that may recur in the span that was read last.
+    private var repeats: (span: ImportIndex.Span, records: Set<ImportPiece.Identity>)?
 
     init(directory: String, files: any ImportFiles) {
         (self.directory, self.files, reader, grownAt) = (directory, files, ImportChunkReader(files), files.now)
@@ -56,8 +58,22 @@ final class ImportPartition {
     /// - Parameter offset: below the index's end.
     func read(from offset: Int64, bytes: Int, done: @escaping ImportDone<ByteBuffer>) {
         guard let span = index.span(from: offset) else { return done(.success(ByteBuffer())) }
-        reader.batches(of: span, from: offset, bytes: bytes, columns: columns) { [self] result in
+        let finish: ImportDone<ByteBuffer> = { [self] result in
             if case .failure(let failure) = result { warn(failure) } else { lastWarning = nil }
+            done(result)
+        }
+        findRepeats(in: span) { [self] result in
+            let records: Set<ImportPiece.Identity>
+            do throws(SourceFailure) { records = try result.get() } catch { return finish(.failure(error)) }
+            let conversion = ImportPiece.Conversion(epoch: span.epoch, columns: columns, repeats: records)
+            reader.batches(of: span, from: offset, bytes: bytes, conversion, done: finish)
+        }
+    }
+
+    private func findRepeats(in span: ImportIndex.Span, done: @escaping ImportDone<Set<ImportPiece.Identity>>) {
+        if let repeats, repeats.span == span { return done(.success(repeats.records)) }
+        reader.identify(span.times, in: index.overlapping(span)) { [self] result in
+            if case .success(let records) = result { repeats = (span, records) }
             done(result)
         }
     }

@@ -11,6 +11,28 @@ struct ImportPiece {
         /// SeaweedMQ does not tell empty from null.
         var key: ByteBuffer?
         var value: ByteBuffer?
+
+        var identity: Identity {
+            var hasher = Hasher()
+            hasher.combine(key)
+            hasher.combine(value)
+            return Identity(nanoseconds: nanoseconds, content: hasher.finalize())
+        }
+    }
+
+    /// Equal for the copies of a record, which have different offsets. It differs between processes.
+    struct Identity: Hashable {
+        var nanoseconds: Int64
+        var content: Int
+    }
+
+    /// How the entries of a chunk become records.
+    struct Conversion {
+        var epoch: Int32
+        /// Of the topic's record type. Its rows become JSON.
+        var columns: Set<String>
+        /// The records of earlier chunks, which are left out.
+        var repeats: Set<Identity>
     }
 
     /// A larger entry stalls its partition. By default, a node accepts no larger batch either.
@@ -40,10 +62,11 @@ struct ImportPiece {
     /// Numbers the entries from `base` on, and converts those in `wanted` to batches that end exactly where that range does.
     ///
     /// An entry without a key and a value is left out. Publishers write one when they close their stream.
-    /// - Parameter columns: of the topic's record type. Its rows become JSON.
-    func batches(base: Int64, wanted: Range<Int64>, epoch: Int32, columns: Set<String>) throws(RecordsError) -> ByteBuffer {
+    func batches(base: Int64, wanted: Range<Int64>, _ conversion: Conversion) throws(RecordsError) -> ByteBuffer {
+        let (epoch, columns, repeats) = (conversion.epoch, conversion.columns, conversion.repeats)
         var (output, builder) = (ByteBuffer(), RecordBatchBuilder())
         for (entry, offset) in zip(entries, base...) where wanted.contains(offset) && (entry.key != nil || entry.value != nil) {
+            if !repeats.isEmpty, repeats.contains(entry.identity) { continue }
             let isAdjacent = offset == builder.options.baseOffset + Int64(builder.recordCount)
             if builder.isEmpty || !isAdjacent || builder.uncompressedByteCount >= Self.batchBytesMax {
                 if !builder.isEmpty { output.writeImmutableBuffer(try builder.finish()) }
