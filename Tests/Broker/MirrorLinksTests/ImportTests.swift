@@ -115,6 +115,18 @@ import Testing
         #expect(try values() == queue.stored)
     }
 
+    @Test(arguments: [0, 4])
+    func whatAFollowerWritesAgainIsImportedOnce(unflushed: Int) throws {
+        try link()
+        queue.publish(2)
+        queue.flush()
+        queue.publish(unflushed)
+        queue.flushFollower(repeating: 5)
+        try pair.restart(node)
+        try pair.run { node.end == Int64(17 + unflushed) }
+        #expect(try values() == queue.stored)
+    }
+
     @Test func aClockThatIsSetBackRepeatsNothing() throws {
         try link()
         for (error, restarts) in [(0, false), (0, false), (-15, false), (-15, true), (-1000, true)] as [(Int64, Bool)] {
@@ -193,6 +205,17 @@ import Testing
         try pair.run { try pair.perform(.delete(link: "old", deletesTopics: false, isDryRun: false)).code == .none }
         #expect(try values() == queue.stored + ["v"])
         #expect(try publish("orders", to: "kafka/orders") == .none)
+    }
+
+    @Test func aLatePublisherIsReportedWithoutAdviceToFenceIt() throws {
+        try link()
+        try pair.run(for: .seconds(4))
+        try pair.succeed(.promotion())
+        queue.publish(2)
+        queue.flush()
+        try pair.run { node.problems.contains(.mirrorSourceWritten) }
+        let remedies = try pair.status.findings.map(\.remedy) + node.node.problems.all.map(\.remedy)
+        #expect(remedies.count == 2 && remedies.allSatisfy { $0.hasPrefix("Move the publisher") })
     }
 
     @Test func aCommittedOffsetNeverSkipsARecord() {
