@@ -217,6 +217,23 @@ import Testing
         #expect(try pair.blockers() == ["copy-not-started", "group-not-copied", "topic-denied"])
     }
 
+    @Test func aStreamsApplicationWaitsUntilItsChangelogIsCopiedToItsEnd() throws {
+        let (pair, changelog) = (try withAuthorizer(), "g-totals-changelog")
+        try pair.create(changelog, on: pair.source)
+        try pair.link { $0.topics.append(changelog) }
+        let resource = ResourcePattern(.topic, changelog)
+        let denial = AccessRule(.deny, .read, on: resource, to: "User:*")
+        commit([.addRules([AccessRule(.allow, .all, on: resource, to: "User:*"), denial])], on: pair.source)
+        try pair.run(for: .seconds(2))
+        try pair.commit(0, on: pair.source, epoch: pair.join(on: pair.source).memberEpoch)
+        try pair.produce(5, on: pair.source, topic: changelog)
+        try pair.leave(on: pair.source)
+        #expect(try pair.join(on: pair.mirror).errorCode == .coordinatorLoadInProgress)
+        commit([.removeRules([denial])], on: pair.source)
+        try pair.run { try pair.join(on: pair.mirror).errorCode == .none }
+        #expect(try pair.status.topics.first { $0.name == changelog }?.partitions.first?.endOffset == 5)
+    }
+
     @Test func aNewLinkNamesEachPermissionThatItLacksOnTheSource() throws {
         let pair = try withAuthorizer()
         var settings = LinkedPair.settings

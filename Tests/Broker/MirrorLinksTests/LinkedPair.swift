@@ -186,10 +186,10 @@ final class LinkedPair {
 
     /// - Returns: the first offset, or -1.
     @discardableResult
-    func produce(_ count: Int, on node: NodeFixture) throws -> Int64 {
+    func produce(_ count: Int, on node: NodeFixture, topic: String = "orders") throws -> Int64 {
         var builder = RecordBatchBuilder(RecordBatchBuilder.Options())
         for _ in 0..<count { try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: 1_700_000_000_000) }
-        return try ask(NodeFixture.produce(builder.finish(), to: "orders"), version: 9, on: node).responses[0].partitionResponses[0]
+        return try ask(NodeFixture.produce(builder.finish(), to: topic), version: 9, on: node).responses[0].partitionResponses[0]
             .baseOffset
     }
 

@@ -72,8 +72,21 @@ struct GroupPass {
                     let facts = GroupFacts(
                         name: group.name, link: link, image: image, catalog: catalog, watch: watch, now: start,
                         quiet: context.limits.groupQuiet)
-                    addLocalState(to: facts) { found.set(position, $0) }
+                    addStateEnds(to: facts) { found.set(position, $0) }
                 }
+            }
+        }
+    }
+
+    /// Kafka Streams restores its state only up to the end that a changelog has here. So the ends are read after its last member has left.
+    private func addStateEnds(to facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>) {
+        SourceEnds(client: source.client).read(isArrival && !facts.source.isRunning ? facts.copiedStateTopics : []) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let ends):
+                var facts = facts
+                facts.stateEnds = ends
+                addLocalState(to: facts, done: done)
             }
         }
     }

@@ -63,6 +63,8 @@ struct GroupFacts {
     var local: CopiedOffsets = [:]
     /// The local offsets that are stored again although they are unchanged.
     var renewed: Set<GroupPartition> = []
+    /// The source's ends of ``copiedStateTopics``. Only an arrival reads them.
+    var stateEnds = SourceEnds.Offsets()
 
     var source: SourceGroup { watch.last }
 
@@ -81,6 +83,11 @@ struct GroupFacts {
         return Set(missing).union(state).sorted()
     }
 
+    /// Its internal topics of Kafka Streams that still follow the source.
+    var copiedStateTopics: [String] {
+        catalog.stateTopics(of: name).filter { isHeld($0) && topic($0)?.state.phase.followsSource == true }
+    }
+
     /// A worker of Kafka Connect creates the topics that it lacks before it joins, and would run its connectors without their offsets.
     var shadowedTopics: [String] {
         catalog.shadowedTopics(of: link, mirrors: LinkedTopic.all(of: link.name, in: image), in: image)
@@ -97,7 +104,7 @@ struct GroupFacts {
     func partitionsToCheck(isArrival: Bool) -> [RaftGroupID] {
         let incoming = source.offsets.filter { isHeld($0.key.topic) && needsCheck($0.key, isArrival: isArrival) }.map(\.key)
         let outgoing = link.isReverting ? local.keys.filter { topic($0.topic)?.state.phase == .writingBack } : []
-        return (incoming + outgoing).compactMap(raftGroup)
+        return (incoming + outgoing).compactMap(raftGroup) + stateEnds.keys.compactMap(raftGroup)
     }
 
     func needsCheck(_ key: GroupPartition, isArrival: Bool) -> Bool {
@@ -127,6 +134,7 @@ struct GroupPlan {
         for (key, value) in Self.inOrder(source.offsets) where facts.isHeld(key.topic) && facts.needsCheck(key, isArrival: isArrival) {
             planImport(value, to: key, facts.raftGroup(key).flatMap { progress[$0] })
         }
+        obstacle = obstacle ?? uncopiedState(progress)
         let place = facts.image.mirrors.ledger(of: facts.link.name).groups[Name(facts.name)]
         let hasMoved = place != nil && place != .remaining
         if !hasMoved, !status.unmirroredTopics.isEmpty {
@@ -159,6 +167,17 @@ struct GroupPlan {
         guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
         return facts.now - watch.since < watch.patience(quiet: facts.quiet)
             && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
+    }
+
+    private func uncopiedState(_ progress: LinkProgress) -> String? {
+        for (key, end) in facts.stateEnds.sorted(by: { ($0.key.topic, $0.key.partition) < ($1.key.topic, $1.key.partition) }) {
+            let place = "\(key.topic)-\(key.partition)"
+            guard let report = facts.raftGroup(key).flatMap({ progress[$0] }), let state = facts.topic(key.topic)?.state,
+                report.stage != .starting, report.stage != .stopped, report.serial >= state.mirroredSince
+            else { return "\(place) is not being copied" }
+            if report.end < end { return "its state in \(place) is copied up to offset \(report.end) of \(end)" }
+        }
+        return nil
     }
 
     /// Why the source's offsets may still change.
