@@ -73,6 +73,7 @@ def test_the_cpu_example_uses_the_measured_costs() -> None:
     for rate, cost, cores in rows:
         assert cost in measured
         assert float(cores) == pytest.approx(int(rate.replace(",", "")) * float(cost) / 1e6, abs=0.01)
+    assert f"| Total | | {sum(float(cores) for _, _, cores in rows):.1f} |" in page("docs/operate/sizing.md")
 
 
 def test_the_headline_figures_are_on_the_performance_page() -> None:
@@ -81,3 +82,14 @@ def test_the_headline_figures_are_on_the_performance_page() -> None:
     assert figures
     for figure in figures:
         assert f" {figure}" in page("docs/operate/performance.md")
+
+
+@pytest.mark.parametrize("command", ["scripts/quickstart", "scripts/test"])
+def test_the_times_in_the_readme_are_the_measured_ones(command: str) -> None:
+    [minutes] = re.findall(rf"^{command} .*about (\d+) minutes", page("README.md"), re.MULTILINE)
+    assert f"| `{command}` | {minutes} minutes |" in page("docs/internals/development.md")
+
+
+def test_the_readme_lists_every_page() -> None:
+    listed_pages = set(re.findall(r"\]\((docs/[\w/-]+\.md)", page("README.md").partition("## Documentation")[2]))
+    assert listed_pages == {str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")}
