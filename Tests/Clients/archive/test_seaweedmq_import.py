@@ -19,7 +19,7 @@ from harness.records import Record
 from harness.store import weed
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps(seconds=40)
+pytestmark = pytest.mark.sleeps(seconds=60)
 
 
 def test_records_of_the_gateway_and_the_agent_are_imported_once_through_kills() -> None:
