@@ -7,14 +7,19 @@ import Storage
 struct PublishingPermissions {
     private let context: CoreContext
     private var denied: Set<String> = []
+    private var checkedVersion: UInt64?
 
     init(context: CoreContext) { self.context = context }
+
+    /// Whether the ACLs have changed since the last check. Services get no ``MetadataDelta`` for that.
+    var isOutdated: Bool { context.gateway.accessControl.isEnabled && context.gateway.metadata.aclsVersion != checkedVersion }
 
     func allows(_ partition: Partition) -> Bool { denied.isEmpty || !denied.contains(partition.settings.topicName) }
 
     /// Checks the topics against the newest ACLs, and reports the first denial among those that this core leads.
     mutating func check(_ partitions: [Partition]) {
         guard context.gateway.accessControl.isEnabled else { return }
+        checkedVersion = context.gateway.metadata.aclsVersion
         let problems = Set(partitions.map(\.settings.topicName)).sorted().compactMap { topic in problem(of: topic).map { (topic, $0) } }
         denied = Set(problems.map(\.0))
         let led = Set(partitions.filter(\.publishing.isActive).map(\.settings.topicName))

@@ -1,4 +1,3 @@
-import ClusterMetadata
 import Environment
 import KafkaProtocol
 import NIOCore
@@ -37,13 +36,10 @@ final class TopicPublisher: CoreService {
         permissions = PublishingPermissions(context: context)
     }
 
-    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        if !partitions.isEmpty { permissions.check(partitions) }
-    }
-
     func turn(at now: Instant) -> Instant? {
         guard features.usesPublishing || !partitions.isEmpty else { return nil }
         if now >= nextRound { beginRound(at: now) }
+        if permissions.isOutdated { permissions.check(partitions) }
         for partition in partitions { publish(partition, at: now) }
         return nextRound
     }

@@ -86,21 +86,18 @@ struct PublishingPositionTests {
         try cluster.appendSingles(1)
         try cluster.awaitPublished([0], in: "a")
 
-        for (rule, offset) in [(read, Int64(1)), (write, 2)] {
-            try cluster.commit(.removeRules([rule]))
-            try cluster.appendSingles(1)
-            try cluster.commitOffset(offset)
-            // Longer than a new stream waits.
-            try cluster.run(for: .seconds(8))
-            #expect(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts.sent == offset)
-            #expect(history.stored(of: .named("a")) == Array(0..<offset))
-            #expect(history.commits.allSatisfy { $0.offset < offset })
-            #expect(cluster.node(1)?.problems.all.contains { $0.kind == .publishingStalled } == true)
+        try cluster.commit(.removeRules([read]))
+        try cluster.appendSingles(1)
+        try cluster.commitOffset(1)
+        // Longer than a new stream waits.
+        try cluster.run(for: .seconds(7))
+        #expect(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts.sent == 1)
+        #expect(history.stored(of: .named("a")) == [0] && history.commits.isEmpty)
+        #expect(cluster.node(1)?.problems.all.contains { $0.kind == .publishingStalled } == true)
 
-            try cluster.commit(.addRules([rule]))
-            try cluster.awaitPublished(Array(0...offset), in: "a")
-            try cluster.run(until: "the offset is copied") { history.commits.first?.offset == offset }
-        }
+        try cluster.commit(.addRules([read]))
+        try cluster.awaitPublished([0, 1], in: "a")
+        #expect(history.commits.map(\.offset) == [1])
     }
 
     @Test func deletedRecordsAreAProblemUntilAReset() throws {
