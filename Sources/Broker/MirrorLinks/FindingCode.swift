@@ -68,8 +68,8 @@ struct FindingCode {
     /// the link's promotion. Remedy: Delete the local topic, and add the source's with `martlet mirror update --topics`. If the two are
     /// unrelated, name it in `--exclude-topics`.
     static let topicOnBothSides = Self("topic-on-both-sides", .blocker)
-    /// A topic was deleted and created again on the source. Remedy: Delete the local topic to mirror the new one, or keep it with `martlet
-    /// mirror promote --force --topics`.
+    /// A topic was deleted and created again on the source. Remedy: Stop its consumers here, and delete the local topic to mirror the new
+    /// one. Or keep it with `martlet mirror promote --force --topics`.
     static let topicRecreated = Self("topic-recreated", .blocker)
     /// A topic uses tiered storage on the source, but keeps all its records on the nodes' disks here. Remedy: Enable tiered storage for it
     /// with `martlet topics alter`.
