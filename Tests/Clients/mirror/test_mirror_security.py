@@ -188,6 +188,23 @@ def test_a_rotated_password_stops_the_link_until_it_is_updated(link: Link, sourc
     link.wait_until_copied(link.name)
 
 
+def test_a_promotion_waits_until_the_source_shows_its_transactional_ids(link: Link, source: Node, tmp_path: pathlib.Path) -> None:
+    source.martlet("users", "set", "narrow", stdin=f"{SECRET}\n")
+    acls.acls(source, "add", "narrow", "--topic", link.name, "--allow", "Read,Write,DescribeConfigs")
+    acls.acls(source, "add", "narrow", "--group", "*", "--cluster", "--allow", "Describe")
+    job = link.source.producer({"transactional.id": link.name})
+    job.init_transactions(DEADLINE)
+    job.begin_transaction()
+    link.source.write(link.name, 1, producer=job)
+    job.commit_transaction(DEADLINE)
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "narrow", SECRET).java)), address=f"localhost:{source.login_port}")
+    link.wait_until_copied(link.name)
+    assert "Describe on all transactional ids" in " ".join(link.run("promote", status=1).split())
+    acls.acls(source, "add", "narrow", "--transactional-id", "*", "--allow", "Describe")
+    link.promote()
+    assert link.name in link.target.run("transactions", "list").stdout
+
+
 def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link: Link, source: Node, target: Node) -> None:
     acls.add_users(target)
     words = ["mirror", "create", "mine", "--from", source.address, "--topics", ".*", "--user", "mallory"]
