@@ -159,8 +159,8 @@ let package = Package(
             "Mirror",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
-                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway", bytes,
-                deque,
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
+                "RecordFormats", bytes, deque,
             ]),
         module(
             "MirrorLinks",
@@ -272,6 +272,7 @@ let package = Package(
                 "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
                 "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
+                "Mirror",
             ], flags: settingsUnoptimised),
         module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
         executable("martlet-simulator", ["Environment", "SimulateOptions", "Simulator", argumentParser], flags: settingsUnoptimised),
@@ -321,7 +322,7 @@ let package = Package(
             [
                 "MirrorLinks", "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator",
                 "KafkaMessages",
-                "KafkaProtocol", "KafkaRecords", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
+                "KafkaProtocol", "KafkaRecords", "Mirror", "Node", "NodeFixtures", "PeerCalls", "Quotas", bytes,
             ]),
         tests(
             "MirrorTests",
@@ -374,7 +375,7 @@ let package = Package(
                 "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
                 "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", bytes,
+                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
             ]),
         tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
@@ -428,7 +429,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
-    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage",
+    "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage", "SeaweedMQ",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }
 

@@ -12,6 +12,9 @@ package final class LiveCluster: Sendable {
     private let peerTable: PeerTable
     private let peerVoters: PeerVoters
 
+    /// How far further elections and recoveries may take the term of a recovery ahead of the clock.
+    private static let termLeadMax: UInt64 = 200
+
     init(seenBy own: NodeID, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
         (self.own, leaderTable, syncTable, peerTable, peerVoters) = (own, leaders, sync, nodes, voters)
     }
@@ -24,6 +27,8 @@ package final class LiveCluster: Sendable {
 
     package func lastTerm(of group: RaftGroupID) -> Term? { leaderTable.lastTerm(of: group) }
 
+    package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }
+
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
     func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> LeaderTable.Leader? {
         guard let node = presence.readOnlyServer(of: partition.replicas),
@@ -34,6 +39,13 @@ package final class LiveCluster: Sendable {
 
     /// The replicas that their leaders have reported as lagging.
     package var sync: SyncTable.View { syncTable.view }
+
+    /// Whether any Raft group has just had an unclean election. That puts its term ahead of the minutes since 1970 for a few minutes, and
+    /// for longer if it is repeated.
+    package func hasJustRecovered(at time: WallTime) -> Bool {
+        let (highest, minutes) = (leaderTable.highestTermOfAll.rawValue, Term(afterLossAt: time).rawValue)
+        return highest > 0 && highest >= minutes && highest - minutes <= Self.termLeadMax
+    }
 
     // MARK: - Other nodes
 

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Environment
 import Gateway
 import KafkaMessages
@@ -51,6 +52,7 @@ final class WriteForwarder {
     var isIdle: Bool { flights.isEmpty }
     private var isReadOnly: Bool { !partition.order.forwardsWrites && partition.order.step == .copy }
     private var log: PartitionMirror { partition.log }
+    private var promoteCommand: String { "`martlet mirror promote \(partition.order.link) \(TopicsOption.naming([partition.key.topic]))`" }
 
     func holds(_ batch: AppendBatch) -> Bool {
         let (now, holdMax) = (partition.now, partition.host.pacing.holdMax)
@@ -96,11 +98,11 @@ final class WriteForwarder {
 
     func forward(_ batch: AppendBatch, done: @escaping Completion) {
         guard !batch.isTransactional else {
-            let reason = "Topic \(partition.key.topic) is a mirror, and accepts transactions only after `martlet mirror promote`"
+            let reason = "Topic \(partition.key.topic) is a mirror, and accepts transactions only after \(promoteCommand)"
             return done(.failure(.notForwarded(.invalidTxnState, reason: reason)))
         }
         // The error is retriable, so that producers which a failover has sent here go on after the promotion.
-        guard !isReadOnly else { return reject(batch, unavailable("its link is read-only until `martlet mirror promote`"), done) }
+        guard !isReadOnly else { return reject(batch, unavailable("its link is read-only until \(promoteCommand)"), done) }
         guard partition.now >= rejectsUntil, canSend(batch), let source = partition.source,
             let producer = partition.link?.broker(source.broker)?.producer
         else { return reject(batch, unavailable(partition.trouble?.text ?? "its writes are paused"), done) }
@@ -109,7 +111,9 @@ final class WriteForwarder {
         partition.directWrites.expect(batch.recordCount, of: batch.producerID, at: partition.now)
         flights.append(Flight(number: flightCount, batch: batch, done: done))
         (attempt, held, self.producer) = (partition.attempt, nil, producer)
-        producer.add(batch.bytes, to: partition.key) { [weak self, unowned host = partition.host, number = flightCount] outcome in
+        let sender: SourceProducer.Sender = batch.producerID >= 0 ? .producer(batch.producerID) : .client(batch.connection)
+        let number = flightCount
+        producer.add(batch.bytes, to: partition.key, from: sender) { [weak self, unowned host = partition.host] outcome in
             self?.receive(outcome, for: number)
             host.requestPass()
         }

@@ -6,7 +6,9 @@ package import KafkaProtocol
 package final class SourceClient {
     /// A broker serves a connection's requests one at a time, so work that must not wait for other work has a connection of its own.
     package enum Purpose: Hashable, Sendable {
-        case control, fetch, backlog, produce
+        case control, fetch, backlog, overdue, produce
+        /// One of the connections for the writes of several producers.
+        case forward(Int)
     }
 
     package let options: SourceOptions
@@ -180,6 +182,8 @@ package final class SourceClient {
 
     private func learn(broker: Int32, host: String, port: Int32) {
         let address = SourceAddress(host: host, port: Int(port))
+        // A Kafka cluster must not direct its link to this cluster's SeaweedMQ.
+        guard address.importedNamespace == nil || options.bootstrap.contains(address) else { return }
         guard addresses.updateValue(address, forKey: broker) != address else { return }
         for known in channels where known.broker == broker { known.channel.move(to: address) }
     }

@@ -29,6 +29,7 @@ struct LinkAdmin {
     }
 
     private func dispatch(_ operation: MirrorOperation) throws(MirrorReply) {
+        try ImportRules.check(operation, in: context.image)
         switch operation {
         case .status(let name, let withPartitions):
             let names = name.isEmpty ? context.image.mirrors.links.map(\.name) : [name]
@@ -130,7 +131,7 @@ struct LinkAdmin {
             return true
         }
         let message = blockers.isEmpty ? "would \(action)" : "cannot \(action) because of \(Phrase.count(blockers.count, "problem"))"
-        let ordered = blockers + findings.filter { $0.severity != .blocker }
+        let ordered = ImportRemedies.adapt(blockers + findings.filter { $0.severity != .blocker }, to: context.image.mirrors.link(link))
         respond(MirrorReply(blockers.isEmpty ? .none : .policyViolation, message, topics: topics, findings: ordered))
         return false
     }

@@ -84,8 +84,10 @@ struct LinkSetup {
     private func add(_ link: MirrorLink, matching: [SourceTopic], denials: [MirrorFinding], isDryRun: Bool) {
         let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
         var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
+        var linked = context.image
+        if linked.mirrors.link(link.name) == nil { linked.replay(.mirror(.setLink(link))) }
         for topic in matching {
-            if case .skip(let finding) = plan.verdict(on: topic, in: context.image) {
+            if case .skip(let finding) = plan.verdict(on: topic, in: linked) {
                 findings.append(finding)
             } else {
                 topics.append(topic)
@@ -185,11 +187,9 @@ struct LinkSetup {
         func add(_ code: FindingCode, _ text: String, _ names: [String], _ remedy: String, as severity: MirrorFinding.Severity? = nil) {
             if !names.isEmpty { findings.append(MirrorFinding(code, "\(text): \(Phrase.list(names))", remedy: remedy, as: severity)) }
         }
-        let mayDelete =
-            context.gateway.cluster.settings[BrokerConfigs.deleteTopicEnable] && ClusterWideSettings(context.image).allowsTopicDeletion
         if !deletesTopics {
             add(.topicsMirrored, "some topics are still mirrors", mirrors.map(\.name), "Promote them, or add --delete-topics")
-        } else if !mayDelete {
+        } else if !context.gateway.cluster.allowsTopicDeletion {
             add(.topicsMirrored, "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
         }
         let busy = topics.filter { topic in
@@ -197,7 +197,8 @@ struct LinkSetup {
             return [.yielding, .draining].contains(state.phase)
                 || (state.phase.acceptsWrites && (state.attemptsLeft > 0 || state.groupRule == .all))
         }
-        add(.topicsBusy, "a cut-over is in progress", busy.map(\.name), "Wait, or run `martlet mirror promote \(name) --force`")
+        let force = TopicRemedy(link: name, topics: busy.map(\.name)).force
+        add(.topicsBusy, "a cut-over is in progress", busy.map(\.name), "Wait, or run \(force)")
         let returning = topics.filter { $0.state.phase == .writingBack }
         add(.writeBackEnds, "new records are no longer copied to the source", returning.map(\.name), "")
         let places = context.image.mirrors.ledger(of: name).groups.sorted { $0.key < $1.key }
@@ -217,7 +218,8 @@ struct LinkSetup {
             let ended = MirrorChange.setTopics(returning.map { ($0.record.id, $0.state.entering(.promoted)) })
             return mirrors.map { .deleteTopic(id: $0.record.id) } + [.mirror(ended), .mirror(.deleteLink(name))]
         } then: {
-            admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: findings))
+            let warnings = ImportRemedies.adapt(findings, to: target.link)
+            admin.respond(MirrorReply(.none, "deleted \(subject)", topics: mirrors.map(\.name), findings: warnings))
         }
     }
 }

@@ -36,6 +36,9 @@ struct PeerHandlers: Sendable {
         table.add(EndpointsCall.self) { _, _, respond in respond(endpoints) }
         table.add(MemberReportsCall.self, members) { reportMembers($0, respond: $2) }
         table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
+        table.add(HighestTermsCall.self, members) { call, _, respond in
+            home.post { core in respond(call.groups.map(core.context.liveCluster.highestTerm)) }
+        }
         table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
         table.add(HistoryReport.self) { report, peer in home.post { $0.historyExchange?.receive(report, from: peer) } }
         table.add(ReplicaHistoriesCall.self, members) { call, _, respond in
@@ -69,6 +72,9 @@ struct PeerHandlers: Sendable {
         }
         table.add(DeadLettersCall.self) { call, _, respond in
             cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
+        }
+        table.add(DeadLetterSearchCall.self) { call, _, respond in
+            cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: respond) }
         }
         table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions) { respond($0?.map(\.start)) } }
         table.add(ShareStatesCall.self) { call, _, respond in

@@ -16,6 +16,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     OpenTransactionCall.self,  // 139
     ClientTracesCall.self,  // 140
     PendingParticipantsCall.self,  // 141
+    HighestTermsCall.self,  // 142
     AbortTransactionsCall.self,  // 146
     FutureEpochReport.self,  // 147
     DiskReport.self,  // 150
@@ -34,6 +35,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     DeadLettersCall.self,  // 211
     ShareStartsCall.self,  // 212
     ShareStatesCall.self,  // 213
+    DeadLetterSearchCall.self,  // 214
     MirrorAdminCall.self,  // 220
     PartitionProgressCall.self,  // 221
     GroupArrivalCall.self,  // 222

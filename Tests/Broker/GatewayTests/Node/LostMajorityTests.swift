@@ -94,12 +94,51 @@ import Testing
         let refused = try elect(refusesEmptyRestart: true)
         #expect(refused.errorCode == .eligibleLeadersNotAvailable && refused.restartsEmpty)
         try cluster.advance(by: .seconds(1))
+        func notices(after delay: Int64 = 0) -> Int {
+            cluster.members.values.count { member in
+                let time = WallTime(milliseconds: member.node.environment.clock.wallTime.milliseconds + delay)
+                return member.node.gateway.liveCluster.hasJustRecovered(at: time)
+            }
+        }
+        #expect(notices() == 0)
         let accepted = try elect(refusesEmptyRestart: false)
         #expect(accepted.errorCode.isNone && accepted.restartsEmpty)
         let gateway = try #require(cluster.members[1]).node.gateway
         let partition = try #require(gateway.metadata.current.partition("t", 0))
         let epoch = try #require(gateway.leaders.leader(of: partition.group)).term.leaderEpoch
         #expect((0..<epoch).contains(accepted.lostEpoch))
+        try cluster.run(until: "every node notices the recovery") { notices() == 3 }
+        #expect(notices(after: 600_000) == 0)
+    }
+
+    /// The requests go to node 1. If that has the replica, only the other nodes remember its epoch.
+    @Test(arguments: [1, 3] as [Int32]) func aSecondRecoveryWithinAMinuteExceedsTheEpochsOfTheFirst(holder: Int32) throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
+        topic.assignments = [.with { $0.brokerIds = [holder] }]
+        let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
+        let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
+        try #require(created.topics.map(\.errorCode) == [ErrorCode.none])
+        let witness = try #require(cluster.members[2]).node.gateway
+        func recoverEmpty(directory: UInt64) throws -> (lost: Int32, new: Int32) {
+            try cluster.advance(by: .seconds(1))
+            try cluster.stop(holder)
+            try cluster.startEmpty(holder, directory: directory)
+            try cluster.advance(by: .seconds(8))
+            var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs, $0.topicPartitions) = (1, 20_000, nil) }
+            request.reportsLoss = true
+            let response: ElectLeadersResponse = try cluster.send(request, version: 2)
+            let result = try #require(response.replicaElectionResults.first?.partitionResult.first)
+            try #require(result.errorCode.isNone && result.restartsEmpty)
+            let group = try #require(witness.metadata.current.partition("t", 0)).group
+            try cluster.run(until: "node 2 knows the leader") { witness.leaders.leader(of: group) != nil }
+            return (result.lostEpoch, try #require(witness.leaders.leader(of: group)).term.leaderEpoch)
+        }
+        let first = try recoverEmpty(directory: 200)
+        let second = try recoverEmpty(directory: 300)
+        // The margin is for the elections that the remaining nodes may have missed.
+        #expect(second.lost >= first.new + 50)
+        #expect(second.new > second.lost)
     }
 
     @Test func aShareGroupWithoutAStartOffsetStartsAtTheFirstRecordAfterAnUncleanElection() throws {

@@ -10,6 +10,7 @@ import Testing
         (4, [.emptyRestartRefused, .offsetLowered, .archiveReclaimed, .deliveryStateRestored, .recordOfRecentSchemaRestored]),
         (5, [.majorityRecovered, .schemaLost, .namedTopicsRestored]),
         (41, [.diskRolledBack, .majorityRecovered, .schemaLost, .consumerWentBack, .standbyStoppedAtLoss]),
+        (18, [.onlyReplicaRecovered, .majorityRecovered, .emptyRestartRepeated]),
     ]
 
     @Test(arguments: drills)

@@ -1,4 +1,5 @@
 import ArchiveFormat
+import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
@@ -12,7 +13,7 @@ struct DrillRecovery {
     private let admin: DrillAdmin
     private let pair: ClusterPair
     /// The topics that have no replica on any surviving disk.
-    private let lostTopics: [String]
+    let lostTopics: [String]
     private var acceptsLoss = false
     /// By topic, the first result that reports a loss.
     private var losses: [String: Result] = [:]
@@ -21,7 +22,7 @@ struct DrillRecovery {
 
     /// Repeat it until the cluster is healthy.
     mutating func requestElections(from node: SimulatedNode) throws(SimulationFailure) {
-        for name in ["__cluster_metadata", "__transaction_state", "__consumer_offsets", nil] {
+        for name in ReplicatedState.electionNames.map(String?.some) + [nil] {
             var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 500) }
             (request.reportsLoss, request.refusesEmptyRestart) = (true, !acceptsLoss)
             request.topicPartitions = name.map { name in [.with { $0.topic = name }] }
