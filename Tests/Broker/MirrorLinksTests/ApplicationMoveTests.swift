@@ -39,7 +39,8 @@ extension LinkedPair {
     private func follow(_ code: String, _ option: String) throws {
         let remedy = try #require(pair.perform(.promotion { $0.isDryRun = true }).findings.first { $0.code == code }).remedy
         let command = try #require(remedy.split(separator: "`").first { $0.hasPrefix("martlet mirror update old \(option) ") })
-        let patterns: [String] = command.split(separator: " ").filter { $0.hasPrefix("'") }.map { String($0.dropFirst().dropLast()) }
+        let argument: String = try #require(command.split(separator: " ").last).filter { $0 != "'" }
+        let patterns: [String] = argument.split(separator: ",").map { String($0) }
         var changes = LinkUpdate()
         switch option {
         case "--topics": changes.topics = patterns

@@ -46,6 +46,7 @@ struct TopicPlan: Sendable {
         }
         if ImportLoops(image).isPublished(topic.name, inSourceOf: link) { return skip(.topicLocal, "this cluster publishes to it", "") }
         var commands: TopicRemedy { TopicRemedy(link: link, topics: [topic.name]) }
+        var advice: LinkUpdateAdvice { LinkUpdateAdvice(link: link, settings: image.mirrors.link(link)?.settings ?? LinkSettings()) }
         guard let local = image.topics[topic.name] else {
             if image.mirrors.ledger(of: link).deletedTopics[topic.name] == topic.id {
                 return skip(.topicDeleted, "it was deleted here", "To mirror it again, run \(commands.command("recopy"))")
@@ -54,16 +55,14 @@ struct TopicPlan: Sendable {
                 return skip(.restorePending, "a restore is in progress", "Finish the restore")
             }
             guard image.mirrors.link(link)?.addsTopics == false else { return .create }
-            let topics = TopicsOption.adding(topic.name, to: image.mirrors.link(link)?.settings.topics ?? [])
-            return skip(.topicLate, "the link has been promoted", "To mirror it, run `martlet mirror update \(link) --topics \(topics)`")
+            return skip(.topicLate, "the link has been promoted", "To mirror it, run \(advice.adding(topics: [topic.name]))")
         }
         guard let state = image.mirrors[local.id], state.link == link else {
             // The source mirrors this cluster's topic, or an earlier link has moved it.
             if local.id == topic.id, image.mirrors[local.id] == nil || image.mirrors[local.id]?.link == "" {
                 return skip(.topicLocal, "this cluster accepts its writes", "")
             }
-            let excluded = TopicsOption.adding(topic.name, to: image.mirrors.link(link)?.settings.excludedTopics ?? [])
-            let remedy = "Keep it with `martlet mirror update \(link) --exclude-topics \(excluded)`, or replace it with \(commands.delete)"
+            let remedy = "Keep it with \(advice.excluding(topics: [topic.name])), or replace it with \(commands.delete)"
             return skip(.topicExists, "this cluster has another topic of that name", remedy)
         }
         guard state.phase.followsSource else { return .ignore }

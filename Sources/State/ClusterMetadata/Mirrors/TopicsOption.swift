@@ -7,11 +7,14 @@ package enum TopicsOption {
     package static func naming(_ topics: [String]) -> String { "--topics \(argument(topics.prefix(namesMax).map(expression)))" }
 
     /// `martlet mirror update` replaces a list of expressions, so a remedy must repeat the current ones.
-    package static func adding(_ topic: String, to expressions: [String]) -> String { argument(expressions + [expression(topic)]) }
+    package static func adding(_ names: [String], to expressions: [String]) -> String { argument(expressions + names.map(expression)) }
 
-    /// A dot would match any character, and a leading hyphen would begin another option.
-    private static func expression(_ topic: String) -> String {
-        topic.enumerated().map { $1 == "." || $1 == "-" && $0 == 0 ? "[\($1)]" : "\($1)" }.joined()
+    /// Matches only this topic or group. A bare comma would separate two expressions, and a leading hyphen would begin another option.
+    private static func expression(_ name: String) -> String {
+        name.enumerated().map { (position: Int, character: Character) -> String in
+            if ".,".contains(character) || (character == "-" && position == 0) { return "[\(character)]" }
+            return "\\^$|?*+()[]{}".contains(character) ? "\\\(character)" : String(character)
+        }.joined()
     }
 
     /// Quoted for a shell, if that is needed.
