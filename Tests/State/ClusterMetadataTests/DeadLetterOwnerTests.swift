@@ -17,10 +17,10 @@ import Testing
         let old = [topic: "dlq.jobs", copy: "\(copies)", owner: admin]
         let operation = ConfigOperation(name: name, verb: value == nil ? .delete : .set, value: value)
         var alteration = ConfigAlteration(resource: .group("workers"), operations: [operation], replacesAll: replacesAll)
-        alteration.client = DeadLetterOwner(alice)
+        alteration.client = ConfigOwner(alice)
         var new = replacesAll ? [:] : old
         new[name] = value
-        DeadLetterOwner.assign(in: &new, after: alteration, from: old, at: level)
+        ConfigOwner.assign(in: &new, after: alteration, from: old, at: level)
         return new[owner]
     }
 
@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test(arguments: ["User:alice", "User:CN=Alice at Home, O=Example"]) func aPrincipalSurvivesItsText(principal: String) {
-        let client = DeadLetterOwner(principal: principal, address: "::1")
-        #expect(DeadLetterOwner(client.description) == client)
+        let client = ConfigOwner(principal: principal, address: "::1")
+        #expect(ConfigOwner(client.description) == client)
     }
 }

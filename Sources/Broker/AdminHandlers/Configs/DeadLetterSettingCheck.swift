@@ -5,7 +5,7 @@ import KafkaProtocol
 
 /// Checks changes to a share group's dead-letter settings. The nodes write to the topic on the client's behalf, so it needs Write there.
 /// Dead letters expose the group's records, so it also needs Read on the group. The group's topics are checked at each write: see
-/// `DeadLetterOwner`.
+/// `ConfigOwner`.
 struct DeadLetterSettingCheck {
     private static let owner = ShareDeliveryConfigs.deadLetterOwner.name
 
@@ -16,7 +16,7 @@ struct DeadLetterSettingCheck {
     func attributed(_ alteration: ConfigAlteration) -> ConfigAlteration {
         guard case .group(let group) = alteration.resource else { return alteration }
         var result = alteration
-        result.client = access.asDeadLetterOwner
+        result.client = access.asConfigOwner
         let current = access.metadata.groupConfigs[group] ?? [:]
         // A tool that sends back what it has read must not keep the owner for a new topic.
         let mayNameOwner = access.shows(.cluster, ResourceType.clusterName, for: .alter)

@@ -39,7 +39,7 @@ struct PublishingTargets {
     func attributed(_ alteration: ConfigAlteration) -> ConfigAlteration {
         guard case .topic(let topic) = alteration.resource else { return alteration }
         var result = alteration
-        result.client = access.asDeadLetterOwner
+        result.client = access.asConfigOwner
         guard !alteration.replacesAll, let value = alteration.operations.first(where: { $0.name == Self.setting })?.value,
             let target = NamespacedName(setting: value)
         else { return result }
@@ -56,6 +56,6 @@ struct PublishingTargets {
             let value = configs.first(where: { $0.name == Self.setting })?.value, NamespacedName(setting: value) != nil
         else { return others }
         if others.count < configs.count, access.hasOnCluster(.alter) { return configs }
-        return access.asDeadLetterOwner.map { others + [ConfigUpdate(name: name, value: $0.description)] } ?? others
+        return access.asConfigOwner.map { others + [ConfigUpdate(name: name, value: $0.description)] } ?? others
     }
 }

@@ -18,8 +18,8 @@ package struct Access {
     package var metadata: MetadataImage { control.cluster.metadata }
 
     /// The client, for checking its permissions later; nil if authorization is disabled.
-    package var asDeadLetterOwner: DeadLetterOwner? {
-        control.isEnabled ? DeadLetterOwner(principal: "\(request.connection.principal)", address: request.connection.address) : nil
+    package var asConfigOwner: ConfigOwner? {
+        control.isEnabled ? ConfigOwner(principal: "\(request.connection.principal)", address: request.connection.address) : nil
     }
 
     /// Whether the operation is allowed. A denial is recorded for the operator.
@@ -128,7 +128,7 @@ package final class AccessControl {
     package func access(of request: Request) -> Access { Access(request, rights(of: request.connection), control: self) }
 
     /// Like ``Access/allows(_:on:_:)``, for work that a node does later on behalf of a client.
-    func allows(_ owner: DeadLetterOwner, _ operation: AccessOperation, onTopic topic: String) -> Bool {
+    func allows(_ owner: ConfigOwner, _ operation: AccessOperation, onTopic topic: String) -> Bool {
         guard authorizer != nil else { return true }
         let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
         func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
@@ -142,7 +142,7 @@ package final class AccessControl {
     }
 
     /// The permission that the owner of a published topic lacks; nil if it has all.
-    package func missingPermission(of owner: DeadLetterOwner, toPublish topic: String, to target: NamespacedName) -> String? {
+    package func missingPermission(of owner: ConfigOwner, toPublish topic: String, to target: NamespacedName) -> String? {
         guard allows(owner, .read, onTopic: topic) else { return "Read on topic \(topic)" }
         let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
         if rights.allow(.alterConfigs, on: .cluster, ResourceType.clusterName) { return nil }

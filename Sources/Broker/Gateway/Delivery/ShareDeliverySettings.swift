@@ -10,7 +10,7 @@ struct ShareDeliverySettings: Equatable {
     let deadLetterTopic: String
     let copiesDeadLetters: Bool
     /// nil if the dead letters were configured without authorization, or below `FeatureLevel.deadLetterOwners`.
-    let deadLetterOwner: DeadLetterOwner?
+    let deadLetterOwner: ConfigOwner?
 
     init(of group: Name, in cluster: ClusterState) {
         let (own, broker) = (cluster.metadata.groupConfigs[group.text] ?? [:], cluster.settings)
@@ -19,7 +19,7 @@ struct ShareDeliverySettings: Equatable {
         committedOnly = ShareDeliveryConfigs.isolationLevel.value(in: own) == "read_committed"
         deadLetterTopic = ShareDeliveryConfigs.deadLetterTopic.value(in: own)
         copiesDeadLetters = ShareDeliveryConfigs.deadLetterCopyEnable.value(in: own)
-        deadLetterOwner = DeadLetterOwner(ShareDeliveryConfigs.deadLetterOwner.value(in: own))
+        deadLetterOwner = ConfigOwner(ShareDeliveryConfigs.deadLetterOwner.value(in: own))
         rules.lockDuration = .milliseconds(Self.lockMilliseconds(of: group, in: cluster))
         rules.deliveryCountLimit = Self.deliveryCountLimit(of: group, in: cluster)
         rules.locksMax = ShareDeliveryConfigs.recordLocksMax.value(in: own, broker)

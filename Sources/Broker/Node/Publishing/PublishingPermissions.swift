@@ -29,7 +29,7 @@ struct PublishingPermissions {
     /// Checks one topic against the newest ACLs; nil if it may be published.
     func problem(of topic: String) -> NodeProblem? {
         guard let configs = context.gateway.metadata.topics[topic]?.configs,
-            let owner = DeadLetterOwner(TopicConfigs.seaweedmqOwner.value(in: configs)),
+            let owner = ConfigOwner(TopicConfigs.seaweedmqOwner.value(in: configs)),
             let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
             let missing = context.gateway.accessControl.missingPermission(of: owner, toPublish: topic, to: target)
         else { return nil }

@@ -17,7 +17,7 @@ package struct ConfigAlteration: Sendable {
     /// True for AlterConfigs, which resets the settings that it omits. False for IncrementalAlterConfigs, which keeps them (KIP-339).
     package var replacesAll: Bool
     /// The client that changes a group's or a topic's settings; nil if authorization is disabled.
-    package var client: DeadLetterOwner?
+    package var client: ConfigOwner?
     /// Whether the client becomes a topic's `seaweedmq.owner` even if the destination stays the same.
     package var takesOverPublishing = false
 

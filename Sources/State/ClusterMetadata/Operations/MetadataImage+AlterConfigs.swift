@@ -34,7 +34,7 @@ extension MetadataImage {
             // A delete also works for an unknown setting, which another release may have stored.
             configs[operation.name] = try table.value(after: operation, limits)
         }
-        DeadLetterOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
+        ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }

@@ -1,8 +1,8 @@
 import Environment
 
-/// The client that configured a share group's dead letters. Nodes write them only while its ACLs allow it. The group may subscribe to
-/// any topic later, so a check at the time of the change is not enough. A topic's `seaweedmq.owner` has the same form.
-package struct DeadLetterOwner: Equatable, Sendable, CustomStringConvertible {
+/// The client that configured a share group's dead letters or a topic's publishing. Nodes do that work only while its ACLs allow it.
+/// ACLs change, and a group may subscribe to any topic later, so a check at the time of the change is not enough.
+package struct ConfigOwner: Equatable, Sendable, CustomStringConvertible {
     package var principal: String
     /// For the ACLs that name a host.
     package var address: String
