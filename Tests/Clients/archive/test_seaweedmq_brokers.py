@@ -9,8 +9,8 @@ from adapters import Confluent
 from harness.isolation import run_isolated
 from harness.node import Node
 from harness.queue import SeaweedQueue
+from harness.queue_gateway import QueueGateway
 from harness.records import Record
-from harness.schemas import REGISTRY, url
 from harness.store import weed
 from harness.waiting import DEADLINE, until
 
@@ -31,7 +31,7 @@ def test_a_group_moves_to_seaweedfss_kafka_gateway_and_publishing_survives_a_kil
 
 
 def isolated_brokers(new_node: Callable[..., Node], queue: SeaweedQueue) -> None:
-    node = new_node({"seaweedmq.broker": f"{queue.broker},{queue.second_broker}", "seaweedmq.filer": queue.filer, **REGISTRY})
+    node = new_node({"seaweedmq.broker": f"{queue.broker},{queue.second_broker}", "seaweedmq.filer": queue.filer})
     check_move(node, queue)
     check_failover(node, queue)
 
@@ -61,8 +61,9 @@ def check_move(node: Node, queue: SeaweedQueue) -> None:
     commit("billing", 8)
     await_copied("billing", 4)
 
-    gateway = queue.start_kafka_gateway(url(node))
-    moved = Consumer({"bootstrap.servers": gateway, "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
+    gateway = QueueGateway(queue)
+    gateway.start()
+    moved = Consumer({"bootstrap.servers": gateway.address, "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
     moved.subscribe(["orders"])
     read: list[bytes] = []
     until("the group reads on", lambda: read.extend(found.value() for found in moved.consume(3, 0.3) if not found.error()) or len(read) >= 3)
@@ -70,7 +71,8 @@ def check_move(node: Node, queue: SeaweedQueue) -> None:
     moved.commit(asynchronous=False)
     moved.close()
     await_copied("billing", 7)
-    queue.kill("gateway")
+    queue.kill("kafka")
+    gateway.end()
 
     # The restarted node offers the group's old commit again, in the same rounds as those of the other group.
     node.stop()

@@ -75,14 +75,6 @@ class SeaweedQueue:
             assert self.processes[name].poll() is None and time.monotonic() < end, self.log(name)[-2000:]
             time.sleep(0.1)
 
-    def start_kafka_gateway(self, registry_url: str) -> str:
-        """Starts SeaweedFS's own Kafka gateway, and returns its address. It advertises port 9093 whichever port it listens on."""
-        self.ports["gateway"] = 9093
-        options = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-port=9093", f"-master={self.master}", f"-schema-registry-url={registry_url}"]
-        self.commands["gateway"] = [weed(), "mq.kafka.gateway", *options]
-        self.start_one("gateway")
-        return "127.0.0.1:9093"
-
     def log(self, name: str) -> str:
         return (self.directory / f"{name}.log").read_text(errors="replace")
 
