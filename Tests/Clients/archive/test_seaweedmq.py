@@ -81,8 +81,10 @@ def isolated_destinations(new_node: Callable[..., Node], queue: SeaweedQueue) ->
     await_published("deleted", 2)
 
     until("the added partition is published", lambda: positions(node, "extended") == [(2, 0), (1, 0)], pause=0.3)
-    assert [[key for key, _ in found] for found in queue.read("shop", "extended")] == [[b"first", b"later 0"], [b"later 1"]]
-    assert {key for key, _, _ in queue.subscribe("shop", "extended", 3)} == {b"first", b"later 0", b"later 1"}
+    old, added = [[key for key, _ in found] for found in queue.read("shop", "extended")]
+    # Adding a partition reopens the streams, so a record that was on its way may be sent twice.
+    assert (old[0], set(old[1:]), added) == (b"first", {b"later 0"}, [b"later 1"])
+    assert {key for key, _, _ in queue.subscribe("shop", "extended", len(old) + 1)} == {b"first", b"later 0", b"later 1"}
 
 
 def check_typed_rows(node: Node, queue: SeaweedQueue) -> None:
