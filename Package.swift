@@ -156,20 +156,6 @@ let package = Package(
                 deque,
             ]),
         module(
-            "Mirror",
-            [
-                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
-                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
-                "RecordFormats", bytes, deque,
-            ]),
-        module(
-            "MirrorLinks",
-            [
-                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
-                "ClusterMetadata",
-                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
-            ], flags: settingsSmall),
-        module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
@@ -213,13 +199,59 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", "Mirror", "MirrorLinks", "RecordFormats", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
+                bytes, deque, algorithms,
             ]),
+
+        // Features
+        module(
+            "ShareGroups",
+            [
+                "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaMessages",
+                "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft", "RecordLog", "Replication", "ShareDelivery", "Storage", deque,
+                bytes,
+            ]),
+        module(
+            "RegistryService",
+            [
+                "ArchiveFormat", "ClusterMetadata", "Environment", "Gateway", "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft",
+                "Replication", "SchemaRegistry", "Storage", bytes,
+            ]),
+        module(
+            "ArchiveService",
+            [
+                "ArchiveFormat", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaProtocol", "Node",
+                "PeerCalls", "Raft", "RecordLog", "Replication", "Storage", "TieredStorage", "TransactionCoordinator", deque, bytes,
+            ]),
+        module(
+            "Publishing",
+            [
+                "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaProtocol", "KafkaRecords", "Node",
+                "RecordFormats", "SchemaRegistry", "Storage", bytes,
+            ]),
+        module(
+            "Mirror",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
+                "Node",
+                "RecordFormats", bytes, deque,
+            ]),
+        module(
+            "MirrorLinks",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
+                "ClusterMetadata",
+                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", bytes, hashTrees,
+            ], flags: settingsSmall),
+        module("AllFeatures", ["ArchiveService", "Mirror", "MirrorLinks", "Node", "Publishing", "RegistryService", "ShareGroups"]),
+
+        // What runs nodes, and their clients
         module(
             "AdminAPI",
             [
-                "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
+                "ShareGroups", "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication",
+                "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
                 "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
                 metrics, "CProfiler", "KafkaRecords",
@@ -228,7 +260,8 @@ let package = Package(
         module(
             "Simulator",
             [
-                "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
+                "AllFeatures", "ShareGroups", "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog",
+                "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
                 "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", "SimulatedDisk",
                 "ArchiveRestore", bytes,
@@ -269,7 +302,8 @@ let package = Package(
         module(
             "NodeServer",
             [
-                "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
+                "AllFeatures", "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform",
+                "ClientListeners",
                 "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
                 "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
                 "Mirror",
@@ -298,7 +332,7 @@ let package = Package(
         // Tests
         module(
             "NodeFixtures",
-            ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
+            ["AllFeatures", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
             path: "Tests/Broker/NodeFixtures"),
         executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/Broker/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
@@ -347,7 +381,8 @@ let package = Package(
         tests(
             "GatewayTests",
             [
-                "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
+                "AllFeatures", "ShareGroups", "Publishing", "ClusterHealth", "NodeFixtures", "Environment", "Authentication",
+                "Authorization", "Quotas", "Gateway", "GroupCoordinator",
                 "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
                 "Coordination", "Journal", "RecordLog", "Replication", "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls",
                 "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
@@ -356,7 +391,8 @@ let package = Package(
         tests(
             "AdminAPITests",
             [
-                "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", logging, bytes, nioPosix, nioHTTP1,
+                "AllFeatures", "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", logging, bytes,
+                nioPosix, nioHTTP1,
                 metrics,
             ]),
         tests("KafkaClientTests", ["KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, nioPosix]),
@@ -372,7 +408,8 @@ let package = Package(
         tests(
             "SimulatorTests",
             [
-                "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
+                "ShareGroups", "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol",
+                "KafkaRecords",
                 "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
                 "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
                 "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
@@ -405,6 +442,7 @@ let layers: KeyValuePairs<String, [String]> = [
     ],
     "Broker": [
         "ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore",
+        "ShareGroups", "RegistryService", "ArchiveService", "Publishing", "AllFeatures",
     ],
     "Simulation": ["SimulatedDisk", "Simulator"],
     "Host": [
@@ -429,6 +467,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
+    "ShareGroups", "ArchiveService", "Publishing",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage", "SeaweedMQ",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

@@ -1,7 +1,6 @@
 import ClusterMetadata
 import Coordination
 package import Environment
-import Mirror
 package import Gateway
 import Journal
 import KafkaProtocol
@@ -40,7 +39,8 @@ package final class Node: Sendable {
     let elections: ElectionLog
     /// What all cores have transferred under Kafka's replication throttles.
     let throttled = (sent: ByteDebt(), fetched: ByteDebt())
-    let mirrorRates = MirrorRates()
+    let features: [any NodeFeature]
+    let router: Router
     /// The node's current health problems.
     package let problems = NodeProblems()
     /// Checks that the advertised addresses reach their nodes.
@@ -66,7 +66,8 @@ package final class Node: Sendable {
 
     /// Opens the data directory. Blocks. The cores are created afterwards.
     package init(
-        _ configuration: NodeConfiguration, environment: any NodeEnvironment, peers: any PeerLinks = NoPeers()
+        _ configuration: NodeConfiguration, features: [any NodeFeature.Type], environment: any NodeEnvironment,
+        peers: any PeerLinks = NoPeers()
     ) throws(StartError) {
         var configuration = configuration
         configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
@@ -101,7 +102,7 @@ package final class Node: Sendable {
         addresses = AddressProbes(peerRequests)
         let handlers = PeerHandlers(
             environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
-            addresses: addresses, sync: sync)
+            addresses: addresses, sync: sync, features: features)
         peerHandlers = handlers.table
         peerClient = NodePeerClient(own: configuration.id, remote: peerRequests, handlers: peerHandlers)
         let elections = ElectionLog(environment)
@@ -113,8 +114,9 @@ package final class Node: Sendable {
         gateway = GatewayShared(
             localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
-            problems: problems, registry: HomeCoreRegistry(home: inboxes[LocalNode.owner(of: .metadata, cores: cores)]),
-            servesRegistry: configuration.servesRegistry)
+            problems: problems, servesRegistry: configuration.servesRegistry)
+        self.features = features.map { $0.init(localNode) }
+        router = Router(features: features)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
         (self.history, gate) = (history, PeerGate(history.ledger.current))

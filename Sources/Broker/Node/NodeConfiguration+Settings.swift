@@ -1,4 +1,4 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
 import GroupCoordinator
 import TransactionCoordinator
@@ -7,7 +7,7 @@ import TransactionCoordinator
 
 extension NodeConfiguration {
     /// The broker settings that are in force on this node.
-    func brokerSettings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: id, in: image, staticConfigs: settings) }
+    package func brokerSettings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: id, in: image, staticConfigs: settings) }
 }
 
 extension Limits {

@@ -1,7 +1,6 @@
 package import Authorization
 package import ClusterMetadata
 package import Environment
-package import Mirror
 package import Gateway
 
 /// A node's startup configuration.

@@ -1,15 +1,12 @@
 import ClusterMetadata
 package import Environment
 package import Gateway
-package import Mirror
-import MirrorLinks
 package import Replication
 package import Storage
-import TieredStorage
 
 /// One core of a node: its Raft groups, its partitions, its connections, and the services that work on them. Confined to its core.
 package final class NodeCore: CoreBody {
-    let context: CoreContext
+    package let context: CoreContext
     private let services: CoreServiceList
     private let opener: ReplicaOpener
     private let replicationStep: ReplicationStep
@@ -18,30 +15,24 @@ package final class NodeCore: CoreBody {
     let partitions: PartitionHost
     let coordinators: CoordinatorHost
     let leftovers: LeftoverCleaner
-    let publisher: TopicPublisher
     let selfRepair: SelfRepair
-    let recoverySteps: RecoverySteps
     /// Nil except on the home core.
     let diskWatch: DiskWatch?
     let secondCluster: SecondClusterWatch?
     let historyExchange: HistoryExchange?
     let historyRepair: HistoryRepair
     let clusterEpoch: ClusterEpoch
-    let archiveFlushes: ArchiveFlushes
     let steering: ReplicaSteering
-    /// Nil until the node uses the schema registry, and on all cores but the home core. It runs on timers, and needs no turn.
-    private(set) var registry: RegistryHost?
-    /// Nil until the cluster has a mirrored topic. It runs on timers too.
-    package private(set) var mirrors: MirrorHost?
-    private let mirrorRates: MirrorRates
-    /// Nil until the cluster has a link, and on all cores but the home core.
-    private var links: LinkHost?
+    let featureServices = FeatureServices()
 
     package var index: Int { context.index }
     package var replication: ReplicationCore { context.replication }
     package var gateway: GatewayCore { context.gateway }
     package var engine: EmbeddedEngine { context.engine }
     package var selfRepairCounts: SelfRepairCounts { selfRepair.counts }
+
+    /// A feature's service, for a job from the core's inbox. The feature must have created it on this core.
+    package func service<Service: CoreService>(_ type: Service.Type) -> Service { featureServices.service(type) }
 
     package func memberReport(of group: RaftGroupID) -> MemberReport? { opener.memberReport(of: group) }
 
@@ -53,17 +44,13 @@ package final class NodeCore: CoreBody {
         let context = CoreContext(index, of: node)
         let isHome = context.isHome
         self.context = context
-        mirrorRates = node.mirrorRates
 
         opener = ReplicaOpener(context, history: node.history, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
-        let features = PartitionFeatures()
+        let features = context.partitionFeatures
         leftovers = LeftoverCleaner(context, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
-        let (archiveStatus, store) = (node.gateway.archive, node.gateway.archive.store)
-        (clusterEpoch, archiveFlushes) = (ClusterEpoch(node), archiveStatus.flushes)
-        let archive = ArchiveUploader(context, status: archiveStatus, features: features)
-        let homeStore = isHome ? store : nil
-        let metadata = isHome ? MetadataHost(context, node: node, opener: opener) : nil
+        clusterEpoch = ClusterEpoch(node)
+        let metadata = isHome ? MetadataHost(context, node: node, opener: opener, featureServices: featureServices) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
@@ -71,13 +58,11 @@ package final class NodeCore: CoreBody {
         historyRepair = HistoryRepair(context, node: node, leftovers: leftovers)
         diskWatch = isHome ? DiskWatch(context, node: node) : nil
         selfRepair = SelfRepair(context, link: RepairLink(node, core: index), unopened: node.recovered, at: now)
-        publisher = TopicPublisher(context, features: features)
         let fullDisk = FullDiskReporter(context) { node.note(waitsForSpace: $0, on: index) }
-        recoverySteps = RecoverySteps(context)
         coordinators = CoordinatorHost(context, node: node, opener: opener)
         partitions = PartitionHost(
             context, history: node.history, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers,
-            archive: archive)
+            featureServices: featureServices)
         steering = ReplicaSteering(
             context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers),
             laggingReplicas: LaggingReplicaAnnouncer(node.sync), at: now)
@@ -121,22 +106,12 @@ package final class NodeCore: CoreBody {
                 window: node.configuration.backgroundWindow,
                 [
                     leftovers,
-                    LogRetention(context, archive: archiveStatus, health: node.gateway.health, features: features, at: now),
+                    LogRetention(
+                        context, archive: node.gateway.archive, health: node.gateway.health, featureServices: featureServices, at: now),
                     LogCompactor(context, troubles: node.gateway.health.compaction, features: features, at: now),
                     selfRepair,
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
-                    homeStore.map { ArchiveOwnerWatch(context, status: archiveStatus, health: node.gateway.health, store: $0) },
-                    homeStore.map { ArchiveMarker(context, status: archiveStatus, store: $0) },
-                    homeStore.map { OwnerHeartbeatWriter(context, status: archiveStatus, store: $0) },
-                    isHome ? RestoreWatch(context) : nil,
-                    homeStore.map { ClusterArchiver(context, status: archiveStatus, store: $0) },
-                    archive,
-                    store.map { OffsetExporter(context, status: archiveStatus, store: $0) },
-                    publisher,
-                    context.configuration.publisher.map { CommitPublisher(context, publisher: $0) },
-                    recoverySteps,
-                    isHome ? RecoveryPointTaker(context, status: archiveStatus) : nil,
-                    ArchiveAuditor(context, status: archiveStatus, features: features),
+                    featureServices.start(node.features, on: context),
                     MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
                     isHome ? FirstUserLog(node) : nil,
                     secondCluster,
@@ -146,7 +121,6 @@ package final class NodeCore: CoreBody {
                 ]),
         ])
 
-        engine.observeMirrorRoles { [unowned self] in startMirrors().roleChanged($0) }
         try metadata?.open()
         let image = node.metadataCheckpoint?.image ?? MetadataImage()
         replication.featureLevel = image.featureLevel
@@ -155,8 +129,7 @@ package final class NodeCore: CoreBody {
         try partitions.openAll(of: image)
         engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
-        loadRegistry(of: image)
-        if image.mirrors.hasLinks { startLinks()?.metadataChanged() }
+        for observer in featureServices.observers { observer.coreOpened(image) }
     }
 
     package func turn(at now: Instant) -> Instant? {
@@ -177,36 +150,6 @@ package final class NodeCore: CoreBody {
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged { replication.featureLevel = image.featureLevel }
         services.metadataChanged(delta, image)
-        (delta.topicsMirrored.isEmpty ? mirrors : startMirrors())?.metadataChanged(delta)
-        if delta.linksChanged || !delta.topicsMirrored.isEmpty { startLinks()?.metadataChanged() }
-        loadRegistry(of: image)
-    }
-
-    /// Nil if the node cannot connect to other clusters.
-    func startLinks() -> LinkHost? {
-        guard links == nil, context.isHome, let connector = context.configuration.sourceConnector else { return links }
-        links = LinkHost(gateway, connector: connector, problems: context.problems)
-        return links
-    }
-
-    private func startMirrors() -> MirrorHost {
-        if let mirrors { return mirrors }
-        let host = MirrorHost(
-            node: context.nodeID, gateway: gateway, engine: engine, connector: context.configuration.sourceConnector, rates: mirrorRates,
-            pacing: context.configuration.mirrorPacing, limits: context.limits)
-        mirrors = host
-        return host
-    }
-
-    func startRegistry() -> RegistryHost {
-        let host = registry ?? RegistryHost(context)
-        registry = host
-        return host
-    }
-
-    /// Loads the schemas before a client asks, because the registry's leader may be unavailable by then.
-    private func loadRegistry(of image: MetadataImage) {
-        if context.isHome, gateway.shared.registry.isEnabled, image.topics[RegistryTopic.name] != nil { _ = startRegistry() }
     }
 
     /// Opens the replicas that waited for the metadata to catch up.

@@ -1,4 +1,5 @@
 import AdminAPI
+import AllFeatures
 import ClusterMetadata
 import ClusterTools
 import Environment
@@ -111,7 +112,7 @@ package struct Server {
         }
         let entry = try await ClusterEntry.make(options, disk: disk, loops: cores.pool, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
-        let node = try Node(configuration, environment: environment, peers: entry.mesh ?? NoPeers())
+        let node = try Node(configuration, features: allFeatures, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
         node.gateway.health.certificates.setExpirySource { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in

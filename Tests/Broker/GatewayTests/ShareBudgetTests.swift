@@ -2,6 +2,7 @@ import KafkaProtocol
 import Testing
 
 @testable import Gateway
+@testable import ShareGroups
 
 @Suite struct ShareBudgetTests {
     @Test func groupsThatUseTheirSharesLeaveRoomForOthers() {

@@ -1,3 +1,4 @@
+import AllFeatures
 import ClusterMetadata
 package import Environment
 package import Gateway
@@ -32,7 +33,7 @@ package final class NodeFixture {
         self.features = features
         self.partitions = partitions
         environment = NodeFixtureEnvironment(disk: disk, now: .origin, seed: seed)
-        node = try Node(Self.configuration(limits, features), environment: environment)
+        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
         try begin()
         let made = CreateTopicsRequest.with {
             $0.timeoutMs = 1000
@@ -51,7 +52,7 @@ package final class NodeFixture {
     package init(on disk: SimulatedDisk) throws {
         (limits, partitions, features) = (Limits(), 0, FeatureLevel.known)
         environment = NodeFixtureEnvironment(disk: disk, now: .origin)
-        node = try Node(Self.configuration(limits, features), environment: environment)
+        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
         try begin()
     }
 
@@ -77,7 +78,7 @@ package final class NodeFixture {
             disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
         var configuration = Self.configuration(limits, features)
         reconfigure(&configuration)
-        node = try Node(configuration, environment: environment)
+        node = try Node(configuration, features: allFeatures, environment: environment)
         try begin(opened)
     }
 

@@ -92,14 +92,14 @@ extension Access {
     }
 
     /// Authorizes a request for one consumer group.
-    func toGroup<Answer>(_ name: String, _ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
+    package func toGroup<Answer>(_ name: String, _ operation: AccessOperation, else refusal: (ErrorCode) -> Answer) -> Admission<Answer> {
         allows(operation, on: .group, name) ? .served : .refused(refusal(.groupAuthorizationFailed))
     }
 
     /// Whether the client may commit offsets for a group. A commit by a non-member resets the offsets, and the operator can require another
     /// permission than Read for that.
     /// - Parameter generation: the generation in the request; negative for a non-member.
-    func allowsCommit(for group: String, in generation: Int32) -> Bool {
+    package func allowsCommit(for group: String, in generation: Int32) -> Bool {
         let needed = generation < 0 ? control.cluster.settings[BrokerConfigs.groupResetOperation] : .read
         return allows(needed, on: .group, group)
     }
@@ -128,7 +128,7 @@ package final class AccessControl {
     package func access(of request: Request) -> Access { Access(request, rights(of: request.connection), control: self) }
 
     /// Like ``Access/allows(_:on:_:)``, for work that a node does later on behalf of a client.
-    func allows(_ owner: ConfigOwner, _ operation: AccessOperation, onTopic topic: String) -> Bool {
+    package func allows(_ owner: ConfigOwner, _ operation: AccessOperation, onTopic topic: String) -> Bool {
         guard authorizer != nil else { return true }
         let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
         func allows(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {

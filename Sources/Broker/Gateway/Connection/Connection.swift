@@ -22,7 +22,7 @@ package final class Connection {
 
     var authentication = ConnectionAuthentication()
     var quotas = ConnectionQuotas()
-    var fetches = ConnectionFetches()
+    package var fetches = ConnectionFetches()
     var produces = ConnectionProduces()
     /// By coordinator shard.
     var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool) -> Void>] = [:]
@@ -30,12 +30,12 @@ package final class Connection {
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?
     /// Set while a connection of a single-address listener is open.
-    var forwarding: ForwardingSession?
+    package var forwarding: ForwardingSession?
     var rates = RequestRates()
     /// Set once the client has sent a request that counts even if it then closes the connection, such as a Produce with acks=0.
     var servesAfterClose = false
 
-    let coreConnections: CoreConnections
+    package let coreConnections: CoreConnections
     /// The queues of ``coreConnections`` that hold this connection.
     var queues: CoreConnections.Queues = []
     /// The position in ``CoreConnections/all``.
@@ -76,7 +76,7 @@ package final class Connection {
     /// False once the client has hung up. It may have repeated its requests elsewhere, so they must not be retried.
     package var isAwaited: Bool { isOpen && !input.hasHungUp }
     /// Whether the client has named its library, or is recognized by its client id.
-    var isOfLibrary: Bool { clientSoftware != nil || groupSession?.client.isProven == true }
+    package var isOfLibrary: Bool { clientSoftware != nil || groupSession?.client.isProven == true }
 
     /// Determines which client is charged for memory, and forgets the permissions and quotas of the previous principal.
     func identifyClient() {

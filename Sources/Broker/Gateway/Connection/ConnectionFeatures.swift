@@ -52,7 +52,7 @@ struct ConnectionQuotas {
 }
 
 /// What the Fetch requests of a connection need to know about that connection.
-struct ConnectionFetches {
+package struct ConnectionFetches {
     private enum State {
         case neverFetched
         case fetching
@@ -65,9 +65,9 @@ struct ConnectionFetches {
     private var newestOtherRequest: ResponseSlot?
 
     var hasFetched: Bool { state != .neverFetched }
-    var isMetadataRefreshDue: Bool { state == .refreshDue }
+    package var isMetadataRefreshDue: Bool { state == .refreshDue }
 
-    mutating func noteFetch() {
+    package mutating func noteFetch() {
         if state == .neverFetched { state = .fetching }
     }
 
@@ -81,7 +81,7 @@ struct ConnectionFetches {
         if state == .fetching { state = .refreshDue }
     }
 
-    mutating func noteMetadataRefreshSent() {
+    package mutating func noteMetadataRefreshSent() {
         if state == .refreshDue { state = .fetching }
     }
 }

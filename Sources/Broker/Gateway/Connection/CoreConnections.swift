@@ -78,7 +78,7 @@ package final class CoreConnections {
     }
 
     /// Whether unsent responses fill their memory, so that further responses must send their records from disk.
-    var responsesAreFull: Bool { answerBytes > answerBytesMax }
+    package var responsesAreFull: Bool { answerBytes > answerBytesMax }
 
     package var connectionCount: Int { all.count }
     /// Without the channels of entry nodes.

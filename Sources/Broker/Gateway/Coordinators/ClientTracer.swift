@@ -10,7 +10,7 @@ package final class ClientTracer: CorePart {
     /// How long other nodes have to respond. A node that does not respond counts as knowing none of the clients.
     private static let timeout: Duration = .milliseconds(300)
 
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let localNode: LocalNode
     private let liveCluster: LiveCluster
     private let peerClient: any PeerClient
@@ -25,7 +25,7 @@ package final class ClientTracer: CorePart {
         self.peerClient = peerClient
     }
 
-    static func part(of core: GatewayCore) -> ClientTracer { core.clientTracer }
+    package static func part(of core: GatewayCore) -> ClientTracer { core.clientTracer }
 
     /// A client has closed a connection that no member used.
     func noteClose(of connection: Connection, at now: Instant) { latestCloses.note(ClientPlace(connection), at: now) }

@@ -1,5 +1,5 @@
 import ClusterMetadata
-import Coordination
+package import Coordination
 import Environment
 import GroupCoordinator
 import KafkaProtocol
@@ -42,7 +42,7 @@ struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
 
 /// Passes operations to the group and transaction coordinators of this node, on the cores that own them. Confined to its core.
 package final class CoordinatorClient: CorePart {
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let localNode: LocalNode
     private let liveCluster: LiveCluster
     private let inboxes: [Inbox<GatewayCore>]
@@ -64,7 +64,7 @@ package final class CoordinatorClient: CorePart {
         self.transactionShards = transactionShards
     }
 
-    static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
+    package static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
 
     /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core, unless the connection's
     /// ``MemberRelay`` forwards the request to another coordinator.
@@ -74,7 +74,7 @@ package final class CoordinatorClient: CorePart {
     /// - Parameters:
     ///   - request: the request that waits; nil: the operation runs even if no client waits.
     ///   - again: replaces the operation in retries; nil: the same operation is retried.
-    func onGroup<Value: Sendable>(
+    package func onGroup<Value: Sendable>(
         _ group: String, for request: Request?, bytes: Int = 0, onFullDisk: Bool = true, again: GroupOperation<Value>? = nil,
         _ operation: @escaping GroupOperation<Value>, done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {

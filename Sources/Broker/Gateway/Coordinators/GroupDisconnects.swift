@@ -1,11 +1,11 @@
 import ClusterMetadata
 import Environment
-import GroupCoordinator
+package import GroupCoordinator
 import PeerCalls
 
 /// Tracks the connections of group members on one core. Notifies a member's coordinator when a held heartbeat must be released, and when
 /// the member's client is gone. Confined to its core.
-final class GroupDisconnects {
+package final class GroupDisconnects {
     /// A connection of group members that was closed by its client, or by something in between.
     private struct Disconnect: Sendable {
         var connection: ConnectionID
@@ -43,7 +43,7 @@ final class GroupDisconnects {
 
     /// Notes that a member uses the request's connection.
     /// - Returns: the client, as its coordinator knows it.
-    func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
+    package func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
         let session = request.groupSession
         // Non-members also commit offsets. Only in JoinGroup does an empty id mean a future member.
         if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
@@ -54,7 +54,7 @@ final class GroupDisconnects {
     }
 
     /// Forgets members that have left their group.
-    func forgetMembers(_ members: [String], of group: String, in session: GroupSession) {
+    package func forgetMembers(_ members: [String], of group: String, in session: GroupSession) {
         guard !session.members.isEmpty else { return }
         session.left(members, of: group)
         if session.members.isEmpty { memberConnectionCount -= 1 }

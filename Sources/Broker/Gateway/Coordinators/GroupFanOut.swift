@@ -1,6 +1,6 @@
 /// Queries the coordinators of many groups for one request. It limits the concurrent queries, so that their results stay within the
 /// request's budget. Confined to its core.
-final class GroupFanOut<Answer> {
+package final class GroupFanOut<Answer> {
     private let context: RequestContext
     private let bytes: (Answer) -> Int
     private let ask: (Int, @escaping (Answer) -> Void) -> Void
@@ -23,7 +23,7 @@ final class GroupFanOut<Answer> {
     /// - bytes: estimates the encoded size of a result.
     /// - ask: queries the group at a position.
     /// - refusal: the result for a group that exceeds the budget.
-    init(
+    package init(
         count: Int, for request: Request, bytes: @escaping (Answer) -> Int, refusal: @escaping (Int) -> Answer,
         ask: @escaping (Int, @escaping (Answer) -> Void) -> Void, done: @escaping ([Answer]) -> Void
     ) {
@@ -32,7 +32,7 @@ final class GroupFanOut<Answer> {
         (self.bytes, self.refusal, self.ask, self.done) = (bytes, refusal, ask, done)
     }
 
-    func begin() {
+    package func begin() {
         // `ask` may complete synchronously and call this again. Let the outer loop continue instead of recursing.
         guard !isRequesting else { return }
         isRequesting = true

@@ -1,12 +1,12 @@
 package import Environment
-import Replication
+package import Replication
 
 /// The timers of one core, and the return path for results from other cores, worker threads and other nodes. Confined to its core.
 package final class CoreRuntime {
     /// The core's number.
     package let index: Int
     package let environment: any NodeEnvironment
-    let inbox: Inbox<GatewayCore>
+    package let inbox: Inbox<GatewayCore>
     let mail: CoreMail
 
     private var timers = Timers()
@@ -131,7 +131,7 @@ package final class CoreRuntime {
 }
 
 /// A part of a ``GatewayCore`` that passes work to its counterpart on another core.
-protocol CorePart: AnyObject, SendableMetatype {
+package protocol CorePart: AnyObject, SendableMetatype {
     var runtime: CoreRuntime { get }
 
     static func part(of core: GatewayCore) -> Self
@@ -139,7 +139,7 @@ protocol CorePart: AnyObject, SendableMetatype {
 
 extension CorePart {
     /// Runs `body` with this part's counterpart on a core, at once if that is this core. `done` gets the result on this core.
-    func on<Value: Sendable>(
+    package func on<Value: Sendable>(
         _ core: Int, _ body: @escaping @Sendable (Self, @escaping (Value) -> Void) -> Void, done: @escaping (Value) -> Void
     ) {
         guard core != runtime.index else { return body(self, done) }
@@ -147,7 +147,7 @@ extension CorePart {
     }
 
     /// Like ``on(_:_:done:)`` for work without a result, which saves the hop back.
-    func post(to core: Int, _ body: @escaping @Sendable (Self) -> Void) {
+    package func post(to core: Int, _ body: @escaping @Sendable (Self) -> Void) {
         guard core != runtime.index else { return body(self) }
         runtime.post(to: core, body)
     }

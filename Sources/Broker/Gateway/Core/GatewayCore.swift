@@ -19,6 +19,7 @@ package final class GatewayCore {
     package let transactions = OwnedShards<Transactions>(first: .firstOfTransactions)
 
     package let runtime: CoreRuntime
+    package let engine: any StorageEngine
     package let cluster: ClusterState
     package let leaderWaits: LeaderWaits
     package let partitions: PartitionClient
@@ -39,15 +40,13 @@ package final class GatewayCore {
     package let transactionParticipants: TransactionParticipants
 
     package let fetchWaits = FetchWaits()
-    package let shareLeaders: ShareLeaders
     package let shareStates: ShareStateClient
-    let shareRequests: ShareRequests
-    let groupGate: GroupGate
+    package let groupGate: GroupGate
     // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
         connections: connections)
-    private(set) lazy var disconnects = GroupDisconnects(
+    package private(set) lazy var disconnects = GroupDisconnects(
         runtime: runtime, localNode: shared.localNode, coordinatorClient: coordinatorClient, clientTracer: clientTracer)
 
     package private(set) lazy var forwardingLinks = ForwardingLinks(
@@ -56,14 +55,18 @@ package final class GatewayCore {
     private lazy var forwarder = Forwarder(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, forwardingPeers: shared.forwardingPeers,
         pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
+    private var featureParts: [any FeaturePart] = []
     let router: Router
     /// Indexed by API key.
     private var handlers: [(any RequestHandler)?] = []
     private let decodingLimits: DecodingLimits
     private var securityGate = SecurityGate()
 
-    package init(index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget, router: Router) {
+    package init(
+        index: Int, shared: GatewayShared, engine: any StorageEngine, budget: NodeBudget, router: Router, features: [any GatewayFeature]
+    ) {
         self.shared = shared
+        self.engine = engine
         self.router = router
         decodingLimits = DecodingLimits(requests: shared.localNode.limits.connections)
 
@@ -100,24 +103,22 @@ package final class GatewayCore {
             runtime: runtime, localNode: shared.localNode, engine: engine, groupShards: coordinators,
             transactionalAppends: transactionalAppends)
 
-        let deadLetterTargets = DeadLetterTargets(
-            runtime: runtime, localNode: shared.localNode, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
-            topicCreator: topicCreator, controllerClient: controllerClient, producerIDs: producerIDs, problems: shared.problems,
-            accessControl: accessControl)
-        shareLeaders = ShareLeaders(
-            runtime: runtime, localNode: shared.localNode, cluster: cluster, engine: engine, budget: shared.shareSessions.budget,
-            rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)
         shareStates = ShareStateClient(runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient)
         groupGate = GroupGate(
             runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
             limits: shared.localNode.limits.links)
-        shareRequests = ShareRequests(
-            leaders: shareLeaders, sessions: shared.shareSessions, liveCluster: shared.liveCluster, accessControl: accessControl,
-            quotas: quotas, fetchWaits: fetchWaits, groupGate: groupGate)
         connections = CoreConnections(
             core: index, environment: shared.localNode.environment, limits: shared.localNode.limits.connections, budget: budget,
             server: self)
+        featureParts = features.compactMap { $0.makePart(of: self) }
         handlers = router.makeHandlers(from: self)
+    }
+
+    /// The part that a feature has created on this core.
+    package func part<Part: FeaturePart>(_: Part.Type) -> Part {
+        // Each hop between cores comes here. Comparing the types is cheaper than a dynamic cast.
+        for part in featureParts where type(of: part) == Part.self { return unsafeDowncast(part, to: Part.self) }
+        violated("a feature must create the part that it uses")
     }
 
     /// The newest published metadata.
@@ -221,7 +222,7 @@ extension GatewayCore: RequestServer, RequestStarter {
 
     package func connectionClosed(_ connection: Connection, _ reason: CloseReason) {
         fetchWaits.abandonFetches(of: connection)
-        shareRequests.connectionClosed(connection.id)
+        for part in featureParts { part.connectionClosed(connection.id) }
         connection.groupSession?.relay?.connectionClosed(reason)
         disconnects.connectionClosed(connection, reason)
         connection.forwarding.take()?.connectionClosed(reason)

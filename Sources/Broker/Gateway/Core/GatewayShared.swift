@@ -31,8 +31,7 @@ package final class GatewayShared: Sendable {
     package let quotas: QuotaMeter
     package let registry: RegistryGate
     let fetchSessions: FetchSessions
-    let shareSessions: ShareSessions
-    let problems: NodeProblems
+    package let problems: NodeProblems
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
     package let limitRejections = LimitRejections()
@@ -42,7 +41,7 @@ package final class GatewayShared: Sendable {
     package init(
         _ localNode: LocalNode, metadata: MetadataCell, leaders: LeaderTable, nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
-        release: String = "", problems: NodeProblems = NodeProblems(), registry: (any RegistryBackend)? = nil, servesRegistry: Bool = false
+        release: String = "", problems: NodeProblems = NodeProblems(), servesRegistry: Bool = false
     ) {
         let (environment, limits, mutant) = (localNode.environment, localNode.limits, localNode.mutant)
         (self.localNode, self.metadata, self.leaders, self.peerClient, self.peers) = (localNode, metadata, leaders, peerClient, peers)
@@ -50,14 +49,13 @@ package final class GatewayShared: Sendable {
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
-        self.registry = RegistryGate(localNode, metadata: metadata, refusals: refusals, backend: registry, isEnabled: servesRegistry)
+        self.registry = RegistryGate(localNode, metadata: metadata, refusals: refusals, isEnabled: servesRegistry)
         self.archive = ArchiveStanding(environment, limits: limits.archive)
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
         self.fetchSessions = FetchSessions(
             random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant)
-        self.shareSessions = ShareSessions(limits, staticConfigs: localNode.staticConfigs)
         self.problems = problems
         self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.health = NodeHealth(

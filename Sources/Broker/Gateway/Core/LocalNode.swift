@@ -12,13 +12,13 @@ package final class LocalNode: Sendable {
     /// The SASL settings of the listeners that use SASL.
     let logins: [ListenerName: SaslSettings]
     /// The authorizer's settings, such as the super users; nil if the node has no authorizer.
-    let authorization: Authorizer.Settings?
+    package let authorization: Authorizer.Settings?
     /// The node's listeners and security settings; nil if it registers none.
     package let security: NodeSecurity?
     /// Nil if delegation tokens are disabled.
     package let tokens: TokenRules?
     let mutant: Mutant?
-    let coreCount: Int
+    package let coreCount: Int
     private let singleAddressListeners: Set<ListenerName>
 
     package init(

@@ -22,7 +22,7 @@ enum PartitionOutcome<Value: Sendable>: Sendable {
 
 /// Passes operations on partitions to the storage engine of the core that owns them. Confined to its core.
 package final class PartitionClient: CorePart {
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let localNode: LocalNode
     private let cluster: ClusterState
     package let engine: any StorageEngine
@@ -35,7 +35,7 @@ package final class PartitionClient: CorePart {
         self.engine = engine
     }
 
-    static func part(of core: GatewayCore) -> PartitionClient { core.partitions }
+    package static func part(of core: GatewayCore) -> PartitionClient { core.partitions }
 
     /// Runs `body` with the storage engine of the core that owns the partition. `done` gets the result on this core.
     func onStorage<Value: Sendable>(

@@ -1,13 +1,13 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
 import KafkaMessages
-import KafkaProtocol
+package import KafkaProtocol
 
 /// The plans of the requests that group and transaction coordinators serve. A plan is nil if this node's own handler is to respond.
 ///
 /// Most of these requests are retried even if their outcome is unknown, because their clients would do the same after NOT_COORDINATOR.
-struct CoordinatorPlans {
-    typealias Whole<Message: RequestMessage> = RequestPlan<Message, Message.Response>
+package struct CoordinatorPlans {
+    package typealias Whole<Message: RequestMessage> = RequestPlan<Message, Message.Response>
 
     let request: Request
     let metadata: MetadataImage
@@ -16,9 +16,9 @@ struct CoordinatorPlans {
     private func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
 
     /// Nil while a coordinator may be too old to know the APIs of share groups.
-    var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
+    package var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
 
-    func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
+    package func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
 
     private func transaction(_ name: String?) -> Destination? {
         guard let name, let shards = metadata.transactionShards else { return nil }

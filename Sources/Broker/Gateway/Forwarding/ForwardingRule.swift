@@ -9,7 +9,7 @@ package struct ForwardingRule: Sendable {
     /// Returns false if this node's own handler is to serve the request.
     let forward: (@Sendable (ForwardingPlanner) -> Bool)?
 
-    init(carriesMembers: Bool = false, _ forward: (@Sendable (ForwardingPlanner) -> Bool)?) {
+    package init(carriesMembers: Bool = false, _ forward: (@Sendable (ForwardingPlanner) -> Bool)?) {
         (self.carriesMembers, self.forward) = (carriesMembers, forward)
     }
 
@@ -23,18 +23,18 @@ package struct ForwardingRule: Sendable {
 }
 
 /// One request, and the plans from which its ``ForwardingRule`` chooses.
-struct ForwardingPlanner {
+package struct ForwardingPlanner {
     let forwarder: Forwarder
     let request: Request
     let session: ForwardingSession
     let partitions: PartitionPlans
-    let coordinators: CoordinatorPlans
+    package let coordinators: CoordinatorPlans
 
     var servingNodes: [NodeID] { forwarder.servingNodes }
 
     /// Decodes the request, and forwards it as planned.
     /// - Returns: false if this node's own handler is to serve the request.
-    func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
+    package func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
         forwarder.start(request, in: session, makePlan)
     }
 }

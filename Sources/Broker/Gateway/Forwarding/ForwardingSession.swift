@@ -1,5 +1,5 @@
 import ClusterMetadata
-import Environment
+package import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -7,7 +7,7 @@ import Replication
 
 /// The state of one connection whose requests are forwarded: its channels to the serving nodes, and its requests on them. Confined to its
 /// core.
-final class ForwardingSession {
+package final class ForwardingSession {
     unowned let forwarder: Forwarder
     private let connection: Connection
     private(set) lazy var queues = DestinationQueues(
@@ -58,7 +58,7 @@ final class ForwardingSession {
         if channel.isOpen, closeReason == nil, idleFetchChannels[node] == nil { idleFetchChannels[node] = channel } else { channel.close() }
     }
 
-    func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
+    package func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
         if let channel = shareChannels[session]?[node], channel.isOpen { return channel }
         let channel = ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
         shareChannels[session, default: [:]][node] = channel
@@ -66,7 +66,7 @@ final class ForwardingSession {
     }
 
     /// Closes each channel of a share session when its requests have their responses.
-    func closeShareChannels(of session: UInt64) {
+    package func closeShareChannels(of session: UInt64) {
         for (_, channel) in (shareChannels.removeValue(forKey: session) ?? [:]).sorted(by: { $0.key < $1.key }) where channel.isOpen {
             channel.send(ApiVersionsRequest(), version: 0, clientID: connection.latestClientID) { [weak channel] _ in channel?.close() }
         }
@@ -87,7 +87,7 @@ final class ForwardingSession {
 
     // MARK: - Unreachable leaders
 
-    func noteFetch(lacksLeader: Bool) {
+    package func noteFetch(lacksLeader: Bool) {
         guard lacksLeader else { return fetchesFailingSince = nil }
         let since = fetchesFailingSince ?? forwarder.runtime.now
         fetchesFailingSince = since

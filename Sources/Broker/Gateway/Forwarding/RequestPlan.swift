@@ -1,9 +1,9 @@
-import ClusterMetadata
-import Environment
-import KafkaProtocol
+package import ClusterMetadata
+package import Environment
+package import KafkaProtocol
 
 /// Who serves a part of a request.
-enum Destination {
+package enum Destination {
     /// The partition's leader.
     case partition(PartitionRecord)
     /// The leader of a coordinator shard.
@@ -20,7 +20,7 @@ enum Destination {
 }
 
 /// When a part of a request may be sent again after a leader change.
-enum RetryRule {
+package enum RetryRule {
     /// It changes nothing, or its sequence numbers keep it from taking effect twice or out of order.
     case always
     /// Repeating it is harmless, unless a later request has taken effect meanwhile.
@@ -30,7 +30,7 @@ enum RetryRule {
 }
 
 /// How a request is split into parts, each with one destination, and how the response is put together from their outcomes.
-struct RequestPlan<Message: RequestMessage, Outcome> {
+package struct RequestPlan<Message: RequestMessage, Outcome> {
     var parts: [(destination: Destination, retry: RetryRule)]
     /// The request for the parts at these positions.
     var compose: (_ positions: [Int], _ isRetry: Bool) -> Message
@@ -46,12 +46,12 @@ struct RequestPlan<Message: RequestMessage, Outcome> {
     /// What the client gets for a part that has missed its leader and may have taken effect; nil: the same as if it has not.
     var codeInDoubt: ErrorCode?
     /// Whether the request is served even if its client closes the connection without waiting for the response.
-    var outlivesConnection = false
+    package var outlivesConnection = false
 }
 
 extension RequestPlan where Outcome == Message.Response {
     /// A request that one destination serves whole.
-    static func whole(
+    package static func whole(
         _ message: Message, to destination: Destination?, _ retry: RetryRule, code: @escaping (Outcome) -> ErrorCode,
         failure: @escaping (ErrorCode) -> Outcome
     ) -> Self? {
@@ -62,7 +62,9 @@ extension RequestPlan where Outcome == Message.Response {
     }
 
     /// The same for a response with one error code.
-    static func whole(_ message: Message, to destination: Destination?, _ retry: RetryRule, code: WritableKeyPath<Outcome, ErrorCode>)
+    package static func whole(
+        _ message: Message, to destination: Destination?, _ retry: RetryRule, code: WritableKeyPath<Outcome, ErrorCode>
+    )
         -> Self?
     {
         whole(message, to: destination, retry, code: { $0[keyPath: code] }, failure: { error in .with { $0[keyPath: code] = error } })
@@ -80,7 +82,7 @@ extension RequestPlan where Outcome == Message.Response {
 
 extension RequestPlan where Outcome: WireStruct {
     /// A request with a list of groups or transactional ids, each of which has an element in the response.
-    static func byName<Item>(
+    package static func byName<Item>(
         _ message: Message, items: WritableKeyPath<Message, [Item]>, name: @escaping (Item) -> String, shards: ShardPlacement?,
         _ retry: RetryRule, results: WritableKeyPath<Message.Response, [Outcome]>, resultName: WritableKeyPath<Outcome, String>,
         code: WritableKeyPath<Outcome, ErrorCode>
@@ -158,7 +160,7 @@ struct TopicList<Message, Topic, Partition> {
 }
 
 /// The result for each key. A response may list its results in another order than the request, and may have one result for a repeated key.
-func matchResults<Key: Hashable, Value>(_ results: [(Key, Value)], to keys: [Key]) -> [Value?] {
+package func matchResults<Key: Hashable, Value>(_ results: [(Key, Value)], to keys: [Key]) -> [Value?] {
     if results.elementsEqual(keys, by: { $0.0 == $1 }) { return results.map { $0.1 } }
     var byKey: [Key: [Value]] = [:]
     for (key, value) in results.reversed() { byKey[key, default: []].append(value) }

@@ -1,6 +1,6 @@
 import ClusterMetadata
 import Environment
-import KafkaProtocol
+package import KafkaProtocol
 import PeerCalls
 import Replication
 
@@ -8,14 +8,14 @@ import Replication
 /// its core.
 ///
 /// Requests about other topics never wait, and neither do those of a group that has moved, so they do not depend on the source.
-final class GroupGate {
+package final class GroupGate {
     private struct Held {
         var links: [String]
         var moves: Bool
         var resume: (Bool) -> Void
     }
 
-    static let reason = "The group has not moved from the mirror's source yet: see `martlet mirror status`."
+    package static let reason = "The group has not moved from the mirror's source yet: see `martlet mirror status`."
     /// For matching a subscription's expression. A member that passes because of this limit is held when it fetches its offsets.
     private static let stepsMax = 100_000
     private static let verdictsMax = 10_000
@@ -34,11 +34,12 @@ final class GroupGate {
     }
 
     /// False in a cluster without links, whose handlers skip the gate.
-    var isActive: Bool { cluster.hasLinks || !held.isEmpty }
+    package var isActive: Bool { cluster.hasLinks || !held.isEmpty }
 
     /// Calls `resume` with whether the request may be served: at once if nothing holds it, and otherwise in order of arrival.
     /// - Parameter moves: whether the request makes this cluster the group's. Fetching offsets does not: monitoring tools do it too.
-    func pass(_ request: Request, of group: String, reading topics: [String], moves: Bool = true, resume: @escaping (Bool) -> Void) {
+    package func pass(_ request: Request, of group: String, reading topics: [String], moves: Bool = true, resume: @escaping (Bool) -> Void)
+    {
         let image = cluster.metadata
         let mirrored = topics.compactMap { image.topics[$0]?.id }.filter { image.mirrors[$0] != nil }
         let links = links(holding: group, in: mirrored)
@@ -48,14 +49,14 @@ final class GroupGate {
     }
 
     /// The same for a group whose protocol names no topics, such as Kafka Connect's. It may use those of any link.
-    func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
+    package func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
         let image = cluster.metadata
         let unsettled = image.mirrors.links.filter { !image.mirrors.hasMoved(group, from: $0.name) }
         pass(request, of: group, reading: unsettled.flatMap { LinkedTopic.all(of: $0.name, in: image).map(\.record.name) }, resume: resume)
     }
 
     /// Whether a share group must not get records of the topic yet. If so, this begins the group's move.
-    func holds(_ group: String, in topic: KafkaUUID) -> Bool {
+    package func holds(_ group: String, in topic: KafkaUUID) -> Bool {
         guard cluster.hasLinks, case let links = links(holding: group, in: [topic]), !links.isEmpty else { return false }
         if held[group] == nil { hold(Held(links: links, moves: true) { _ in }, of: group) }
         return true

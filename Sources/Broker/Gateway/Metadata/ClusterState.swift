@@ -64,7 +64,7 @@ package final class ClusterState {
         image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
     }
 
-    func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
+    package func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: localNode.id, staticConfigs: localNode.staticConfigs)
     }
 

@@ -2,7 +2,7 @@ package import ClusterMetadata
 
 /// Passes operations on the cluster's metadata to the core that owns the metadata group. Confined to its core.
 package final class ControllerClient: CorePart {
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     /// The metadata group's machine. Only the core that owns the group has it.
     package weak var machine: MetadataMachine?
     private let owner: Int
@@ -10,7 +10,7 @@ package final class ControllerClient: CorePart {
     /// - Parameter owner: the core that owns the metadata group.
     init(runtime: CoreRuntime, owner: Int) { (self.runtime, self.owner) = (runtime, owner) }
 
-    static func part(of core: GatewayCore) -> ControllerClient { core.controllerClient }
+    package static func part(of core: GatewayCore) -> ControllerClient { core.controllerClient }
 
     /// Lets the controller decide on an operation. `done` gets the result on this core, once the decision is committed.
     package func perform<Value: Sendable>(

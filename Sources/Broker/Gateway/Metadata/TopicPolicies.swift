@@ -1,13 +1,13 @@
-import ClusterMetadata
+package import ClusterMetadata
 import Environment
 import KafkaProtocol
-import KafkaRecords
+package import KafkaRecords
 
 /// Caches the effective settings of topics for the handlers, until the metadata version changes. Confined to its core.
-struct TopicPolicies {
-    struct Policy {
-        var settings: TopicSettings
-        var records: TopicRecordPolicy
+package struct TopicPolicies {
+    package struct Policy {
+        package var settings: TopicSettings
+        package var records: TopicRecordPolicy
         var schemas: SchemaValidation?
     }
 

@@ -41,7 +41,7 @@ package final class QuotaEnforcer {
     }
 
     /// The most record bytes for one fetch: one second of the client's quota. More would cause a long throttle time after each fetch.
-    func fetchBytesMax(for request: Request) -> Int {
+    package func fetchBytesMax(for request: Request) -> Int {
         let limit = request.context.quotas?[.fetchedBytes]
         return min(localNode.limits.fetchBytesMax, limit.map { Int(min($0.amount(in: 1), Double(Int32.max))) } ?? .max)
     }
@@ -69,7 +69,7 @@ package final class QuotaEnforcer {
     }
 
     /// Charges the records of a ShareFetch response. They are locked already, so the client gets them and is throttled afterwards.
-    func chargeAcquired(_ bytes: Int, for request: Request) {
+    package func chargeAcquired(_ bytes: Int, for request: Request) {
         guard bytes > 0, let limit = request.context.quotas?[.fetchedBytes] else { return }
         throttle(request, for: meter.charge(Double(bytes), to: limit, at: runtime.now))
     }

@@ -41,15 +41,21 @@ package final class RegistryGate: Sendable {
     private let localNode: LocalNode
     private let metadata: MetadataCell
     private let refusals: Refusals
-    private let backend: (any RegistryBackend)?
+    private let backend = Mutex<(any RegistryBackend)?>(nil)
     private let published = Mutex(RegistryImage())
     private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
     private let load = Mutex(Load())
 
-    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals, backend: (any RegistryBackend)?, isEnabled: Bool) {
-        (self.localNode, self.metadata, self.refusals, self.backend, self.isEnabled) = (localNode, metadata, refusals, backend, isEnabled)
+    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals, isEnabled: Bool) {
+        self.localNode = localNode
+        self.metadata = metadata
+        self.refusals = refusals
+        self.isEnabled = isEnabled
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
+
+    /// Call it before the node serves clients.
+    package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
 
     /// This node's copy of the registry. It has only committed changes, but may lack the newest.
     package var image: RegistryImage { published.withLock { $0 } }
@@ -76,7 +82,9 @@ package final class RegistryGate: Sendable {
             return done(RegistryResponse(failure: error))
         }
         if let response = operation(request, of: caller).immediateResponse() { return done(response) }
-        guard let backend else { return done(RegistryResponse(.unavailable, "This node has no schema registry")) }
+        guard let backend = backend.withLock({ $0 }) else {
+            return done(RegistryResponse(.unavailable, "This node has no schema registry"))
+        }
         let bytes = body.readableBytes + Self.requestBytes
         guard charge(bytes, to: caller) else { return done(RegistryResponse(.busy, "Too many requests are in progress: retry later")) }
         backend.serve(request, from: caller) { [weak self] response in
@@ -86,7 +94,7 @@ package final class RegistryGate: Sendable {
     }
 
     package func catchUp(done: @escaping @Sendable (Bool) -> Void) {
-        guard let backend else { return done(false) }
+        guard let backend = backend.withLock({ $0 }) else { return done(false) }
         backend.catchUp(done: done)
     }
 

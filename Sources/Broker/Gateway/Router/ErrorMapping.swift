@@ -1,14 +1,14 @@
 package import ClusterMetadata
-import Coordination
+package import Coordination
 package import KafkaProtocol
 import KafkaRecords
-import Storage
+package import Storage
 
 // All mappings from internal errors to Kafka's error codes. They depend on the API, because clients accept a fixed list of codes for each
 // API and treat any other as fatal.
 
 extension ErrorCode {
-    init(_ error: StorageError, to api: ApiKey) {
+    package init(_ error: StorageError, to api: ApiKey) {
         self =
             switch error {
             case .notLeader, .outcomeUnknown: .notLeaderOrFollower
@@ -48,7 +48,7 @@ extension ErrorCode {
             }
     }
 
-    init(_ error: CoordinatorError, to api: ApiKey) {
+    package init(_ error: CoordinatorError, to api: ApiKey) {
         self =
             switch error {
             // The client sends these requests to every node, so there is no other coordinator to find.

@@ -1,5 +1,5 @@
 extension Route {
-    /// The APIs of producers and consumers, with the parts that each handler gets. The module `AdminHandlers` has the other APIs.
+    /// The APIs of producers and consumers, with the parts that each handler gets. `AdminHandlers` and the features have the others.
     package static let clientAPIs: [Route] = [
         // Connection
         Route { ApiVersionsHandler(cluster: $0.cluster, routes: $0.router.routes) },
@@ -35,32 +35,12 @@ extension Route {
                 fetchSessions: $0.shared.fetchSessions, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
                 workers: $0.workers, partitions: $0.partitions, fetchWaits: $0.fetchWaits)
         },
-        Route { ShareAcknowledgeHandler(shares: $0.shareRequests) },
-        Route { ShareFetchHandler(shares: $0.shareRequests) },
 
         // Records
         Route { DeleteRecordsHandler(cluster: $0.cluster, partitions: $0.partitions) },
         Route { DescribeProducersHandler(partitions: $0.partitions) },
         Route { ListOffsetsHandler(partitions: $0.partitions) },
         Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
-
-        // The members and offsets of share groups
-        Route {
-            AlterShareGroupOffsetsHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates,
-                gate: $0.groupGate)
-        },
-        Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
-        Route {
-            DescribeShareGroupOffsetsHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
-        },
-        Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
-        Route {
-            ShareGroupHeartbeatHandler(
-                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate, liveCluster: $0.shared.liveCluster
-            )
-        },
 
         // Consumer groups
         Route {

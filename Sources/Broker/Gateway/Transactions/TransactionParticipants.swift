@@ -7,7 +7,7 @@ import TransactionCoordinator
 
 /// Serves the transaction coordinators' calls to the partitions and group coordinators of this node. Confined to its core.
 package final class TransactionParticipants: CorePart {
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let localNode: LocalNode
     private let engine: any StorageEngine
     private let groupShards: OwnedShards<ConsumerGroups>
@@ -24,7 +24,7 @@ package final class TransactionParticipants: CorePart {
         self.transactionalAppends = transactionalAppends
     }
 
-    static func part(of core: GatewayCore) -> TransactionParticipants { core.transactionParticipants }
+    package static func part(of core: GatewayCore) -> TransactionParticipants { core.transactionParticipants }
 
     /// Writes a transaction marker to a partition or a group coordinator that this node leads.
     /// - Parameter done: whether it is written.

@@ -4,12 +4,9 @@ import Environment
 import Gateway
 import GroupCoordinator
 import KafkaMessages
-import Mirror
-import MirrorLinks
 import PeerCalls
 import RecordLog
 import Replication
-import ShareDelivery
 import Storage
 import TransactionCoordinator
 
@@ -23,6 +20,7 @@ struct PeerHandlers: Sendable {
     let replicationCores: [Inbox<ReplicationCore>]
     let addresses: AddressProbes
     let sync: SyncTable
+    let features: [any NodeFeature.Type]
 
     /// The records that one core looks up in files for one request. Each lookup reads a few kB.
     private static let searchesMax = 32
@@ -48,70 +46,17 @@ struct PeerHandlers: Sendable {
         table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(FitnessReport.self) { report, peer in home.post { $0.diskWatch?.receive(report, from: peer) } }
-        table.add(ArchiveFlushCall.self) { flushArchive($0, respond: $2) }
-        table.add(RegistryFetchCall.self) { call, _, respond in
-            cores[owner(of: call.group)].post { RegistryLog($0.context).serve(call, respond: respond) }
-        }
-        table.add(RegistryWriteCall.self) { call, _, respond in home.post { $0.startRegistry().handle(call, respond: respond) } }
-        table.add(RegistryChangeReport.self) { _, _ in home.post { $0.registry?.follower.refresh() } }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
-        table.add(RecoveryStepCall.self) { runRecoveryStep($0, respond: $2) }
-        table.add(RecoveryOffsetsCall.self) { call, _, respond in
-            cores[owner(of: call.shard)].post { $0.recoverySteps.sendOffsets(call, respond: respond) }
-        }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(AbortTransactionsCall.self) { abortTransactions($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
         table.add(PendingParticipantsCall.self) { findPendingParticipants($0, respond: $2) }
-        table.add(ShareStateCall.self) { call, _, respond in
-            home.post { $0.gateway.shareLeaders.operations.perform(call.requests, done: respond) }
-        }
-        table.add(DeadLettersCall.self) { call, _, respond in
-            cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
-        }
-        table.add(DeadLetterSearchCall.self) { call, _, respond in
-            cores[owner(of: call.partition)].post { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: respond) }
-        }
-        table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions) { respond($0?.map(\.start)) } }
-        table.add(ShareStatesCall.self) { call, _, respond in
-            findShareStates(in: call.partitions) { states in environment.readLane.run { respond(states.map(DeliveryCapture.snapshots)) } }
-        }
-        addLinkCalls(to: &table)
+        for feature in features { feature.addPeerHandlers(to: &table, cores: CoreInboxes(environment: environment, all: cores)) }
         return table
-    }
-
-    // MARK: - Links
-
-    private func addLinkCalls(to table: inout PeerHandlerTable) {
-        table.add(MirrorAdminCall.self) { call, _, respond in
-            let refusal = MirrorReply(.unsupportedVersion, "the controller cannot connect to other clusters")
-            home.post { if let links = $0.startLinks() { links.perform(call, respond: respond) } else { respond(refusal) } }
-        }
-        table.add(GroupArrivalCall.self) { call, _, respond in
-            home.post { if let links = $0.startLinks() { links.admit(call, respond: respond) } else { respond(false) } }
-        }
-        table.add(LinkGroupsCall.self) { call, _, respond in
-            home.post { if let links = $0.startLinks() { links.describe(call, respond: respond) } else { respond(LinkGroups()) } }
-        }
-        table.add(LowerOffsetsCall.self) { call, _, respond in
-            home.post { if let links = $0.startLinks() { links.lowerOffsets(call, respond: respond) } else { respond(LoweredOffsets()) } }
-        }
-        table.add(AdoptTransactionsCall.self) { call, _, respond in
-            home.post { MirroredTransactionStore.adopt(call, on: $0.gateway, done: respond) }
-        }
-        table.add(PartitionProgressCall.self) { call, _, respond in
-            gather(from: cores) { core -> [PartitionProgress] in
-                guard let mirrors = core.mirrors else { return [] }
-                return (call.groups.map(mirrors.reports(of:)) ?? mirrors.reports).filter { $0.link == call.link }.map(
-                    PartitionProgress.init)
-            } done: {
-                respond($0.flatMap { $0 })
-            }
-        }
     }
 
     // MARK: - Lag
@@ -179,10 +124,6 @@ struct PeerHandlers: Sendable {
         home.post { $0.diskWatch?.receive(report, from: peer) }
     }
 
-    private func flushArchive(_ call: ArchiveFlushCall, respond: @escaping Respond<ArchiveFlushCall>) {
-        home.post { respond(Int32(clamping: $0.archiveFlushes.request(call.id).waiting)) }
-    }
-
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {
         cores[owner(of: call.group)].post { core in
             guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
@@ -194,27 +135,6 @@ struct PeerHandlers: Sendable {
     private func raiseLeaderEpoch(_ report: FutureEpochReport) {
         cores[owner(of: report.group)].post { core in
             if let partition = core.engine.partition(report.group) { core.engine.futureEpochs.raise(above: report.epoch, in: partition) }
-        }
-    }
-
-    private func runRecoveryStep(_ call: RecoveryStepCall, respond: @escaping Respond<RecoveryStepCall>) {
-        let results = Answers<[RecoveryMark]>(count: cores.count)
-        for (index, inbox) in cores.enumerated() {
-            inbox.post { core in
-                core.recoverySteps.run(call) { marks in
-                    if let all = results.add(marks, at: index) { respond(all.flatMap { $0 }) }
-                }
-            }
-        }
-    }
-
-    private func findShareStates(
-        in partitions: [RaftGroupID], respond: @escaping @Sendable ([(start: ShareStart, state: DeliveryState)]?) -> Void
-    ) {
-        gather(from: cores) { core in
-            core.gateway.shareLeaders.states(in: partitions.filter(core.context.owns))
-        } done: { (found: [[(start: ShareStart, state: DeliveryState)]?]) in
-            respond(found.contains { $0 == nil } ? nil : found.flatMap { $0 ?? [] })
         }
     }
 

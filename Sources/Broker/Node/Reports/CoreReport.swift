@@ -1,7 +1,7 @@
+import Algorithms
 package import Environment
 package import Gateway
 package import GroupCoordinator
-package import Mirror
 package import Replication
 package import TransactionCoordinator
 
@@ -18,10 +18,10 @@ package struct CoreReport: Sendable {
     package var selfRepair: SelfRepairCounts
     package var rebalanceJoins: DurationHistogram
     package var rebalanceSyncs: DurationHistogram
-    /// One report for each share group in each partition that this core leads.
-    package var shares: [SharePartitionReport]
-    package var mirrors: [MirroredPartitionReport]
-    package var mirrorTraffic: [String: MirrorTraffic]
+    var featureMetrics: [any Sendable]
+
+    /// The ``CoreObserver/metrics`` of this type; nil if no feature has reported them.
+    package func metrics<Metrics>(_: Metrics.Type) -> Metrics? { featureMetrics.firstNonNil { $0 as? Metrics } }
 }
 
 extension NodeCore {
@@ -36,6 +36,6 @@ extension NodeCore {
             selfRepair: selfRepairCounts,
             rebalanceJoins: coordinators.rebalances.joins,
             rebalanceSyncs: coordinators.rebalances.syncs,
-            shares: gateway.shareLeaders.reports, mirrors: mirrors?.reports ?? [], mirrorTraffic: mirrors?.traffic ?? [:])
+            featureMetrics: featureServices.observers.compactMap { $0.metrics })
     }
 }

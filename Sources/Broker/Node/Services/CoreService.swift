@@ -1,14 +1,14 @@
 import TieredStorage
 import Journal
-import ClusterMetadata
-import Environment
-import Gateway
-import PeerCalls
-import Replication
-import Storage
+package import ClusterMetadata
+package import Environment
+package import Gateway
+package import PeerCalls
+package import Replication
+package import Storage
 
 /// One job of a core, with the state that it needs. ``NodeCore`` calls its services in the order of its list. Confined to its core.
-protocol CoreService: AnyObject {
+package protocol CoreService: AnyObject {
     /// Does the work that is due. It is called in every turn of the core, so it must return at once when nothing is due.
     /// - Returns: when the service needs its next turn; nil if it needs none.
     func turn(at now: Instant) -> Instant?
@@ -19,9 +19,9 @@ protocol CoreService: AnyObject {
 }
 
 extension CoreService {
-    func turn(at now: Instant) -> Instant? { nil }
+    package func turn(at now: Instant) -> Instant? { nil }
 
-    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {}
+    package func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {}
 }
 
 /// The services of a core, in the order in which they run.
@@ -47,13 +47,14 @@ struct CoreServiceList {
 /// The parts of a core that its services work with. It does not refer to the ``NodeCore`` or to any service, so a service may keep it.
 ///
 /// It offers what any service may use. A service that writes state of the whole node gets that state in its initializer.
-struct CoreContext {
+package struct CoreContext {
     private let node: Node
     /// The number of the core.
-    let index: Int
-    let replication: ReplicationCore
-    let gateway: GatewayCore
-    let engine: EmbeddedEngine
+    package let index: Int
+    package let replication: ReplicationCore
+    package let gateway: GatewayCore
+    package let engine: EmbeddedEngine
+    package let partitionFeatures = PartitionFeatures()
 
     /// Creates the parts of a core, with no Raft groups and no connections.
     init(_ index: Int, of node: Node) {
@@ -63,40 +64,41 @@ struct CoreContext {
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
             mutant: node.configuration.mutant)
-        gateway = GatewayCore(index: index, shared: node.gateway, engine: engine, budget: node.budget, router: .allAPIs)
+        gateway = GatewayCore(
+            index: index, shared: node.gateway, engine: engine, budget: node.budget, router: node.router, features: node.features)
     }
 
-    var environment: any NodeEnvironment { node.environment }
-    var nodeID: NodeID { node.configuration.id }
+    package var environment: any NodeEnvironment { node.environment }
+    package var nodeID: NodeID { node.configuration.id }
     var voter: VoterID { node.identity.voter }
-    var configuration: NodeConfiguration { node.configuration }
-    var limits: Limits { node.configuration.limits }
-    var liveCluster: LiveCluster { node.gateway.liveCluster }
-    var peerClient: any PeerClient { node.peerClient }
+    package var configuration: NodeConfiguration { node.configuration }
+    package var limits: Limits { node.configuration.limits }
+    package var liveCluster: LiveCluster { node.gateway.liveCluster }
+    package var peerClient: any PeerClient { node.peerClient }
     /// Each service sets only its own keys.
-    var problems: NodeProblems { node.problems }
+    package var problems: NodeProblems { node.problems }
     /// Takes jobs for this core from any thread.
-    var inbox: Inbox<NodeCore> { node.inboxes[index] }
-    var inboxes: [Inbox<NodeCore>] { node.inboxes }
+    package var inbox: Inbox<NodeCore> { node.inboxes[index] }
+    package var inboxes: [Inbox<NodeCore>] { node.inboxes }
 
     // Read-only facts. ``Node`` explains them.
     var home: Int { node.home }
-    var hasCaughtUp: Bool { node.hasCaughtUp }
+    package var hasCaughtUp: Bool { node.hasCaughtUp }
     var isRegistered: Bool { node.isRegistered }
     var isBehindItself: Bool { node.isBehindItself }
-    var hadEarlierLife: Bool { node.hadEarlierLife }
-    var restoredAt: WallTime? { node.restoredAt }
-    var imageAtStart: MetadataImage? { node.metadataCheckpoint?.image }
+    package var hadEarlierLife: Bool { node.hadEarlierLife }
+    package var restoredAt: WallTime? { node.restoredAt }
+    package var imageAtStart: MetadataImage? { node.metadataCheckpoint?.image }
     var founders: [VoterID] { node.founders }
     var acquaintances: [VoterID] { node.acquaintances }
     func journalHasSpace(for bytes: Int) -> Bool { node.journal.hasSpace(for: bytes) }
 
     /// Whether this core drives the metadata, and runs the services that a node has only once.
-    var isHome: Bool { index == node.home }
+    package var isHome: Bool { index == node.home }
 
     /// Whether this core drives a Raft group, if the node has a replica of it.
-    func owns(_ group: RaftGroupID) -> Bool { node.gateway.owner(of: group) == index }
+    package func owns(_ group: RaftGroupID) -> Bool { node.gateway.owner(of: group) == index }
 
     /// Requests another turn of the core.
-    func wake() { node.environment.cores.wake(core: index) }
+    package func wake() { node.environment.cores.wake(core: index) }
 }

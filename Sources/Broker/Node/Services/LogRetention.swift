@@ -19,6 +19,7 @@ final class LogRetention: CoreService {
     private let archive: ArchiveStanding
     private let health: NodeHealth
     private let features: PartitionFeatures
+    private let featureServices: FeatureServices
     private let hangingTransactions: HangingTransactionAborter
     private let stalledTransactions: StalledTransactionWatch
     private let fullFollowers: FullFollowerRetention
@@ -33,11 +34,12 @@ final class LogRetention: CoreService {
         var slices: SlicedPass
     }
 
-    init(_ context: CoreContext, archive: ArchiveStanding, health: NodeHealth, features: PartitionFeatures, at now: Instant) {
+    init(_ context: CoreContext, archive: ArchiveStanding, health: NodeHealth, featureServices: FeatureServices, at now: Instant) {
         self.context = context
         self.archive = archive
         self.health = health
-        self.features = features
+        self.featureServices = featureServices
+        features = context.partitionFeatures
         stalledTransactions = StalledTransactionWatch(context)
         fullFollowers = FullFollowerRetention(context)
         hangingTransactions = HangingTransactionAborter(context, stalls: stalledTransactions)
@@ -95,7 +97,7 @@ final class LogRetention: CoreService {
                 partition.producers.expire(silentFor: expiration)
                 hangingTransactions.inspect(partition)
                 stalledTransactions.inspect(partition)
-                context.gateway.shareLeaders.noticeDeletedRecords(in: group)
+                for observer in featureServices.observers { observer.inspect(partition) }
             }
             features.include(partition)
             if partition.hasFilesToRemove { withFiles.append(partition.group) }

@@ -2,7 +2,6 @@ import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
-import MirrorLinks
 import PeerCalls
 import Raft
 import Replication
@@ -12,11 +11,13 @@ final class MetadataHost: CoreService {
     private let context: CoreContext
     private let node: Node
     private let opener: ReplicaOpener
+    private let featureServices: FeatureServices
 
-    init(_ context: CoreContext, node: Node, opener: ReplicaOpener) {
+    init(_ context: CoreContext, node: Node, opener: ReplicaOpener, featureServices: FeatureServices) {
         self.context = context
         self.node = node
         self.opener = opener
+        self.featureServices = featureServices
     }
 
     /// Checkpoints the metadata soon after users, tokens or ACLs have changed.
@@ -66,7 +67,7 @@ final class MetadataHost: CoreService {
     /// When this node becomes the controller, it forms the cluster if that is new, and registers itself if it is new or has changed.
     private func controllerChanged(_ role: GroupRole) {
         guard case .leader = role, let controller = context.gateway.controller else { return }
-        if controller.image.mirrors.hasLinks { context.inbox.post { $0.startLinks()?.becameController() } }
+        for observer in featureServices.observers { observer.becameController(controller.image) }
         let (node, configuration) = (node, node.configuration)
         let record = node.record
         var random = context.environment.random(for: "cluster id")

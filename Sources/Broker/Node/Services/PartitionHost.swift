@@ -1,7 +1,6 @@
 import Algorithms
 import ClusterMetadata
 import Environment
-import Mirror
 import Gateway
 import Journal
 import KafkaProtocol
@@ -25,7 +24,7 @@ final class PartitionHost: CoreService {
     private let features: PartitionFeatures
     private let selfRepair: SelfRepair
     private let leftovers: LeftoverCleaner
-    private let archive: ArchiveUploader
+    private let featureServices: FeatureServices
     private let openSegments: OpenSegments
     /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
     private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
@@ -36,7 +35,7 @@ final class PartitionHost: CoreService {
     init(
         _ context: CoreContext, history: NodeHistory, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair,
         leftovers: LeftoverCleaner,
-        archive: ArchiveUploader
+        featureServices: FeatureServices
     ) {
         self.context = context
         self.history = history
@@ -44,7 +43,7 @@ final class PartitionHost: CoreService {
         self.features = features
         self.selfRepair = selfRepair
         self.leftovers = leftovers
-        self.archive = archive
+        self.featureServices = featureServices
         context.engine.futureEpochs.forward = { [peerClient = context.peerClient] epoch, group, leader in
             peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
         }
@@ -146,7 +145,9 @@ final class PartitionHost: CoreService {
 
     /// Drops the replica of a deleted partition.
     private func drop(_ group: RaftGroupID) {
-        if let partition = context.engine.partition(group) { archive.sweeper.removeObjects(of: partition) }
+        if let partition = context.engine.partition(group) {
+            for observer in featureServices.observers { observer.partitionDeleted(partition) }
+        }
         context.engine.remove(group)
         // A partition that was never opened may still be in the journal from before the restart.
         guard context.replication.replica(group) != nil else { return leftovers.discard(group) }
@@ -231,10 +232,9 @@ final class PartitionHost: CoreService {
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
-        let origin = ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs))
         let replica = try opener.add(
             group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
-            firstTerm: origin.map { Term(UInt64($0.epoch) + 1) } ?? Term(UInt64(image.mirrors[topic.id].map(MirrorHost.firstEpoch) ?? 0)))
+            firstTerm: featureServices.observers.firstNonNil { $0.firstTerm(of: topic, in: image) } ?? .zero)
         partition.replica = replica
         selfRepair.segments.watch(partition)
         let first = LeaderChoice(context.replication).firstCandidate(among: record.replicas)
@@ -260,9 +260,9 @@ final class PartitionHost: CoreService {
 }
 
 /// Whether any partition of a core may use an optional feature. While none does, the feature's service returns from its turn at once.
-final class PartitionFeatures {
-    var usesArchive = false
-    var usesPublishing = false
+package final class PartitionFeatures {
+    package var usesArchive = false
+    package var usesPublishing = false
     var usesCompaction = false
 
     func include(_ partition: Partition) {

@@ -3,6 +3,7 @@ import Gateway
 import KafkaProtocol
 import Node
 import ShareDelivery
+import ShareGroups
 
 /// The metrics of share groups. Each partition's leader reports them.
 enum ShareGroupMetrics {

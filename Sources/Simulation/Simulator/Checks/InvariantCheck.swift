@@ -4,6 +4,7 @@ import Gateway
 import GroupCoordinator
 import Node
 import Replication
+import ShareGroups
 import Storage
 import TransactionCoordinator
 

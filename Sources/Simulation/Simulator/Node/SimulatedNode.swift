@@ -1,3 +1,4 @@
+import AllFeatures
 import ClusterMetadata
 import Environment
 import Gateway
@@ -126,7 +127,8 @@ final class SimulatedNode {
         configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
         configuration.servesRegistry = true
         let node = try Node(
-            configuration, environment: environment, peers: SimulatedLinks(network: world.network, environment: environment))
+            configuration, features: allFeatures, environment: environment,
+            peers: SimulatedLinks(network: world.network, environment: environment))
         for other in world.nodes where other.index != index {
             if let peer = other.alive?.node { node.announced(peer.gateway.metadata.current.featureLevel, by: other.voter) }
             node.introduced(other.voter)

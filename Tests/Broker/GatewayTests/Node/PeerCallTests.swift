@@ -1,3 +1,4 @@
+import AllFeatures
 import ClusterMetadata
 import Coordination
 import Environment
@@ -45,7 +46,7 @@ struct PeerCallTests {
     @Test func everyRequestHasAHandler() {
         let handlers = PeerHandlers(
             environment: environment, endpoints: [], cores: [], replicationCores: [], addresses: AddressProbes(DetachedPeerClient()),
-            sync: SyncTable())
+            sync: SyncTable(), features: allFeatures)
         #expect(handlers.table.kinds == allPeerRequests.map { $0.kind })
     }
 

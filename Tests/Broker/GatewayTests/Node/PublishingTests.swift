@@ -6,6 +6,7 @@ import NIOCore
 import Testing
 
 @testable import Node
+@testable import Publishing
 @testable import Storage
 
 @Suite("Records on their way to another system")

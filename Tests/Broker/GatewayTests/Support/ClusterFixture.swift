@@ -1,3 +1,4 @@
+import AllFeatures
 import ClusterMetadata
 import Environment
 import Gateway
@@ -67,7 +68,7 @@ final class ClusterFixture {
         let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now)
         // Each call advances the seed. Without this, all nodes would draw the same election timeouts.
         for _ in 0..<100 * id { _ = environment.random(for: "") }
-        let node = try Node(configuration, environment: environment, peers: Links(network: network, sender: id))
+        let node = try Node(configuration, features: allFeatures, environment: environment, peers: Links(network: network, sender: id))
         for other in members.values {
             node.introduced(other.node.identity.voter)
             other.node.introduced(node.identity.voter)

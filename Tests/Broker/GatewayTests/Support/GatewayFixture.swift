@@ -1,3 +1,4 @@
+import AllFeatures
 import Authorization
 import ClusterMetadata
 import Environment
@@ -43,7 +44,10 @@ final class GatewayFixture {
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines
-        cores = engines.indices.map { GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget, router: .allAPIs) }
+        let features = allFeatures.map { $0.init(localNode) }
+        cores = engines.indices.map {
+            GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget, router: .allAPIs, features: features)
+        }
         for group in groups { engines[shared.owner(of: group)].create(group) }
     }
 
@@ -157,6 +161,10 @@ final class GatewayFixture {
         }
         preconditionFailure("the cores ask for turns without end")
     }
+}
+
+extension Router {
+    static let allAPIs = Router(features: allFeatures)
 }
 
 extension FetchResponse {

@@ -1,3 +1,4 @@
+import AllFeatures
 import Environment
 import Foundation
 import Logging
@@ -29,7 +30,7 @@ final class TestNode: Sendable {
     func open() async throws {
         let disk = try PosixDisk(directory: directory)
         let environment = MachineEnvironment(disk: disk, cores: cores, logger: Self.logger)
-        let node = try Node(NodeConfiguration(), environment: environment)
+        let node = try Node(NodeConfiguration(), features: allFeatures, environment: environment)
         try await cores.start { try node.makeCore($0) }
         router.runs(node, on: cores)
     }

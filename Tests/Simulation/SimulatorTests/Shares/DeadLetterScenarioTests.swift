@@ -8,6 +8,7 @@ import Node
 import PeerCalls
 import Replication
 import ShareDelivery
+import ShareGroups
 import Storage
 import Testing
 

@@ -2,6 +2,7 @@ import Environment
 import Gateway
 import Node
 import ShareDelivery
+import ShareGroups
 import Testing
 
 @testable import Simulator

@@ -8,6 +8,7 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import ShareDelivery
+import ShareGroups
 import Storage
 import Testing
 import TransactionCoordinator

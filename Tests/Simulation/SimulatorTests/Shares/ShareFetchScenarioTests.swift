@@ -4,6 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 import Node
 import ShareDelivery
+import ShareGroups
 import Storage
 import Synchronization
 import Testing

@@ -8,6 +8,7 @@ import Storage
 import Testing
 
 @testable import Gateway
+@testable import ShareGroups
 @testable import Simulator
 
 @Suite struct ShareLimitScenarioTests {

@@ -1,19 +1,19 @@
 import DequeModule
 import Environment
-import KafkaProtocol
+package import KafkaProtocol
 import NIOCore
 import Replication
 
 /// The result of a forwarded request.
-struct ForwardedReply<Response> {
+package struct ForwardedReply<Response> {
     /// Nil if the channel has ended first.
-    var response: Response?
+    package var response: Response?
     /// Whether the request may have taken effect although it has no response, or its response says that the node does not lead.
     var isInDoubt: Bool
 }
 
 /// The entry node's end of a channel: a Kafka connection to a serving node on behalf of one client. Confined to its core.
-final class ForwardingChannel: ChannelEnd {
+package final class ForwardingChannel: ChannelEnd {
     /// Forwarded requests have the correlation id 0. The serving node responds with this one instead if the request is in doubt, because
     /// Kafka's error codes do not tell a rejected request from one with an unknown outcome.
     static let correlationInDoubt: Int32 = 1
@@ -54,7 +54,7 @@ final class ForwardingChannel: ChannelEnd {
 
     /// Sends a request over the open channel, as soon as the link has room for it.
     /// - Parameter done: called in the order of the requests, unless ``close(isByClient:hasFetched:)`` is called first.
-    func send<Message: RequestMessage>(
+    package func send<Message: RequestMessage>(
         _ message: Message, version: Int16, clientID: String?, done: @escaping (ForwardedReply<Message.Response>) -> Void
     ) {
         let encoded: WireOutput

@@ -1,8 +1,8 @@
-import Environment
+package import Environment
 import KafkaProtocol
 
 /// A Fetch or ShareFetch request that waits for records.
-protocol LongPoll: AnyObject {
+package protocol LongPoll: AnyObject {
     /// Responds soon, with what the request has.
     func endLongPoll()
     /// Ends the request without a response, because its connection has closed.
@@ -38,9 +38,9 @@ package final class FetchWaits {
 
     // MARK: - By connection
 
-    func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
+    package func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
 
-    func removeLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) {
+    package func removeLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) {
         longPolls[connection]?.removeAll { $0 === fetch }
         if longPolls[connection]?.isEmpty ?? false { longPolls[connection] = nil }
     }

@@ -1,5 +1,5 @@
-import Environment
-import KafkaProtocol
+package import Environment
+package import KafkaProtocol
 import Storage
 
 extension RecordData {
@@ -12,7 +12,7 @@ extension RecordData {
         }
     }
 
-    var isInFile: Bool { !regions.isEmpty }
+    package var isInFile: Bool { !regions.isEmpty }
 
     /// Whether the node had no descriptor to spare for the records, so that they must be copied.
     var isInClosedFile: Bool { regions.contains(where: \.isClosed) }
@@ -23,7 +23,7 @@ extension RecordData {
     /// Loads the file regions into the page cache. Blocks.
     /// - Parameter copies: whether to replace the regions by their bytes, for a response that goes to another node.
     /// - Returns: nil if a read fails. The error is logged.
-    func loaded(copies: Bool, _ environment: any NodeEnvironment) -> RecordData? {
+    package func loaded(copies: Bool, _ environment: any NodeEnvironment) -> RecordData? {
         do throws(DiskError) {
             guard copies || isInClosedFile, case .pieces(var pieces) = self else {
                 for region in regions { try region.load() }

@@ -1,10 +1,10 @@
 import Environment
-import GroupCoordinator
+package import GroupCoordinator
 import KafkaProtocol
 
 /// A connection's consumer group state: its client, the members that have used it, and its held heartbeat. Created with the first group
 /// request. Confined to its core.
-final class GroupSession {
+package final class GroupSession {
     struct Member: Equatable, Sendable {
         var group: String
         var id: String
@@ -24,7 +24,7 @@ final class GroupSession {
     /// the connection closes.
     static let memberBytesMax = 2048
 
-    private(set) var client: GroupClient
+    package private(set) var client: GroupClient
     private var software: ClientSoftware?
     /// Set if classic members use a direct connection, and might rejoin after NOT_COORDINATOR.
     var relay: MemberRelay?
@@ -88,7 +88,7 @@ extension Request {
     var memoryOwner: String { context.principal == .anonymous ? "\(context.principal) at \(connection.address)" : "\(context.principal)" }
 
     /// The connection's session, created on first use.
-    var groupSession: GroupSession {
+    package var groupSession: GroupSession {
         if let session = connection.groupSession {
             session.note(clientID: clientID, connection.clientSoftware)
             return session

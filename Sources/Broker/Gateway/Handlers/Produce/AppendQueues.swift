@@ -16,7 +16,7 @@ package final class AppendQueues: CorePart {
         let proceed: () -> Void
     }
 
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let engine: any StorageEngine
     private let budget: NodeBudget
     /// Batches are rejected at twice this size. Only forwarded requests that their clients have abandoned can get past the budget so far.
@@ -34,7 +34,7 @@ package final class AppendQueues: CorePart {
         budgetBytes = max(budget.bytesMax, limits.requestBytesInFlightMax, limits.frameBytesMax)
     }
 
-    static func part(of core: GatewayCore) -> AppendQueues { core.appendQueues }
+    package static func part(of core: GatewayCore) -> AppendQueues { core.appendQueues }
 
     /// Appends a batch after those that are waiting for its partition.
     /// - Parameter deadline: a batch that still waits then is rejected, and never written.

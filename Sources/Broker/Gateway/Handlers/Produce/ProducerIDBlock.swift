@@ -1,6 +1,6 @@
 import ClusterMetadata
 import Environment
-import KafkaProtocol
+package import KafkaProtocol
 
 /// The producer ids that this core may assign. The controller allocates them in blocks (KIP-98), so most requests need no log entry. The
 /// rest of a block is never used after a restart.
@@ -36,7 +36,7 @@ package final class ProducerIDBlock {
         (self.controllerClient, self.clock, self.node, self.mutant) = (controllerClient, clock, node, mutant)
     }
 
-    func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
+    package func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
         discardBlockWithoutBase()
         if let id = ids.popFirst() { return done(.success(id)) }
         waiting.append(done)

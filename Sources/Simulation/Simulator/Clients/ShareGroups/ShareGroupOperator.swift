@@ -6,6 +6,7 @@ import Node
 import PeerCalls
 import Replication
 import ShareDelivery
+import ShareGroups
 import Synchronization
 
 /// Redrives the records of a share group, resets it, and turns its order per key off and on, all while its workers run.

@@ -6,6 +6,7 @@ import KafkaRecords
 import Node
 import Replication
 import ShareDelivery
+import ShareGroups
 import Storage
 
 /// Runs two share groups on a topic of their own, one of them with order per key. Both have a back-off and dead letters. It also produces

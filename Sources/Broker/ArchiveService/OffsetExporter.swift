@@ -1,0 +1,296 @@
+import ArchiveFormat
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import NIOCore
+import Node
+import Raft
+import Replication
+import Storage
+import TieredStorage
+
+/// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
+/// its content changes. Each shard's `OffsetFileIndex` records which files should exist, and an audit writes missing ones again.
+///
+/// Files of groups that this cluster does not know are kept, because an earlier cluster may have left them for this one. The file of a
+/// group that was deleted just as its coordinator failed is therefore kept too.
+final class OffsetExporter: CoreService {
+    /// What the store has for a group.
+    private enum Copy: Equatable, Sendable {
+        /// An earlier leader may have written a file.
+        case unknown
+        /// The hash of the file's content.
+        case written(Int)
+    }
+
+    /// A shard that this core leads.
+    private struct Shard {
+        let term: Term
+        /// By file name. Groups without a file have no entry.
+        var copies: [String: Copy]
+        /// Whether the index may lack a file.
+        var isIndexOutdated = false
+    }
+
+    private struct Export: Sendable {
+        let shard: RaftGroupID
+        let term: Term
+        let file: OffsetFile
+        var copy: Copy?
+    }
+
+    /// How often it looks for new leaderships and topics, and the least time between two rounds.
+    private static let interval: Duration = .seconds(2)
+    /// The longest time between two rounds, also after a failure.
+    private static let roundIntervalMax: Duration = .seconds(60)
+    /// Groups in one job.
+    private static let filesMax = 100
+    /// Consecutive failures from which the health verdict shows the cause.
+    private static let failuresReported = 3
+
+    private let context: CoreContext
+    private let status: ArchiveStanding
+    private let archive: OwnedArchive
+    private let participant: Int
+    private var next = Instant.origin
+    private var nextRound = Instant.origin
+    private var isWriting = false
+    private var pause = RetryPause(OffsetExporter.interval * 2...OffsetExporter.roundIntervalMax)
+    private var shards: [RaftGroupID: Shard] = [:]
+    /// The topics whose readers get a file; nil after the metadata has changed.
+    private var archived: Set<String>?
+    /// The topics for which the groups were last examined. Empty while the cluster does not own the archive.
+    private var examined: Set<String> = []
+    /// The groups that the current round has yet to look at.
+    private var round: ArraySlice<(shard: RaftGroupID, group: String)> = []
+    /// The latest flush for which a round has begun.
+    private var flushSerial = 0
+    /// The owner epoch under which ``shards`` were written; nil while the cluster keeps no indexes.
+    private var ownerEpoch: UInt32?
+    /// A round that ends from then on checks that the files exist.
+    private var nextAudit: Instant
+    private var isLossReported = false
+
+    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+        (self.context, self.status, archive) = (context, status, store)
+        nextAudit = context.environment.clock.now + context.limits.archive.auditInterval
+        participant = status.flushes.addParticipant()
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { archived = nil }
+
+    private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
+
+    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.hasCaughtUp && !archive.standing.isBarred }
+
+    func turn(at now: Instant) -> Instant? {
+        let serial = status.flushes.serial(at: now)
+        guard now >= next || serial ?? 0 > flushSerial && !isWriting else { return next }
+        next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
+        if !isWriting {
+            noteShardsAndTopics()
+            if serial ?? 0 > flushSerial { nextAudit = now }
+            if serial ?? 0 > flushSerial || now >= nextRound { beginRound(at: now) }
+            flushSerial = max(flushSerial, serial ?? 0)
+        }
+        if serial != nil {
+            // While the cluster is claiming the archive, the round has to wait for the outcome.
+            let isClaiming = !mayWrite && archived?.isEmpty == false && status.obstacle == nil
+            let progress = ArchiveFlushes.Progress(
+                waiting: isWriting || isClaiming ? 1 : 0, failing: !isWriting && pause.failures > 0 ? 1 : 0)
+            status.flushes.note(progress, serial: flushSerial, from: participant)
+        }
+        return next
+    }
+
+    /// Has all groups of a shard examined if this core has just begun to lead it, or if another topic is archived.
+    private func noteShardsAndTopics() {
+        let topics = archived ?? Set(context.gateway.metadata.topics.values.filter(\.writesToArchive).map(\.name))
+        archived = topics
+        let wanted = mayWrite ? topics : []
+        let hasNewTopic = !wanted.isSubset(of: examined)
+        examined = wanted
+        var epoch: UInt32?
+        if usesManifest, case .owned(let owned) = archive.standing { epoch = owned }
+        if epoch != ownerEpoch { (ownerEpoch, shards) = (epoch, [:]) }
+        var led: [RaftGroupID: Shard] = [:]
+        for shard in context.gateway.coordinators.all where shard.isLeading {
+            let known = shards[shard.group].flatMap { $0.term == shard.replica.term ? $0 : nil }
+            var state = known ?? Shard(term: shard.replica.term, copies: [:])
+            if known == nil || hasNewTopic {
+                for (name, group) in shard.image.groups.inOrder where !group.offsets.isEmpty && !wanted.isEmpty {
+                    let file = OffsetFile(group: name, offsets: group.offsets).name
+                    if state.copies[file] == nil { state.copies[file] = .unknown }
+                    shard.logic.offsets.copyAgain(name)
+                }
+                nextRound = .origin
+            }
+            led[shard.group] = state
+        }
+        shards = led
+    }
+
+    private func beginRound(at now: Instant) {
+        let pause = context.limits.archive.delayMax / 10
+        nextRound = now + min(max(pause, Self.interval), Self.roundIntervalMax)
+        for shard in context.gateway.coordinators.all where shard.isLeading {
+            round += shard.logic.offsets.takeUncopied(atMost: .max, shard.image).map { (shard.group, $0.group) }
+        }
+        writeNext()
+    }
+
+    /// The next groups of the round that may need a request, with their current offsets.
+    private func takeExports() -> [Export] {
+        var exports: [Export] = []
+        while exports.count < Self.filesMax, let (id, group) = round.popFirst() {
+            guard let shard = context.gateway.coordinators[id], shard.isLeading, let term = shards[id]?.term else { continue }
+            let offsets = shard.image.groups[group]?.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog) ?? OffsetTable()
+            let isWanted = offsets.topics.contains { examined.contains($0.name) }
+            let file = OffsetFile(group: group, offsets: isWanted ? offsets : OffsetTable())
+            let copy = shards[id]?.copies[file.name]
+            // A group that reads only other topics is not worth a request, unless it is known to have a file.
+            let isToBeRemoved = mayWrite && copy != nil && (copy != .unknown || offsets.isEmpty)
+            if isWanted || isToBeRemoved {
+                exports.append(Export(shard: id, term: term, file: file, copy: copy))
+            } else {
+                shards[id]?.copies[file.name] = nil
+            }
+        }
+        if round.isEmpty { round = [] }
+        return exports
+    }
+
+    private func writeNext() {
+        let exports = takeExports()
+        guard !exports.isEmpty else { return updateIndexes() }
+        let store = archive
+        isWriting = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [ownerEpoch] environment in
+            Self.write(exports, ownerEpoch: ownerEpoch, at: environment.clock.wallTime, to: store)
+        } done: { [weak self] (result: (done: [Export], failure: String?)) in
+            guard let self else { return }
+            isWriting = false
+            for export in result.done where shards[export.shard]?.term == export.term {
+                if export.copy != nil, shards[export.shard]?.copies[export.file.name] ?? .unknown == .unknown {
+                    shards[export.shard]?.isIndexOutdated = true
+                }
+                shards[export.shard]?.copies[export.file.name] = export.copy
+            }
+            if let failure = result.failure {
+                retry(exports[result.done.count...], after: failure)
+            } else {
+                writeNext()
+            }
+        }
+    }
+
+    /// Ends a round: adds the new files to their shards' indexes, and checks that all files exist if an audit is due.
+    private func updateIndexes() {
+        let now = context.environment.clock.now
+        let isAudit = now >= nextAudit
+        let due = shards.filter { $0.value.isIndexOutdated || isAudit && !$0.value.copies.isEmpty }.sorted { $0.key < $1.key }
+        let following = isAudit ? now + context.limits.archive.auditInterval : nextAudit
+        guard let ownerEpoch, !due.isEmpty else {
+            nextAudit = following
+            return succeed()
+        }
+        let indexes = due.map { (OffsetFileIndex(shard: $0.key.rawValue, ownerEpoch: ownerEpoch), $0.value.copies) }
+        let (ids, store) = (due.map(\.key), archive)
+        isWriting = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Result<[[String]], any Error> in
+            Result {
+                let (listed, time) = (isAudit ? Set(try store.names(OffsetFile.prefix)) : nil, environment.clock.wallTime)
+                return try store.mapConcurrently(indexes) { index, copies in
+                    try index.add(Set(copies.filter { $0.value != .unknown }.keys), checking: listed, at: time, in: store)
+                }
+            }
+        } done: { [weak self] (result: Result<[[String]], any Error>) in
+            guard let self else { return }
+            isWriting = false
+            switch result {
+            case .failure(let error): retry([], after: "\(error)")
+            case .success(let missing):
+                nextAudit = following
+                for id in ids { shards[id]?.isIndexOutdated = false }
+                if missing.allSatisfy(\.isEmpty) { succeed() } else { writeAgain(Array(zip(ids, missing))) }
+            }
+        }
+    }
+
+    /// Reports files that the store has lost, until a round has replaced them.
+    private func writeAgain(_ missing: [(RaftGroupID, [String])]) {
+        for (id, names) in missing where !names.isEmpty {
+            guard let shard = context.gateway.coordinators[id] else { continue }
+            for name in names { shards[id]?.copies[name] = .unknown }
+            let files = Set(names)
+            for (name, group) in shard.image.groups.inOrder where files.contains(OffsetFile(group: name, offsets: group.offsets).name) {
+                shard.logic.offsets.copyAgain(name)
+            }
+        }
+        let names = missing.flatMap(\.1)
+        let text = "the archive lacks \(names.count) offset file\(names.count == 1 ? "" : "s"), beginning with \(names.first ?? "")"
+        context.environment.log(.error, text)
+        let remedy = "the node writes them again: run `martlet archive flush` to see why that fails, and find out what deleted them"
+        context.problems.set(problemKey, NodeProblem(.archiveIncomplete, text, remedy: remedy))
+        isLossReported = true
+        beginRound(at: context.environment.clock.now)
+    }
+
+    private var problemKey: String { "offset files \(context.index)" }
+
+    private func succeed() {
+        if pause.failures >= Self.failuresReported { status.note(trouble: nil, of: problemKey) }
+        if isLossReported { context.problems.set(problemKey, nil) }
+        isLossReported = false
+        pause.reset()
+    }
+
+    private func retry(_ exports: ArraySlice<Export>, after failure: String) {
+        // A request that seemed to fail may have taken effect.
+        if let first = exports.first { shards[first.shard]?.copies[first.file.name] = .unknown }
+        let left: [(shard: RaftGroupID, group: String)] = exports.map { ($0.shard, $0.file.group) } + round
+        // If a shard has another leader by now, that leader copies all groups anyway.
+        for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
+        round = []
+        let text = "committed offsets cannot be copied into the archive: \(failure)"
+        if pause.failures == 0 { context.environment.log(.warning, text) }
+        nextRound = context.environment.clock.now + pause.failed()
+        if pause.failures >= Self.failuresReported { status.note(trouble: text, of: problemKey) }
+    }
+
+    /// Blocks.
+    /// - Returns: the exports before the first failure, with what the store has now.
+    private static func write(
+        _ exports: [Export], ownerEpoch: UInt32?, at now: WallTime, to store: any ObjectStore
+    ) -> (done: [Export], failure: String?) {
+        if let ownerEpoch {
+            let removed = Dictionary(grouping: exports.filter(\.file.offsets.isEmpty), by: \.shard).sorted { $0.key < $1.key }
+            do {
+                _ = try store.mapConcurrently(removed.map { ($0.key.rawValue, $0.value.map(\.file.name)) }) { shard, names in
+                    try OffsetFileIndex(shard: shard, ownerEpoch: ownerEpoch).remove(names, at: now, in: store)
+                }
+            } catch {
+                return ([], "\(error)")
+            }
+        }
+        var done: [Export] = []
+        for var export in exports {
+            let content = export.file.content
+            let copy: Copy? = export.file.offsets.isEmpty ? nil : .written(content.hashValue)
+            do throws(ObjectStoreError) {
+                if copy == nil {
+                    try store.remove(export.file.name)
+                } else if copy != export.copy {
+                    try store.replace(export.file.name, content)
+                }
+            } catch {
+                return (done, "\(error)")
+            }
+            export.copy = copy
+            done.append(export)
+        }
+        return (done, nil)
+    }
+}

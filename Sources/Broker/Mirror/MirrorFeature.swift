@@ -1,0 +1,61 @@
+import ClusterMetadata
+package import Gateway
+package import Node
+import Raft
+import Storage
+
+/// Copies the partitions of mirrored topics.
+package struct MirrorFeature: NodeFeature {
+    private let rates = MirrorRates()
+
+    package init(_ localNode: LocalNode) {}
+
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates)] }
+}
+
+/// Creates a core's ``MirrorHost`` when the cluster first has a mirrored topic.
+private final class MirrorStarter: CoreObserver {
+    private let context: CoreContext
+    private let rates: MirrorRates
+    private(set) var host: MirrorHost?
+
+    init(_ context: CoreContext, rates: MirrorRates) {
+        self.context = context
+        self.rates = rates
+        context.engine.observeMirrorRoles { [unowned self] in start().roleChanged($0) }
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        (delta.topicsMirrored.isEmpty ? host : start())?.metadataChanged(delta)
+    }
+
+    func firstTerm(of topic: TopicRecord, in image: MetadataImage) -> Term? {
+        image.mirrors[topic.id].map { Term(UInt64(MirrorHost.firstEpoch(of: $0))) }
+    }
+
+    var metrics: (any Sendable)? { host.map { MirrorCoreMetrics(partitions: $0.reports, traffic: $0.traffic) } }
+
+    private func start() -> MirrorHost {
+        if let host { return host }
+        let started = MirrorHost(
+            node: context.nodeID, gateway: context.gateway, engine: context.engine, connector: context.configuration.sourceConnector,
+            rates: rates, pacing: context.configuration.mirrorPacing, limits: context.limits)
+        host = started
+        return started
+    }
+}
+
+private struct MirrorCoreMetrics {
+    var partitions: [MirroredPartitionReport]
+    var traffic: [String: MirrorTraffic]
+}
+
+extension CoreReport {
+    package var mirrors: [MirroredPartitionReport] { metrics(MirrorCoreMetrics.self)?.partitions ?? [] }
+    package var mirrorTraffic: [String: MirrorTraffic] { metrics(MirrorCoreMetrics.self)?.traffic ?? [:] }
+}
+
+extension NodeCore {
+    /// Nil until the cluster has a mirrored topic.
+    package var mirrors: MirrorHost? { service(MirrorStarter.self).host }
+}

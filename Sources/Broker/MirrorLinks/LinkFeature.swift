@@ -1,0 +1,74 @@
+import ClusterMetadata
+package import Gateway
+import Mirror
+package import Node
+package import PeerCalls
+import Replication
+
+/// Links to other clusters. It needs ``MirrorFeature``, which copies their records.
+package struct LinkFeature: NodeFeature {
+    package init(_ localNode: LocalNode) {}
+
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [context.isHome ? LinkStarter(context) : nil] }
+
+    package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
+        table.add(MirrorAdminCall.self) { call, _, respond in
+            let refusal = MirrorReply(.unsupportedVersion, "the controller cannot connect to other clusters")
+            cores.home.post { if let links = $0.startLinks() { links.perform(call, respond: respond) } else { respond(refusal) } }
+        }
+        table.add(GroupArrivalCall.self) { call, _, respond in
+            cores.home.post { if let links = $0.startLinks() { links.admit(call, respond: respond) } else { respond(false) } }
+        }
+        table.add(LinkGroupsCall.self) { call, _, respond in
+            cores.home.post { if let links = $0.startLinks() { links.describe(call, respond: respond) } else { respond(LinkGroups()) } }
+        }
+        table.add(LowerOffsetsCall.self) { call, _, respond in
+            cores.home.post {
+                if let links = $0.startLinks() { links.lowerOffsets(call, respond: respond) } else { respond(LoweredOffsets()) }
+            }
+        }
+        table.add(AdoptTransactionsCall.self) { call, _, respond in
+            cores.home.post { MirroredTransactionStore.adopt(call, on: $0.gateway, done: respond) }
+        }
+        table.add(PartitionProgressCall.self) { call, _, respond in
+            cores.gather { core, deliver in
+                guard let mirrors = core.mirrors else { return deliver([]) }
+                let reports = call.groups.map(mirrors.reports(of:)) ?? mirrors.reports
+                deliver(reports.filter { $0.link == call.link }.map(PartitionProgress.init))
+            } done: { (progress: [[PartitionProgress]]) in
+                respond(progress.flatMap { $0 })
+            }
+        }
+    }
+}
+
+/// Creates the ``LinkHost`` when the node first needs it. Runs on the home core.
+private final class LinkStarter: CoreObserver {
+    private let context: CoreContext
+    private var host: LinkHost?
+
+    init(_ context: CoreContext) { self.context = context }
+
+    func start() -> LinkHost? {
+        guard host == nil, let connector = context.configuration.sourceConnector else { return host }
+        host = LinkHost(context.gateway, connector: connector, problems: context.problems)
+        return host
+    }
+
+    func coreOpened(_ image: MetadataImage) {
+        if image.mirrors.hasLinks { start()?.metadataChanged() }
+    }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.linksChanged || !delta.topicsMirrored.isEmpty { start()?.metadataChanged() }
+    }
+
+    func becameController(_ image: MetadataImage) {
+        if image.mirrors.hasLinks { context.inbox.post { $0.startLinks()?.becameController() } }
+    }
+}
+
+extension NodeCore {
+    /// Nil if the node cannot connect to other clusters.
+    fileprivate func startLinks() -> LinkHost? { service(LinkStarter.self).start() }
+}

@@ -1,0 +1,38 @@
+package import ClusterMetadata
+package import Raft
+package import Storage
+
+/// A feature's service that also takes part in the work of the node's own services. It implements only the requirements that it needs.
+package protocol CoreObserver: CoreService {
+    /// The core has opened the replicas that it found on disk, and has not had a turn yet.
+    func coreOpened(_ image: MetadataImage)
+
+    /// Called on the home core, during replication's part of the turn.
+    func becameController(_ image: MetadataImage)
+
+    /// The first Raft term of a topic's new partition; nil if any will do. The first feature that has one decides.
+    func firstTerm(of topic: TopicRecord, in image: MetadataImage) -> Term?
+
+    /// Called for each partition in the periodic rounds of retention.
+    func inspect(_ partition: Partition)
+
+    /// Called before the replica of a deleted partition is dropped.
+    func partitionDeleted(_ partition: Partition)
+
+    /// A snapshot for ``CoreReport/metrics(_:)``, which finds it by its type.
+    var metrics: (any Sendable)? { get }
+}
+
+extension CoreObserver {
+    package func coreOpened(_ image: MetadataImage) {}
+
+    package func becameController(_ image: MetadataImage) {}
+
+    package func firstTerm(of topic: TopicRecord, in image: MetadataImage) -> Term? { nil }
+
+    package func inspect(_ partition: Partition) {}
+
+    package func partitionDeleted(_ partition: Partition) {}
+
+    package var metrics: (any Sendable)? { nil }
+}

@@ -1,0 +1,103 @@
+import ClusterMetadata
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaProtocol
+import Node
+
+/// Copies the committed offsets of the groups that this core coordinates to SeaweedFS's Kafka gateway, for the topics that have
+/// `seaweedmq.offsets.enable`.
+final class CommitPublisher: CoreService {
+    /// The pause between two rounds.
+    private static let interval: Duration = .seconds(2)
+
+    private let context: CoreContext
+    private let publisher: any RecordPublisher
+    /// The names of the target topics, by Kafka topic; nil if they may have changed.
+    private var targets: [String: String]?
+    /// nil while a round runs.
+    private var nextRound: Instant? = .origin
+    private var failingSince: Instant?
+
+    init(_ context: CoreContext, publisher: any RecordPublisher) { (self.context, self.publisher) = (context, publisher) }
+
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        let changed = delta.topicsConfigured.union(delta.created.map(\.topic))
+        if targets?.isEmpty == false || changed.contains(where: { image.topic(id: $0).flatMap(Self.target) != nil }) { targets = nil }
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        guard targets?.isEmpty != true, let due = nextRound else { return nil }
+        guard now >= due else { return due }
+        let current = targets ?? Self.findTargets(in: context.gateway.metadata)
+        targets = current
+        let permissions = PublishingPermissions(context: context)
+        let allowed = current.filter { permissions.problem(of: $0.key) == nil }
+        let commits = allowed.isEmpty ? [] : collectCommits(for: allowed)
+        guard !commits.isEmpty else {
+            endRound(failure: nil)
+            return current.isEmpty ? nil : nextRound
+        }
+        nextRound = nil
+        _ = context.gateway.runtime.ask { respond in
+            publisher.copy(commits, done: respond)
+            return {}
+        } done: { [weak self] (failure: String?) in
+            self?.endRound(failure: failure)
+            self?.context.wake()
+        }
+        return nextRound
+    }
+
+    private static func target(of topic: TopicRecord) -> String? {
+        guard TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs) else { return nil }
+        return NamespacedName(TopicConfigs.seaweedmqTopic.value(in: topic.configs))?.name
+    }
+
+    private static func findTargets(in image: MetadataImage) -> [String: String] {
+        var targets: [String: String] = [:]
+        for topic in image.topics.values { targets[topic.name] = target(of: topic) }
+        return targets
+    }
+
+    /// The groups of a mirror still commit at its source, which may be the gateway itself.
+    private func isMirror(_ topic: String) -> Bool {
+        let image = context.gateway.metadata
+        return image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
+    }
+
+    private func collectCommits(for targets: [String: String]) -> [PublishedCommit] {
+        var commits: [PublishedCommit] = []
+        for shard in context.gateway.coordinators.all where shard.isLeading {
+            for (name, group) in shard.image.groups.inOrder where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {
+                for topic in group.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog).topics {
+                    guard let target = targets[topic.name], !isMirror(topic.name) else { continue }
+                    for entry in topic.partitions where entry.offset.offset >= 0 {
+                        var commit = PublishedCommit(group: name, topic: target, partition: entry.partition, offset: entry.offset.offset)
+                        (commit.metadata, commit.committedAt) = (entry.offset.metadata, entry.offset.committedAt.milliseconds)
+                        commits.append(commit)
+                    }
+                }
+            }
+        }
+        return commits
+    }
+
+    private func endRound(failure: String?) {
+        let (now, key) = (context.environment.clock.now, "published commits on core \(context.index)")
+        nextRound = now + Self.interval
+        guard let failure else {
+            if failingSince != nil { context.problems.set(key, nil) }
+            failingSince = nil
+            return
+        }
+        let text = "committed offsets cannot be copied to SeaweedMQ: \(failure)"
+        if failingSince == nil { context.environment.log(.warning, text) }
+        let since = failingSince ?? now
+        failingSince = since
+        guard now - since >= context.limits.seaweedmq.stallMax else { return }
+        let remedy = "check the filer and its gRPC port, or remove the topic's seaweedmq.offsets.enable; copying resumes by itself"
+        context.problems.set(key, NodeProblem(.publishingStalled, text, remedy: remedy))
+    }
+}

@@ -1,0 +1,42 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Node
+import Storage
+
+/// Finds the topics that may not be published, because their `seaweedmq.owner` has lost a permission. Confined to one core.
+struct PublishingPermissions {
+    private let context: CoreContext
+    private var denied: Set<String> = []
+    private var checkedVersion: UInt64?
+
+    init(context: CoreContext) { self.context = context }
+
+    /// Whether the ACLs have changed since the last check. Services get no ``MetadataDelta`` for that.
+    var isOutdated: Bool { context.gateway.accessControl.isEnabled && context.gateway.metadata.aclsVersion != checkedVersion }
+
+    func allows(_ partition: Partition) -> Bool { denied.isEmpty || !denied.contains(partition.settings.topicName) }
+
+    /// Checks the topics against the newest ACLs, and reports the first denial among those that this core leads.
+    mutating func check(_ partitions: [Partition]) {
+        guard context.gateway.accessControl.isEnabled else { return }
+        checkedVersion = context.gateway.metadata.aclsVersion
+        let problems = Set(partitions.map(\.settings.topicName)).sorted().compactMap { topic in problem(of: topic).map { (topic, $0) } }
+        denied = Set(problems.map(\.0))
+        let led = Set(partitions.filter(\.publishing.isActive).map(\.settings.topicName))
+        context.problems.set("denied publishing on core \(context.index)", problems.first { led.contains($0.0) }?.1)
+    }
+
+    /// Checks one topic against the newest ACLs; nil if it may be published.
+    func problem(of topic: String) -> NodeProblem? {
+        guard let configs = context.gateway.metadata.topics[topic]?.configs,
+            let owner = ConfigOwner(TopicConfigs.seaweedmqOwner.value(in: configs)),
+            let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
+            let missing = context.gateway.accessControl.missingPermission(of: owner, toPublish: topic, to: target)
+        else { return nil }
+        let command = "martlet topics alter \(topic) --config seaweedmq.topic=\(target.namespace)/\(target.name)"
+        return NodeProblem(
+            .publishingStalled, "topic \(topic) is not published to SeaweedMQ: \(owner), who configured that, lacks \(missing)",
+            remedy: "grant that permission again, or run `\(command)` as a user who has it")
+    }
+}

@@ -1,0 +1,133 @@
+import KafkaProtocol
+import ArchiveFormat
+import ClusterMetadata
+import Environment
+import Gateway
+import Node
+import SchemaRegistry
+
+/// Creates the registry's topic, polls it, keeps it in tiered storage, and reports the registry's health. Confined to the home core.
+final class RegistryUpkeep {
+    private static let interval: Duration = .seconds(1)
+    /// Longer than an election.
+    private static let troubleMax: Duration = .seconds(10)
+
+    private let context: CoreContext
+    private let log: RegistryLog
+    private let gate: RegistryGate
+    private let follower: RegistryFollower
+    private let writer: RegistryWriter
+    private var isChangingTopic = false
+    private var creationFailure: String?
+
+    init(_ context: CoreContext, gate: RegistryGate, follower: RegistryFollower, writer: RegistryWriter) {
+        (self.context, self.gate, self.follower, self.writer, log) = (context, gate, follower, writer, RegistryLog(context))
+        poll(after: .zero)
+    }
+
+    private var metadata: MetadataImage { context.gateway.metadata }
+
+    var isRestoring: Bool { PendingRestore(in: metadata)?.holds(log.topic) == true }
+
+    /// Why no write is possible, whoever leads.
+    var obstacle: String? { prohibition ?? (log.topic == nil ? creationFailure : nil) }
+
+    private var prohibition: String? {
+        if metadata.featureLevel < FeatureLevel.schemaRegistry {
+            return "it needs feature level \(FeatureLevel.schemaRegistry): upgrade every node"
+        }
+        if log.topic == nil, context.gateway.shared.localNode.lacksArchive(in: metadata) {
+            return "this node cannot look for earlier schemas in the archive: give it the `archive` setting of the other nodes"
+        }
+        return isRestoring ? "a restore from tiered storage has not finished" : nil
+    }
+
+    /// The first write creates the topic. A new cluster thus stays empty, and can be the target of a restore.
+    /// - Returns: whether the topic can be written.
+    func prepareTopic() -> Bool {
+        guard prohibition == nil else { return false }
+        if log.topic == nil, !isChangingTopic { checkArchive() }
+        return log.topic != nil
+    }
+
+    /// An application may reach a new cluster before its restore. A new topic would count from id 1 again, and stand in the restore's way.
+    private func checkArchive() {
+        isChangingTopic = true
+        guard let store = context.environment.archive else { return createTopic() }
+        let (own, isRestored) = ("\(metadata.clusterID)", log.isClusterRestored)
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
+            do {
+                guard let owner = try ArchiveOwner.read(in: store) else { return nil }
+                guard owner.clusterID == own || isRestored else {
+                    return "the archive belongs to another cluster: run `martlet archive restore`, or give this cluster its own prefix"
+                }
+                let topics = try ClusterManifest.read(ownerEpoch: owner.epoch, in: store)?.topics ?? []
+                let isWaiting = topics.contains { $0.name == RegistryTopic.name && $0.isArchived && $0.clusterID != own }
+                return isWaiting
+                    ? "the archive has schemas that are not restored: run `martlet archive restore \(RegistryTopic.name)`" : nil
+            } catch {
+                return "the archive, which may have earlier schemas, cannot be read: \(error)"
+            }
+        } done: { [weak self] (failure: String?) in
+            guard let self else { return }
+            if failure == nil { createTopic() } else { (isChangingTopic, creationFailure) = (false, failure) }
+        }
+    }
+
+    private func createTopic() {
+        let creator = context.gateway.topicCreator
+        creator.createTopics([RegistryTopic.creation(id: creator.newTopicID(), in: metadata, defaults: creator.topicDefaults)]) {
+            [weak self] result in
+            guard let self else { return }
+            (isChangingTopic, creationFailure) = (false, nil)
+            do {
+                for outcome in try result.get() { _ = try outcome.get() }
+            } catch {
+                creationFailure = "its topic cannot be created: \((error as? OperationError)?.message ?? "\(error)")"
+            }
+        }
+    }
+
+    private func poll(after pause: Duration) {
+        let runtime = context.gateway.runtime
+        _ = runtime.setTimer(at: runtime.now + pause) { [weak self] in
+            guard let self else { return }
+            if log.leader == context.nodeID, prohibition == nil {
+                // After a loss, ids are saved up from the time of the marker, so it does not wait for a write.
+                if gate.image.marker?.leader.epoch != follower.epoch { writer.writeBatch() }
+                startArchiving()
+            }
+            follower.refresh()
+            reportHealth()
+            poll(after: Self.interval)
+        }
+    }
+
+    /// For a cluster that got its archive after the topic. An operator's explicit setting stays.
+    private func startArchiving() {
+        guard context.environment.archive != nil, log.topic?.leavesTieringOpen == true, !isChangingTopic else { return }
+        isChangingTopic = true
+        context.gateway.controllerClient.perform { image in
+            MetadataDecision(image.topics[RegistryTopic.name]?.tieringCommands ?? [], ())
+        } done: { [weak self] (_: Result<Void, MetadataError>) in
+            // After a failure, the next poll tries again.
+            self?.isChangingTopic = false
+        }
+    }
+
+    private func reportHealth() {
+        let lasting = follower.trouble.flatMap { context.environment.clock.now - $0.since >= Self.troubleMax ? $0.cause : nil }
+        context.problems.set(
+            "schema registry",
+            lasting.map {
+                NodeProblem(
+                    .registryUnavailable, "the schema registry serves only the schemas that it knows, because \($0)",
+                    remedy: "run `martlet topics describe \(RegistryTopic.name)`, and start the nodes of its replicas")
+            })
+        let (bytes, limit) = (gate.image.byteCount, context.limits.schemaRegistry.bytesMax)
+        let full = NodeProblem(
+            .limitReached, "the schema registry uses \(bytes) of its \(limit) bytes, and rejects new schemas when it is full",
+            remedy: "delete schemas permanently, or raise limits.schema-registry.bytes-max")
+        context.problems.set("schema registry's size", bytes > limit - limit / 20 ? full : nil)
+    }
+}

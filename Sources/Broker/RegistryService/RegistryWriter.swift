@@ -1,0 +1,126 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Node
+import PeerCalls
+import SchemaRegistry
+import Storage
+
+/// Decides the registry's writes while this node leads its topic. Confined to the home core.
+///
+/// One batch is in progress at a time. It is decided on the whole log as of a confirmed epoch, and is appended only in that epoch. No other
+/// record can therefore come between the decision and the append.
+final class RegistryWriter {
+    private struct Write: Sendable {
+        var request: RegistryRequest
+        var access: RegistryAccess
+        var deadline: Instant
+        /// Gets nil if nothing was written, and another node may lead.
+        var respond: @Sendable (RegistryResponse?) -> Void
+    }
+
+    /// A write that has waited this long is dropped, before its sender gives up.
+    static let queueTimeMax: Duration = .seconds(15)
+
+    private let context: CoreContext
+    private let log: RegistryLog
+    private let gate: RegistryGate
+    private let follower: RegistryFollower
+    /// The senders' ``RegistryGate`` limits its length.
+    private var queue: [Write] = []
+    private var isWriting = false
+
+    init(_ context: CoreContext, gate: RegistryGate, follower: RegistryFollower) {
+        (self.context, self.gate, self.follower, log) = (context, gate, follower, RegistryLog(context))
+    }
+
+    private var runtime: CoreRuntime { context.gateway.runtime }
+
+    func submit(_ request: RegistryRequest, from caller: RegistryCaller, respond: @escaping @Sendable (RegistryResponse?) -> Void) {
+        queue.append(Write(request: request, access: gate.access(of: caller), deadline: runtime.now + Self.queueTimeMax, respond: respond))
+        writeBatch()
+    }
+
+    /// With no write waiting, it commits only the leader's marker.
+    func writeBatch() {
+        guard !isWriting else { return }
+        let (now, waiting) = (runtime.now, queue)
+        let writes = waiting.filter { $0.deadline > now }
+        (queue, isWriting) = ([], true)
+        for write in waiting where write.deadline <= now {
+            write.respond(RegistryResponse(.timeout, "Too many writes are waiting for the registry's leader. Nothing was changed: retry"))
+        }
+        guard log.leader == context.nodeID else { return finish(writes.map { ($0, nil) }) }
+        follower.catchUp(until: now + context.limits.schemaRegistry.waitMax) { [weak self] outcome in
+            guard let self else { return }
+            guard case .current(let group, let epoch) = outcome else { return finish(writes.map { ($0, nil) }) }
+            decide(writes, for: group, in: epoch)
+        }
+    }
+
+    private func decide(_ writes: [Write], for group: RaftGroupID, in epoch: Int32) {
+        let (image, parser) = (gate.image, gate.parser)
+        let isRestored = image.marker == nil && log.isClusterRestored
+        let level = context.gateway.metadata.featureLevel
+        runtime.runOnLane(log.lane) { environment in
+            var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: isRestored, parser: parser, clock: environment.clock)
+            batch.issuesConfluentGUIDs = level >= FeatureLevel.confluentGUIDs
+            var responses: [RegistryResponse?] = []
+            for write in writes {
+                responses.append(batch.isFull && !responses.isEmpty ? nil : batch.add(write.request, access: write.access))
+            }
+            let time = batch.time.milliseconds
+            let appends = batch.encoded().map {
+                AppendBatch(bytes: $0.bytes, recordCount: $0.recordCount, maxTimestamp: time, currentLeaderEpoch: epoch)
+            }
+            return (responses, appends, batch.image.marker?.idFloor ?? 0)
+        } done: { [weak self] (responses: [RegistryResponse?], appends: [AppendBatch], idFloor: Int32) in
+            guard let self else { return }
+            queue.insert(contentsOf: zip(writes, responses).filter { $1 == nil }.map(\.0), at: 0)
+            let decided = zip(writes, responses).filter { $1 != nil }
+            commit(appends, to: group, of: decided, skippingTo: idFloor > image.marker?.idFloor ?? 0 ? idFloor : nil)
+        }
+    }
+
+    /// Appends each batch after the previous one is committed.
+    private func commit(_ batches: [AppendBatch], to group: RaftGroupID, of decided: [(Write, RegistryResponse?)], skippingTo id: Int32?) {
+        guard let batch = batches.first else { return finish(decided) }
+        log.append(batch, to: group) { [weak self] result in
+            guard let self else { return }
+            if case .failure(let error) = result { return finish(decided.map { ($0.0, Self.response(to: $0.0.request, after: error)) }) }
+            guard batches.count == 1 else { return commit(Array(batches.dropFirst()), to: group, of: decided, skippingTo: id) }
+            if let id {
+                context.environment.log(
+                    .warning, "the schema registry may have lost its newest schemas in a restore or a recovery: new ids continue from \(id)"
+                )
+            }
+            for node in Set(context.liveCluster.living + [context.nodeID]).sorted() {
+                context.peerClient.notify(node, of: RegistryChangeReport(group: group))
+            }
+            finish(decided)
+        }
+    }
+
+    private static func response(to request: RegistryRequest, after error: StorageError) -> RegistryResponse? {
+        switch error {
+        case .notLeader, .fencedLeaderEpoch, .unknownLeaderEpoch, .noMajority, .overloaded: nil
+        case .outcomeUnknown: request.isRepeatable ? nil : .outcomeUnknown
+        case .diskFull: RegistryResponse(.store, "The disk of the registry's leader is full")
+        default: RegistryResponse(.store, "The registry's topic cannot be written: \(error.cause)")
+        }
+    }
+
+    private func finish(_ decided: [(Write, RegistryResponse?)]) {
+        for (write, response) in decided { write.respond(response) }
+        // If no write was decided, those in the queue wait for the next id.
+        let pause: Duration = decided.isEmpty && !queue.isEmpty ? .milliseconds(LeaderMarker.millisecondsPerID / 5) : .zero
+        _ = runtime.setTimer(at: runtime.now + pause) { [weak self] in
+            self?.isWriting = false
+            if self?.queue.isEmpty == false { self?.writeBatch() }
+        }
+    }
+}
+
+extension RegistryResponse {
+    static let outcomeUnknown = RegistryResponse(.forwarding, "The registry's leader has failed. The change may or may not have been made")
+}

@@ -1,0 +1,163 @@
+import ClusterMetadata
+package import Environment
+package import Gateway
+import KafkaProtocol
+package import PeerCalls
+import RecordLog
+import Replication
+package import ShareDelivery
+import Storage
+
+/// The share groups in the partitions that one core leads. Confined to its core.
+package final class ShareLeaders: CorePart {
+    package let runtime: CoreRuntime
+    let localNode: LocalNode
+    let cluster: ClusterState
+    let engine: any StorageEngine
+    let budget: ShareBudget
+    let rejections: LimitRejections
+    let deadLetterTargets: DeadLetterTargets
+
+    private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
+
+    init(
+        runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine, budget: ShareBudget,
+        rejections: LimitRejections, deadLetterTargets: DeadLetterTargets
+    ) {
+        (self.runtime, self.localNode, self.cluster, self.engine) = (runtime, localNode, cluster, engine)
+        (self.budget, self.rejections, self.deadLetterTargets) = (budget, rejections, deadLetterTargets)
+        engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
+        engine.observeShareRoles { [weak self] partition in
+            self?.stopLeaders(of: partition) { _ in true }
+            self?.reconcile(partition)
+        }
+    }
+
+    package static func part(of core: GatewayCore) -> ShareLeaders { core.shareLeaders }
+
+    package var operations: ShareStateServer { ShareStateServer(host: self) }
+    package var deadLetterSearch: DeadLetterSearch { DeadLetterSearch(host: self) }
+
+    subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? { byPartition[partition]?[group] }
+
+    /// Why ``subscript(_:_:)`` has returned nil.
+    /// - Parameter code: for a group without state. Kafka's code depends on the API.
+    func absence(in partition: RaftGroupID, code: ErrorCode) -> ShareFailure {
+        engine.shares(of: partition) == nil ? .notLeader : ShareFailure(code, ShareFailure.noStateMessage)
+    }
+
+    /// Starts and stops leaders, so that there is one for each committed state. Call it when a state was created, replaced or deleted.
+    func reconcile(_ partition: RaftGroupID) {
+        guard let shares = engine.shares(of: partition) else { return }
+        stopLeaders(of: partition) { $0.epoch != shares.table[$0.group]?.epoch }
+        for group in shares.table.groups where self[group, partition] == nil {
+            guard let state = shares.table[group] else { continue }
+            let leader = SharePartitionLeader(group, state, in: shares, id: partition, host: self)
+            byPartition[partition, default: [:]][group] = leader
+            leader.schedule()
+        }
+    }
+
+    /// For a change of the state that the leader's dispatcher has not planned.
+    func restartLeader(of group: Name, in partition: RaftGroupID) {
+        stopLeaders(of: partition) { $0.group == group }
+        reconcile(partition)
+    }
+
+    private func stopLeaders(of partition: RaftGroupID, where isOver: (SharePartitionLeader) -> Bool) {
+        let over = (byPartition[partition] ?? [:]).values.filter(isOver).sorted { $0.group < $1.group }
+        for leader in over { byPartition[partition]?[leader.group] = nil }
+        if byPartition[partition]?.isEmpty ?? false { byPartition[partition] = nil }
+        for leader in over { leader.stop() }
+    }
+
+    // MARK: - Requests of members
+
+    /// - Parameters:
+    ///   - position: identifies the partition in the reports to the fetch.
+    ///   - isConfirmed: whether the partition has committed acknowledgements of the same request, which proves its leadership.
+    func add(_ claim: ShareClaim, to partition: RaftGroupID, position: Int, isConfirmed: Bool) {
+        guard let leader = self[claim.group, partition] else {
+            return report(.failed(absence(in: partition, code: .unknownServerError)), to: claim, at: position)
+        }
+        leader.add(claim, position: position, isConfirmed: isConfirmed)
+    }
+
+    func report(_ report: ShareClaim.Report, to claim: ShareClaim, at position: Int) {
+        let (core, fetch) = claim.home
+        post(to: core) { $0.receiveReport(fetch, position, report) }
+    }
+
+    /// Passes a report to one of this core's fetches. ``ShareRequests`` sets it.
+    var receiveReport: (_ fetch: UInt64, _ position: Int, ShareClaim.Report) -> Void = { _, _, _ in }
+
+    /// Frees the records of a session on all cores. A session may hold records of partitions that it no longer fetches.
+    func release(session: UInt64, of group: Name) {
+        for core in 0..<localNode.coreCount {
+            post(to: core) { owner in
+                for leader in owner.byPartition.values.compactMap({ $0[group] }).sorted(by: { $0.id < $1.id }) {
+                    leader.release(session: session)
+                }
+            }
+        }
+    }
+
+    // MARK: - Reports
+
+    /// Has the partition's groups report the unfinished records that its log has lost. Call it regularly.
+    package func noticeDeletedRecords(in partition: RaftGroupID) {
+        for leader in (byPartition[partition] ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.noticeDeletedRecords() }
+    }
+
+    /// nil unless this core leads all the partitions.
+    package func states(in partitions: [RaftGroupID]) -> [(start: ShareStart, state: DeliveryState)]? {
+        var starts: [(start: ShareStart, state: DeliveryState)] = []
+        for partition in partitions {
+            guard let table = engine.shares(of: partition)?.table else { return nil }
+            for group in table.groups {
+                guard let state = table[group], state.hasStarted else { continue }
+                starts.append((ShareStart(group: group.text, partition: partition, offset: state.startOffset), state))
+            }
+        }
+        return starts
+    }
+
+    package func checkInvariants(in partition: RaftGroupID, _ audit: inout InvariantAudit) {
+        for leader in (byPartition[partition] ?? [:]).values {
+            guard let state = engine.shares(of: partition)?.table[leader.group], state.epoch == leader.epoch else { continue }
+            DeliveryInvariants.check(state, leader.dispatcher, &audit)
+        }
+    }
+
+    /// In no order.
+    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map { report(of: $0) } }
+
+    private func report(of leader: SharePartitionLeader) -> SharePartitionReport {
+        let (figures, oldest) = leader.describe(from: 0, rangesMax: 0, maySearch: false)
+        let now = runtime.environment.clock.wallTime.milliseconds
+        return SharePartitionReport(
+            group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
+            oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
+            deleted: leader.deletions.total, bytes: leader.charge.bytes)
+    }
+}
+
+/// The metrics of one share group in one partition.
+package struct SharePartitionReport: Sendable {
+    package var group: String
+    package var topic: String
+    package var partition: Int32
+    package var figures: ShareStateResult
+    /// nil if all records are finished.
+    package var oldestAge: Duration?
+    /// Since this node became the leader.
+    package var tally: DeliveryTally
+    /// The unfinished records that retention or DeleteRecords has removed in that time.
+    package var deleted: Int64
+    package var bytes: Int
+}
+
+extension RecordTimeLookup {
+    /// nil if there is no record, or it has no timestamp. Blocks if a search is needed.
+    func timestamp() -> Int64? { time().flatMap { $0 == .onlyMarkers || $0.milliseconds < 0 ? nil : $0.milliseconds } }
+}

@@ -1,0 +1,400 @@
+import ClusterMetadata
+import DequeModule
+import Environment
+import Gateway
+import KafkaProtocol
+import Raft
+import RecordLog
+import Replication
+import ShareDelivery
+import Storage
+
+/// Hosts the `Dispatcher` of one share group in one partition: reads its records, proposes its changes, and serves the waiting fetches.
+/// It lives until the leadership ends or the state is replaced. Confined to the partition's core.
+///
+/// Every event only schedules ``run()``, which does all work that has become possible.
+final class SharePartitionLeader {
+    private struct Waiter {
+        var claim: ShareClaim
+        var position: Int
+        /// The last entry when the fetch arrived.
+        var since: LogIndex
+    }
+
+    let group: Name
+    let id: RaftGroupID
+    let epoch: Int64
+    let partition: PartitionShares
+    let reader: ShareLogReader
+    private(set) var settings: ShareDeliverySettings
+    private(set) var dispatcher: Dispatcher
+    private(set) var isStopped = false
+
+    private unowned let host: ShareLeaders
+    private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
+    private lazy var stalls = ShareStallReporter(self, host: host)
+    private(set) lazy var backlogWatchers = BacklogWatchers(self)
+    private var windows = WindowCache()
+    private let cutter: BatchCutter
+    private var waiters = Deque<Waiter>()
+    /// The waiters that have not been told yet that there is nothing for them.
+    private var newcomers: [Waiter] = []
+    private var purgeAt = 64
+    private var settingsVersion: UInt64
+    private var isScheduled = false
+    /// Whether records, or the start offset, are being looked up.
+    private var isReading = false
+    /// While a read from tiered storage is slow or has failed, the records there are skipped, so that local ones do not wait.
+    private var postponed: (below: Int64, until: Instant)?
+    /// With order per key: keys are read until this many records are ready, even while the worker that wanted them is busy.
+    private var readAhead = 0
+    private var isTrimming = false
+    private var timer: (id: Timers.ID, at: Instant)?
+    private var dataWait: UInt64?
+    private(set) lazy var charge = ShareBudget.Charge(for: group, to: host.budget)
+    private(set) lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
+    private var confirmations: [UInt64: (Bool) -> Void] = [:]
+    private var lastConfirmation: UInt64 = 0
+
+    private static let changesPerEntry = 10000
+    /// How long local records wait for a first delivery from tiered storage, so that a healthy archive keeps a backlog in order.
+    private static let archivePatience: Duration = .seconds(2)
+    private static let archiveErrorPause: Duration = .seconds(5)
+    private static let retryPause: Duration = .milliseconds(50)
+    /// A group may have this much state, and queue this many records by key, even beyond its share of the budget.
+    private static let little = (bytes: 64 << 10, keyedRecords: 2048)
+
+    init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
+        (self.group, self.id, epoch, self.partition, self.host) = (group, id, state.epoch, partition, host)
+        reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
+        cutter = BatchCutter(runtime: host.runtime)
+        settingsVersion = host.cluster.metadata.version
+        settings = ShareDeliverySettings(of: group, in: host.cluster)
+        let environment = host.runtime.environment
+        dispatcher = Dispatcher(
+            state, rules: settings.rules, keyedMax: host.localNode.limits.shares.orderedRecordsMax,
+            random: environment.random(for: "retry jitter"), at: DeliveryTime(environment.clock.now, environment.clock.wallTime))
+    }
+
+    var state: DeliveryState {
+        guard let state = partition.table[group] else { violated("a share group's leader must stop when its state is deleted") }
+        return state
+    }
+
+    /// For log lines and problems.
+    var name: String { "share group \(group.text.prefix(bytesMax: 256).debugDescription) in \(partition.topic)-\(partition.index)" }
+
+    private var time: DeliveryTime { DeliveryTime(host.runtime.now, host.runtime.environment.clock.wallTime) }
+
+    func stop() {
+        isStopped = true
+        if let timer { host.runtime.cancelTimer(timer.id) }
+        if let dataWait { host.engine.cancelWait(dataWait, in: id) }
+        charge.end()
+        deadLetters.noteSuccess()
+        deletions.endProblem()
+        stalls.endProblem()
+        backlogWatchers.notifyAll()
+        failWaiters(.notLeader)
+        for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
+    }
+
+    // MARK: - Events
+
+    func schedule() {
+        guard !isScheduled else { return }
+        isScheduled = true
+        host.runtime.inbox.post { [group, id] in $0.shareLeaders[group, id]?.run() }
+    }
+
+    func add(_ claim: ShareClaim, position: Int, isConfirmed: Bool) {
+        if waiters.count >= purgeAt {
+            waiters.removeAll { $0.claim.allowance == nil }
+            newcomers.removeAll { $0.claim.allowance == nil }
+            purgeAt = 2 * waiters.count + 64
+        }
+        let waiter = Waiter(claim: claim, position: position, since: isConfirmed ? .zero : partition.lastEntry)
+        waiters.append(waiter)
+        newcomers.append(waiter)
+        schedule()
+    }
+
+    /// - Parameter done: gets nil once the acknowledgements are committed.
+    func acknowledge(_ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, done: @escaping (ShareFailure?) -> Void) {
+        guard acknowledgements.allSatisfy({ $0.offsets.upperBound <= partition.offsets.upperBound }) else {
+            return done(ShareFailure(.invalidRequest, "An acknowledged offset is past the end of the partition"))
+        }
+        refreshSettings()
+        do throws(AcknowledgementError) {
+            execute(try dispatcher.plan(acknowledgements, by: holder, state, at: time), done: done)
+        } catch {
+            let message =
+                switch error {
+                case .notAcquired(let offset):
+                    "The member does not hold offset \(offset): its lock has expired, or the partition's leader has changed"
+                case .renewalDisabled: "The group does not allow renewals: see \(ShareDeliveryConfigs.renewEnable.name)"
+                }
+            done(ShareFailure(.invalidRecordState, message))
+        }
+    }
+
+    /// - Parameter done: gets nil if the plan has taken effect, and this node has proved that it leads.
+    func execute(_ plan: Dispatcher.Plan, done: @escaping (ShareFailure?) -> Void) {
+        let respond = { (isDone: Bool) in done(isDone ? nil : .notLeader) }
+        if !plan.changes.isEmpty, let error = propose(.change(plan.changes), done: respond) {
+            return done(ShareFailure(ErrorCode(error, to: .shareAcknowledge)))
+        }
+        dispatcher.confirm(plan, state, at: time)
+        if plan.changes.isEmpty { confirmLeadership(since: partition.lastEntry, respond) }
+        if !waiters.isEmpty { schedule() }
+    }
+
+    /// For a fetch that has not added its claim yet.
+    func prepareToDeliver() {
+        refreshSettings()
+        if !state.hasStarted { chooseStart() }
+    }
+
+    func release(session: UInt64) {
+        refreshSettings()
+        dispatcher.release(session: session, at: time)
+        if !dispatcher.unproposed.isEmpty { schedule() }
+    }
+
+    /// - Parameter done: gets whether the action has taken effect, and this leader is still running.
+    /// - Returns: why the log has rejected the action. `done` is not called then.
+    func propose(_ action: DeliveryCommand.Action, done: @escaping (Bool) -> Void = { _ in }) -> StorageError? {
+        do throws(StorageError) {
+            try partition.propose(DeliveryCommand(group: group, epoch: epoch, action: action)) { [weak self] isCommitted in
+                guard isCommitted, let self, !isStopped else { return done(false) }
+                deletions.committed(action)
+                dispatcher.committed(action, state, at: time)
+                schedule()
+                done(true)
+            }
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    // MARK: - Work
+
+    private func run() {
+        isScheduled = false
+        if let until = postponed?.until, until <= host.runtime.now { postponed = nil }
+        refreshSettings()
+        dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
+        while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
+        if !waiters.isEmpty || readAhead > 0 { if state.hasStarted { serveWaiters() } else { chooseStart() } }
+        if !isReading, !isScheduled {
+            let told = newcomers
+            newcomers = []
+            for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
+        }
+        proposeOwnChanges()
+        backlogWatchers.check()
+        if state.archivingCount > 0 { deadLetters.advance() }
+
+        let now = host.runtime.now
+        let (keepsBlocked, start) = (settings.rules.ordersByKey, state.startOffset)
+        windows.evict(at: now) {
+            keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
+        }
+        if !charge.allowsGrowth { windows.shrink(to: 0) }
+        if windows.inOrder.isEmpty { cutter.forget() }
+        charge.set(2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount)
+        if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
+        if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
+    }
+
+    private func wake(at deadline: Instant) {
+        guard deadline < timer?.at ?? .distantFuture else { return }
+        if let timer { host.runtime.cancelTimer(timer.id) }
+        let id = host.runtime.setTimer(at: deadline) { [weak self] in
+            self?.timer = nil
+            self?.schedule()
+        }
+        timer = (id, deadline)
+    }
+
+    private func refreshSettings() {
+        let version = host.cluster.metadata.version
+        guard version != settingsVersion else { return }
+        let new = ShareDeliverySettings(of: group, in: host.cluster)
+        if new.committedOnly != settings.committedOnly { windows.shrink(to: 0) }
+        if new != settings { schedule() }
+        (settings, settingsVersion) = (new, version)
+        dispatcher.configure(new.rules, state, at: time)
+    }
+
+    private func proposeOwnChanges() {
+        while !dispatcher.unproposed.isEmpty {
+            let changes = Array(dispatcher.unproposed.prefix(Self.changesPerEntry))
+            guard propose(.change(changes)) == nil else { return wake(at: host.runtime.now + Self.retryPause) }
+            dispatcher.unproposed.removeFirst(changes.count)
+        }
+        guard !isTrimming, state.hasStarted,
+            let trim = state.neededTrim(
+                logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
+        else { return }
+        deletions.proposed(trim)
+        isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
+    }
+
+    private func chooseStart() {
+        guard !isReading else { return }
+        isReading = true
+        let end = partition.offsets.upperBound
+        switch settings.offsetReset {
+        case .earliest: start(at: .success(partition.offsets.lowerBound))
+        case .latest: start(at: partition.latestOffset.map(Result.success) ?? .failure(.endUnknown))
+        case .byDuration(let milliseconds):
+            let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
+            host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in
+                if let self, !isStopped { start(at: found.map { $0.offset < 0 ? end : $0.offset }) }
+            }
+        }
+    }
+
+    private func start(at offset: Result<Int64, StorageError>) {
+        do throws(StorageError) {
+            if let error = propose(.start(try offset.get()), done: { [weak self] _ in self?.isReading = false }) { throw error }
+        } catch {
+            isReading = false
+            // A mirror is still copying its backlog.
+            if error == .endUnknown { return wake(at: host.runtime.now + Self.retryPause) }
+            failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
+        }
+    }
+
+    // MARK: - Serving fetches
+
+    private func serveWaiters() {
+        let readable = partition.readableEnd(committedOnly: settings.committedOnly)
+        let end = hasRoom() ? readable : min(readable, state.end)
+        if let next = nextRead(below: end) { read(from: next.offset, withKeys: next.withKeys) }
+        var withoutLocks: [Waiter] = []
+        while let waiter = waiters.first {
+            let taken = waiter.claim.acquire { allowance in
+                dispatcher.acquire(from: windows.inOrder, below: end, for: waiter.claim.holder, within: &allowance, state, at: time)
+            }
+            if taken == nil, waiter.claim.allowance?.hasAcquired == false {
+                // If a fetch with free locks and no records yet gets nothing, neither do those after it.
+                if hasFreeLocks(waiter) { break }
+                withoutLocks.append(waiter)
+            }
+            waiters.removeFirst()
+            if let taken { grant(taken, to: waiter) }
+        }
+        waiters.insert(contentsOf: withoutLocks, at: 0)
+        if nextRead(below: end) != nil { return schedule() }
+        if !isReading { readAhead = 0 }
+        guard !waiters.isEmpty else { return }
+        if let dataWait { host.engine.cancelWait(dataWait, in: id) }
+        let inbox = host.runtime.inbox
+        dataWait = host.engine.wait(forDataAt: readable, in: id, mayFollow: false, committedOnly: settings.committedOnly) { [group, id] in
+            inbox.post { $0.shareLeaders[group, id]?.run() }
+        }
+    }
+
+    private func hasFreeLocks(_ waiter: Waiter) -> Bool { dispatcher.freeLocks(for: waiter.claim.holder) > 0 }
+
+    /// A deposed leader must not deliver records that its successor has seen acknowledged.
+    private func grant(_ taken: Acquisition, to waiter: Waiter) {
+        windows.noteUse(of: taken, at: host.runtime.now)
+        if newcomers.first?.claim === waiter.claim { newcomers.removeFirst() }
+        confirmLeadership(since: waiter.since) { [unowned host, cutter] isLeading in
+            guard isLeading else { return host.report(.granted(nil), to: waiter.claim, at: waiter.position) }
+            cutter.cut(taken) { host.report(.granted($0), to: waiter.claim, at: waiter.position) }
+        }
+    }
+
+    /// ``stop()`` fails the pending confirmations, because a reset ends the locks but not the leadership.
+    private func confirmLeadership(since entry: LogIndex, _ done: @escaping (Bool) -> Void) {
+        lastConfirmation += 1
+        confirmations[lastConfirmation] = done
+        partition.confirmLeadership(since: entry) { [weak self, lastConfirmation] in
+            self?.confirmations.removeValue(forKey: lastConfirmation)?($0)
+        }
+    }
+
+    private func failWaiters(_ failure: ShareFailure) {
+        let (failed, told) = (waiters, newcomers)
+        (waiters, newcomers, readAhead) = ([], [], 0)
+        for waiter in failed { host.report(.failed(failure), to: waiter.claim, at: waiter.position) }
+        for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
+    }
+
+    /// Whether the state may grow. Reports the limit if not.
+    func hasRoom() -> Bool {
+        let isAtLimit = state.rangeCount >= host.localNode.limits.shares.unfinishedRangesMax
+        guard isAtLimit || state.byteCount > Self.little.bytes && !charge.allowsGrowth else { return true }
+        stalls.note(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
+        return false
+    }
+
+    private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
+        let first = waiters.first { hasFreeLocks($0) }
+        if settings.rules.ordersByKey, let allowance = first?.claim.allowance { readAhead = allowance.records }
+        guard !isReading else { return nil }
+        let readyEnd = first == nil ? 0 : min(end, dispatcher.deliverableEnd)
+        if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < readyEnd, !windows.has(offset) {
+            return (offset, false)
+        }
+        guard readAhead > 0 else { return nil }
+        let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
+        let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || charge.allowsGrowth)
+        let read = KeyRead.next(for: dispatcher, in: min(postponed?.below ?? 0, end)..<end, wanted: readAhead, mayGrow: mayGrow)
+        if case .at(let offset) = read { return (offset, true) }
+        if read == .stalled { stalls.note(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
+        return nil
+    }
+
+    private func read(from offset: Int64, withKeys: Bool) {
+        isReading = true
+        let isLoneRetry = !withKeys && dispatcher.firstReady(from: offset + 16) ?? .max > offset + 4096
+        let committedOnly = settings.committedOnly
+        let isSmall = isLoneRetry || host.budget.isTight
+        // New keys must be read in order, so their reads are never skipped.
+        let mayPostpone = offset != dispatcher.firstUnkeyed && offset < partition.localStart
+        var (hasReturned, isInBackground) = (false, false)
+        var patience: Timers.ID?
+        if mayPostpone {
+            patience = host.runtime.setTimer(at: host.runtime.now + (offset < state.end ? .zero : Self.archivePatience)) { [weak self] in
+                guard let self, !isStopped else { return }
+                (isInBackground, isReading, postponed) = (true, false, (partition.localStart, .distantFuture))
+                schedule()
+            }
+        }
+        defer { hasReturned = true }
+        reader.readWindow(from: offset, isSmall: isSmall, committedOnly: committedOnly, withKeys: withKeys) { [weak self] result in
+            guard let self, !isStopped else { return }
+            if let patience { host.runtime.cancelTimer(patience) }
+            if isInBackground { postponed = nil } else { isReading = false }
+            switch result {
+            case .success(let (window, keys)) where committedOnly == settings.committedOnly:
+                windows.insert(window, at: host.runtime.now)
+                if withKeys { dispatcher.learnKeys(keys, in: window.offsets, state, at: time) }
+            case .success, .failure(.offsetOutOfRange): break
+            case .failure(let error):
+                if mayPostpone { postponed = (partition.localStart, host.runtime.now + Self.archiveErrorPause) }
+                failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
+            }
+            if hasReturned { schedule() }
+        }
+    }
+
+    // MARK: - Reports
+
+    /// An idle group has no other event when its log's start moves.
+    func noticeDeletedRecords() { if state.hasStarted, max(state.startOffset, state.floor) < partition.offsets.lowerBound { schedule() } }
+
+    /// The result lacks the oldest timestamp, which `oldest` looks up.
+    func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {
+        noticeDeletedRecords()
+        var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
+        (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
+        return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
+    }
+}

@@ -1,0 +1,105 @@
+import Environment
+package import Gateway
+package import Node
+package import PeerCalls
+import Replication
+import ShareDelivery
+import Storage
+
+/// Share groups (KIP-932).
+package struct ShareGroupFeature: NodeFeature {
+    package static let routes: [Route] = [
+        Route { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
+        Route { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
+        Route {
+            AlterShareGroupOffsetsHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates,
+                gate: $0.groupGate)
+        },
+        Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
+        Route {
+            DescribeShareGroupOffsetsHandler(
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
+        },
+        Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route {
+            ShareGroupHeartbeatHandler(
+                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate, liveCluster: $0.shared.liveCluster
+            )
+        },
+    ]
+
+    private let sessions: ShareSessions
+
+    package init(_ localNode: LocalNode) { sessions = ShareSessions(localNode.limits, staticConfigs: localNode.staticConfigs) }
+
+    package func makePart(of core: GatewayCore) -> (any FeaturePart)? {
+        let shared = core.shared
+        let deadLetterTargets = DeadLetterTargets(
+            runtime: core.runtime, localNode: shared.localNode, cluster: core.cluster, liveCluster: shared.liveCluster,
+            peerClient: shared.peerClient, topicCreator: core.topicCreator, controllerClient: core.controllerClient,
+            producerIDs: core.producerIDs, problems: shared.problems, accessControl: core.accessControl)
+        let leaders = ShareLeaders(
+            runtime: core.runtime, localNode: shared.localNode, cluster: core.cluster, engine: core.engine,
+            budget: sessions.budget, rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)
+        return ShareRequests(
+            leaders: leaders, sessions: sessions, liveCluster: shared.liveCluster, accessControl: core.accessControl, quotas: core.quotas,
+            fetchWaits: core.fetchWaits, groupGate: core.groupGate)
+    }
+
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [ShareReporter(context.gateway.shareLeaders)] }
+
+    package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
+        table.add(ShareStateCall.self) { call, _, respond in
+            cores.home.post { $0.gateway.shareLeaders.operations.perform(call.requests, done: respond) }
+        }
+        table.add(DeadLettersCall.self) { call, _, respond in
+            cores.owner(of: call.partition).post { $0.gateway.shareLeaders.operations.appendDeadLetters(call, done: respond) }
+        }
+        table.add(DeadLetterSearchCall.self) { call, _, respond in
+            cores.owner(of: call.partition).post { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: respond) }
+        }
+        table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions, on: cores) { respond($0?.map(\.start)) }
+        }
+        table.add(ShareStatesCall.self) { call, _, respond in
+            findShareStates(in: call.partitions, on: cores) { states in
+                cores.environment.readLane.run { respond(states.map(DeliverySnapshots.snapshots)) }
+            }
+        }
+    }
+
+    private static func findShareStates(
+        in partitions: [RaftGroupID], on cores: CoreInboxes,
+        respond: @escaping @Sendable ([(start: ShareStart, state: DeliveryState)]?) -> Void
+    ) {
+        cores.gather { core, deliver in
+            deliver(core.gateway.shareLeaders.states(in: partitions.filter(core.context.owns)))
+        } done: { (found: [[(start: ShareStart, state: DeliveryState)]?]) in
+            respond(found.contains { $0 == nil } ? nil : found.flatMap { $0 ?? [] })
+        }
+    }
+}
+
+/// Reports the metrics of a core's share groups, and the unfinished records that they have lost.
+private final class ShareReporter: CoreObserver {
+    private let leaders: ShareLeaders
+
+    init(_ leaders: ShareLeaders) { self.leaders = leaders }
+
+    func inspect(_ partition: Partition) { leaders.noticeDeletedRecords(in: partition.group) }
+
+    var metrics: (any Sendable)? { ShareCoreMetrics(partitions: leaders.reports) }
+}
+
+private struct ShareCoreMetrics {
+    var partitions: [SharePartitionReport]
+}
+
+extension CoreReport {
+    /// One report for each share group in each partition that this core leads.
+    package var shares: [SharePartitionReport] { metrics(ShareCoreMetrics.self)?.partitions ?? [] }
+}
+
+extension GatewayCore {
+    package var shareLeaders: ShareLeaders { part(ShareRequests.self).leaders }
+}
