@@ -91,6 +91,7 @@ let package = Package(
         // Environment and protocol
         module("Environment", [bytes]),
         module("DisplayText", ["Environment"]),
+        module("RegularExpressions", ["CPCRE2"]),
         module("KafkaProtocol", [bytes]),
         module("KafkaMessages", ["KafkaProtocol", bytes]),
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
@@ -101,7 +102,7 @@ let package = Package(
         module("ClusterHealth", ["Environment"]),
         module("GroupAssignment"),
         module("ShareDelivery", ["Environment", "KafkaProtocol", bytes]),
-        module("RecordFormats", ["CPCRE2", protobuf]),
+        module("RecordFormats", ["RegularExpressions", protobuf]),
 
         // Replication
         module("Raft", ["Environment", bytes, algorithms]),
@@ -152,7 +153,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "RecordLog", "PeerCalls", "CPCRE2", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes,
+                "ShareDelivery", "RecordLog", "PeerCalls", "RegularExpressions", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes,
                 deque,
             ]),
         module(
@@ -394,7 +395,7 @@ let package = Package(
 
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
-    "Base": ["Environment", "DisplayText"],
+    "Base": ["Environment", "DisplayText", "RegularExpressions"],
     "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
