@@ -35,7 +35,7 @@ import Testing
 
     private static let reading: [Met] = [
         StorageError.notLeader(leader: nil), .outcomeUnknown, .offsetOutOfRange(logStart: 0, logEnd: 1), .overloaded,
-        .noMajority,
+        .noMajority, .notReady(.restore),
         .diskFull, .fencedLeaderEpoch, .unknownLeaderEpoch, .corrupt(""),
     ].map { Met.storage($0) }
     private static let appending: [Met] =

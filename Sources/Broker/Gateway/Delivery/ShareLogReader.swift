@@ -110,7 +110,7 @@ struct ShareLogReader {
             do throws(RecordsError) {
                 var batches: [RecordBatch] = []
                 for buffer in records.buffersInMemory { batches += try RecordBatch.all(in: buffer) }
-                guard let end = batches.last?.header.nextOffset, end > request.offset else { return .failure(.overloaded) }
+                guard let end = batches.last?.header.nextOffset, end > request.offset else { return .failure(.notReady(.download)) }
                 batches.removeAll { $0.header.isControl || $0.header.recordCount == 0 || Self.isAborted($0.header, aborted) }
                 if isOnCore, opensBatches, batches.contains(where: { $0.header.codec != CompressionCodec.none }) { return nil }
                 return .success(try digest(batches, end))

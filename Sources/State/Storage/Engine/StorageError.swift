@@ -3,6 +3,27 @@ package import KafkaProtocol
 
 /// Why a storage operation failed, or has an unknown outcome. `Gateway` maps these to Kafka's error codes in one place.
 package enum StorageError: Error, Equatable, Sendable {
+    /// What a partition is waiting for.
+    package enum Wait: Sendable {
+        case restore
+        case download
+        case featureLevel
+        case mirrorStart
+        case promotion
+        case reversal
+
+        package var message: String {
+            switch self {
+            case .restore: "the partition is being restored from tiered storage"
+            case .download: "the records are still being downloaded"
+            case .featureLevel: "the cluster's feature level is too low"
+            case .mirrorStart: "the partition is a mirror, and its link has not started yet"
+            case .promotion: "the partition is a mirror, and has not been promoted yet"
+            case .reversal: "the partition is being handed over to another cluster"
+            }
+        }
+    }
+
     /// This node does not lead the partition, or has no replica of it. `leader` is set if known. Only the metadata says whether the
     /// partition exists.
     case notLeader(leader: NodeID?)
@@ -21,8 +42,10 @@ package enum StorageError: Error, Equatable, Sendable {
     case outcomeAwaited
     /// The batch's transaction has ended, or the batch is not transactional while its producer has an open transaction.
     case invalidTransactionState
-    /// Too many proposed bytes are uncommitted, or the partition is still waiting for its restore from the archive. Retriable.
+    /// Too many proposed bytes are uncommitted, too many batches are queued, or too many files are open. Retriable.
     case overloaded
+    /// The partition cannot serve the operation in its present state. Retriable.
+    case notReady(Wait)
     /// A majority of the partition's replicas is offline, so writes are impossible. Retriable, but it may last long.
     case noMajority
     /// A majority is offline, and more may be committed than this replica knows, so it cannot report the log end. Retriable.
@@ -48,6 +71,7 @@ package enum StorageError: Error, Equatable, Sendable {
     package var cause: String {
         switch self {
         case .corrupt(let why), .archiveUnavailable(let why): why
+        case .notReady(let wait): wait.message
         default: "\(self)"
         }
     }

@@ -37,12 +37,12 @@ struct PartitionAppender {
         do throws(StorageError) {
             let leadership = try partition.requireLeadership(currentLeaderEpoch: batch.currentLeaderEpoch)
             if partition.isMirror {
-                guard let mirror = leadership.mirror else { throw .overloaded }
+                guard let mirror = leadership.mirror else { throw .notReady(.mirrorStart) }
                 return mirror.forward(batch, done: done)
             }
             if partition.image.mirror.isYielding, producers.openOffsets(of: batch.producerID) == nil {
                 producers.expectRetry(leadership)
-                throw .overloaded
+                throw .notReady(.reversal)
             }
             switch try producers.validate(batch, leadership) {
             case .append: try propose(batch, leadership, done)

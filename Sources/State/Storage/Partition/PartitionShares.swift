@@ -31,7 +31,7 @@ package struct PartitionShares {
 
     /// - Parameter done: called right after the command's replay, or with false when the leadership ends first.
     package func propose(_ command: DeliveryCommand, done: @escaping (Bool) -> Void) throws(StorageError) {
-        guard partition.replica.featureLevel >= FeatureLevel.shareGroups else { throw .overloaded }
+        guard partition.replica.featureLevel >= FeatureLevel.shareGroups else { throw .notReady(.featureLevel) }
         let entry = ShareCommand(command)
         // Workers may go on while the disk is nearly full, but must leave the space that deleting data needs.
         do throws(ProposalRefused) {

@@ -178,7 +178,7 @@ final class PartitionState {
     /// Returns the leader's state, or throws the reason why this replica cannot act as the leader.
     /// - Parameter currentLeaderEpoch: the epoch that the client expects; nil if it is not checked.
     func requireLeadership(currentLeaderEpoch: Int32? = nil) throws(StorageError) -> PartitionLeadership {
-        if isToBeRestored, !isRemoved { throw .overloaded }
+        if isToBeRestored, !isRemoved { throw .notReady(.restore) }
         switch role {
         case .removed: throw .notLeader(leader: nil)
         case .follower: throw .notLeader(leader: leader)

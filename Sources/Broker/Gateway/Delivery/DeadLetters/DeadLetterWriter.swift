@@ -112,8 +112,7 @@ final class DeadLetterWriter {
         let next = step { (writer, found: Result<[Record?], StorageError>) in
             switch found {
             case .failure(let error):
-                let cause = error == .overloaded ? "they are still being downloaded" : "\(error.cause)"
-                let (reason, localStart) = ("the failed records cannot be read: \(cause)", writer.leader.partition.localStart)
+                let (reason, localStart) = ("the failed records cannot be read: \(error.cause)", writer.leader.partition.localStart)
                 let local = writer.leader.state.archivingOffsets(from: localStart, max: Self.lettersMax)
                 guard !isBegun, offsets.first ?? .max < localStart, !local.isEmpty else {
                     return writer.fail(reason, remedy: Self.sourceRemedy)

@@ -251,6 +251,7 @@ final class PendingProduce {
             switch error {
             case .notLeader: nameLeader(of: group, at: place)
             case .outcomeUnknown: request.context.isInDoubt = true
+            case .notReady(let wait): response.responses[place.0].partitionResponses[place.1].errorMessage = wait.message
             case .notForwarded(_, let reason): response.responses[place.0].partitionResponses[place.1].errorMessage = reason
             case .outOfOrderSequence where transactionalID == nil, .staleProducerEpoch where transactionalID == nil:
                 addLogStart(of: group, at: place)

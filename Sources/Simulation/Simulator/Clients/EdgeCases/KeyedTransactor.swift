@@ -175,7 +175,7 @@ final class KeyedTransactor: SimulatedClient {
     private func rejected(_ error: StorageError) throws(SimulationFailure) {
         switch error {
         case .notLeader, .outcomeUnknown, .noMajority: partition.forgetLeader()
-        case .overloaded, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
+        case .overloaded, .notReady, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
         case .staleProducerEpoch, .invalidTransactionState: recoverFromTimeout()
         default: throw SimulationFailure(.safety, "group \(state.group): \(name) is told \(error)")
         }

@@ -110,7 +110,7 @@ final class OddInputProducer: SimulatedClient {
         case (_, .append(.failure(let error))), (_, .endTransaction(.failure(let error))):
             switch error {
             case .notLeader, .outcomeUnknown, .noMajority: link.forgetLeader()
-            case .overloaded, .earlierBatchAwaited, .diskFull: break
+            case .overloaded, .notReady, .earlierBatchAwaited, .diskFull: break
             default: throw failure("client \(index) is told \(error)")
             }
             return false

@@ -47,7 +47,7 @@ final class CommittedReader: SimulatedClient {
         case .read(.failure(let error)):
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
-            case .overloaded: break
+            case .overloaded, .notReady: break
             case .archiveUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) is told \(error)"))

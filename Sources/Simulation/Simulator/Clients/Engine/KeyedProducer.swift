@@ -96,7 +96,7 @@ final class KeyedProducer: SimulatedClient {
         case .append(.failure(let error)):
             switch error {
             case .notLeader, .outcomeUnknown, .noMajority: link.forgetLeader()
-            case .overloaded, .earlierBatchAwaited, .diskFull: break
+            case .overloaded, .notReady, .earlierBatchAwaited, .diskFull: break
             default: world.fail(SimulationFailure(.safety, "group \(group): keyed producer \(index) is told \(error)"))
             }
         default: violated("a keyed producer asks for nothing else")

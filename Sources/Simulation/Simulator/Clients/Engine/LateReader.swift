@@ -46,7 +46,7 @@ final class LateReader: SimulatedClient {
         case .read(.failure(let error)):
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
-            case .overloaded: break
+            case .overloaded, .notReady: break
             case .archiveUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) gets the error \(error) at offset \(position)"))

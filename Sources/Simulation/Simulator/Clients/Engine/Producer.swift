@@ -163,7 +163,7 @@ final class Producer: SimulatedClient {
         pending[place].nextTry = world.queue.now + Int64.random(in: 1_000_000...100_000_000, using: &random)
         switch error {
         case .notLeader, .outcomeUnknown, .noMajority: leader.node = nil
-        case .overloaded, .earlierBatchAwaited: break
+        case .overloaded, .notReady, .earlierBatchAwaited: break
         case .diskFull: world.saw(.recordsRefusedByFullDisk)
         // An earlier batch is being retried.
         case .outOfOrderSequence where isIdempotent: break

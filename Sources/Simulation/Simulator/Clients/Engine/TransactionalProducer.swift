@@ -131,7 +131,7 @@ final class TransactionalProducer: SimulatedClient {
             case .notLeader, .outcomeUnknown, .noMajority:
                 leaders[asked.group]?.node = nil
                 restartLookup()
-            case .overloaded, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
+            case .overloaded, .notReady, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
             // The transaction timed out, and the coordinator aborted it.
             case .staleProducerEpoch, .invalidTransactionState: giveUp(world)
             default:

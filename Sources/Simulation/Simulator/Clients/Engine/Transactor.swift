@@ -151,7 +151,7 @@ final class Transactor: SimulatedClient {
         branches[place].isLate = false
         switch error {
         case .notLeader, .outcomeUnknown, .noMajority: branches[place].leader.node = nil
-        case .overloaded, .earlierBatchAwaited, .diskFull: break
+        case .overloaded, .notReady, .earlierBatchAwaited, .diskFull: break
         case .invalidTransactionState where wasLate: world.saw(.lateBatchRefused)
         default:
             world.fail(

@@ -158,7 +158,7 @@ package struct PartitionMirror {
 
     private func requireLeadership() throws(StorageError) {
         guard isLeading, partition.replica.term.leaderEpoch == leaderEpoch else { throw .notLeader(leader: nil) }
-        guard partition.replica.featureLevel >= FeatureLevel.mirrors else { throw .overloaded }
+        guard partition.replica.featureLevel >= FeatureLevel.mirrors else { throw .notReady(.featureLevel) }
     }
 
     // MARK: - Forwarded batches

@@ -62,7 +62,7 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-            if partition.isMirror { throw .overloaded }
+            if partition.isMirror { throw .notReady(.promotion) }
             let (start, end) = (partition.logStart, partition.highWatermark)
             let target = offset == -1 ? end : offset
             guard target >= 0, target <= end else {
