@@ -158,6 +158,19 @@ def test_settings_are_explained_on_the_terminal():
     assert wrong.returncode != 0 and "did you mean log.retention.ms" in wrong.stderr
 
 
+def test_tuning_settings_are_listed_only_on_request() -> None:
+    def listed(*arguments: str) -> str:
+        return subprocess.run([binary(), "settings", *arguments], capture_output=True, text=True, timeout=DEADLINE, check=True).stdout
+
+    tuning = "limits.raft.groups-per-turn"
+    default = listed()
+    assert tuning not in default and "limits.memory.bytes-max" in default
+    assert tuning in listed(*default.rpartition("martlet settings")[2].split())
+    assert "only for tuning" in listed(tuning)
+    marks = {setting["name"]: setting["isTuning"] for section in json.loads(listed("--output", "json")) for setting in section["settings"]}
+    assert marks[tuning] and not marks["limits.memory.bytes-max"]
+
+
 def test_limits_of_groups_change_while_coordinators_run(martlet):
     client, topic = KafkaPython(martlet.address), fresh("noted")
     client.create_topic(topic, 1)

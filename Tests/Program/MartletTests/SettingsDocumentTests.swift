@@ -87,7 +87,7 @@ struct SettingsDocumentTests {
                 kafka.isEmpty ? "`\(setting.name)`" : "`\(setting.name)` (Kafka: \(kafka))", setting.type, standard, setting.allowed ?? "",
             ]
             let last = ownNames ? "`\(setting.environment)` `\(setting.flag)`" : live(setting.changes)
-            return fixed + [last, setting.meaning]
+            return fixed + [last, setting.isTuning ? "\(setting.meaning) Only for tuning." : setting.meaning]
         }
         let heads = ["setting", "type", "default", "allowed", ownNames ? "environment, flag" : "live", ""]
         return markdown(heads, rows)

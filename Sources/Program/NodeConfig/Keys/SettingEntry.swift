@@ -30,6 +30,8 @@ package struct SettingEntry: Encodable {
     package var environment: String
     /// The flag that sets it, without its value.
     package var flag: String
+    /// Whether the setting is only for tuning, so that most operators need not know it.
+    package var isTuning = false
 }
 
 extension SettingEntry {
@@ -51,7 +53,7 @@ extension SettingEntry {
             name: name, type: "int", standard: LimitKeys.standardsInWords[name] ?? place.text(in: Limits()), allowed: place.allowed,
             changes: .atStart,
             meaning: meaning,
-            environment: EnvironmentSettings.variable(for: name), flag: "--set \(name)=")
+            environment: EnvironmentSettings.variable(for: name), flag: "--set \(name)=", isTuning: LimitKeys.tuning[name] != nil)
     }
 
     init(topic definition: TopicConfigs.Definition) {

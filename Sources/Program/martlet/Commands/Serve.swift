@@ -16,7 +16,7 @@ struct Serve: AsyncParsableCommand {
             other settings, most of which are Kafka's, with --set num.partitions=6, MARTLET_SET_num_partitions=6, or num.partitions: \
             6 in the file.
 
-            `martlet settings` lists all settings, and `martlet settings retention` lists those about retention.
+            `martlet settings` lists the settings, and `martlet settings retention` lists those about retention.
 
             EXAMPLES
               martlet serve

@@ -16,6 +16,9 @@ struct Settings: ParsableCommand {
 
     @Flag(name: [.long, .customLong("topics")], help: "Only topic settings.") var topic = false
 
+    @Flag(name: .customLong("all"), help: "Also list the settings that are only for tuning. A search and JSON always include them.")
+    var listsAll = false
+
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func run() throws {
@@ -23,7 +26,7 @@ struct Settings: ParsableCommand {
         // Some node settings have the name of a topic setting. They come later, so that they win in a script that indexes by name.
         all.insert(SettingTable.topics, at: topic ? 0 : 1)
         let sections = all.compactMap { section in
-            let found = section.settings.filter(isMeant)
+            let found = section.settings.filter { isMeant($0) && !isHidden($0) }
             var matching = section
             matching.settings = found
             return found.isEmpty ? nil : matching
@@ -37,7 +40,12 @@ struct Settings: ParsableCommand {
         case .json: try Console.json(sections)
         case .table: for section in sections { show(section) }
         }
+        let hidden = all.flatMap(\.settings).count(where: isHidden)
+        if hidden > 0 { Console.line("\(hidden) more settings are only for tuning. To list them: martlet settings --all") }
     }
+
+    /// Programs read the JSON, so it stays complete.
+    private func isHidden(_ setting: SettingEntry) -> Bool { setting.isTuning && !listsAll && words.isEmpty && output == .table }
 
     private func isMeant(_ setting: SettingEntry) -> Bool {
         let text = ([setting.name, setting.meaning] + setting.alsoCalled).joined(separator: " ").lowercased()
@@ -57,7 +65,8 @@ struct Settings: ParsableCommand {
                 case .ofCluster: "dynamic only, for the whole cluster"
                 case .ofTopic: "dynamic, per topic"
                 }
-            let facts = ["default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, change]
+            var facts = ["default: \(setting.standard ?? "none")", setting.allowed.map { "allowed: \($0)" }, change]
+            if setting.isTuning { facts.append("only for tuning") }
             Console.line("    \(facts.compactMap { $0 }.joined(separator: "; "))")
             if setting.changes == .atStart || setting.changes == .live { Console.line("    \(setting.environment), \(setting.flag)") }
             if setting.changes == .ofTopic { Console.line("    martlet topics alter TOPIC \(setting.flag)") }
