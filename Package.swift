@@ -153,7 +153,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "RecordLog", "PeerCalls", "RegularExpressions", "TieredStorage", "SchemaRegistry", "GroupAssignment", logging, bytes,
+                "ShareDelivery", "RecordLog", "PeerCalls", "RegularExpressions", "TieredStorage", "SchemaRegistry", "GroupAssignment",
+                logging, bytes,
                 deque,
             ]),
         module(

@@ -54,23 +54,17 @@ package struct CommitBench: Sendable {
         let shares = Share.of(options.commits, among: options.committers)
 
         let meter = try UseMeter(server: options.serverPID)
-        let start = NIODeadline.now()
         var results: [EventLoopFuture<CommitResult>] = []
         for (index, (loop, pipe)) in pipes.enumerated() where shares[index] > 0 {
-            let done = loop.makePromise(of: CommitResult.self)
             let (options, name, share) = (options, groups[index], shares[index])
-            loop.execute {
-                do throws(KafkaClientError) {
-                    try CommitWorker(options, group: name, share: share, pipe: pipe.value, loop: loop, done: done).start()
-                } catch {
-                    done.fail(error)
-                }
+            let result: EventLoopFuture<CommitResult> = loop.startWorker { done in
+                try CommitWorker(options, group: name, share: share, pipe: pipe.value, loop: loop, done: done).start()
             }
-            results.append(done.futureResult)
+            results.append(result)
         }
         var result = CommitResult()
         for future in results { result.merge(try await future.get()) }
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         let own = try meter.ownCPUSeconds()
         return Report(
             committers: options.committers, depth: options.depth, offsetsPerCommit: options.offsetsPerCommit, commits: result.commits,

@@ -63,21 +63,19 @@ package struct ConsumeBench: Sendable {
         let budget = options.records.map { RecordBudget($0) }
 
         let meter = try UseMeter(server: options.serverPID)
-        let start = NIODeadline.now()
         var results: [EventLoopFuture<ConsumeResult>] = []
         for worker in 0..<workers {
             let loop = group.next()
-            let done = loop.makePromise(of: ConsumeResult.self)
             let mine = places[worker].compactMap { lanes[$0] }
-            loop.execute {
+            let result: EventLoopFuture<ConsumeResult> = loop.startWorker { done in
                 let links = Links(loop: loop, options: options.client, bootstrap: bootstrap, view: view, topic: topic)
                 ConsumeWorker(options, lanes: mine, links: links, budget: budget, done: done).start()
             }
-            results.append(done.futureResult)
+            results.append(result)
         }
         var result = ConsumeResult()
         for future in results { result.merge(try await future.get()) }
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         return report(
             result, partitions: topic.partitions.count, seconds, try meter.ownCPUSeconds(), try meter.serverUse(records: result.records))
     }

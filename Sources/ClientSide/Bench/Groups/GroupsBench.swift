@@ -151,16 +151,11 @@ package struct GroupsBench: Sendable {
         let pipes = try await PipeConnector.connect(to: addresses, on: group, options: options.client)
         var results: [EventLoopFuture<Void>] = []
         for (address, (loop, pipe)) in zip(addresses, pipes) {
-            let done = loop.makePromise(of: Void.self)
             let (groups, topic, perGroup) = (byAddress[address] ?? [], options.topic, options.offsetsPerGroup)
-            loop.execute {
-                do throws(KafkaClientError) {
-                    try OffsetFiller(groups: groups, topic: topic, perGroup: perGroup, pipe: pipe.value, loop: loop, done: done).pump()
-                } catch {
-                    done.fail(error)
-                }
+            let result: EventLoopFuture<Void> = loop.startWorker { done in
+                try OffsetFiller(groups: groups, topic: topic, perGroup: perGroup, pipe: pipe.value, loop: loop, done: done).pump()
             }
-            results.append(done.futureResult)
+            results.append(result)
         }
         for result in results { try await result.get() }
     }

@@ -85,13 +85,14 @@ package struct LatencyBench: Sendable {
                 "topic \(options.topic) has only \(ends.count) partitions: lower --partitions, or change --topic")
         }
         let factory = try ProduceBench(produce, bootstrap: bootstrap).factory()
-        let (meter, start, loop) = (try UseMeter(server: options.serverPID), NIODeadline.now(), group.next())
+        let meter = try UseMeter(server: options.serverPID)
+        let loop = group.next()
         let (produced, times, fetchError) = try await loop.flatSubmit { [ends] in
             measure(produce, factory, from: ends, on: loop) {
                 Links(loop: loop, options: options.client, bootstrap: bootstrap, view: view, topic: topic)
             }
         }.get()
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         return Report(
             topic: options.topic, partitions: ends.count, records: produced.records,
             recordsPerSecond: (Double(produced.records) / seconds).rounded(), latencyMs: LatencySummary(times.latencies),

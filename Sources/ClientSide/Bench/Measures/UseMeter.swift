@@ -1,15 +1,22 @@
+import NIOCore
+
 /// Measures the resource use of this process, and optionally of a local server, since the meter was created.
 struct UseMeter {
     private let server: ProcessMeter?
     private let serverBefore: ProcessMeter.Sample?
     private let ownBefore: ProcessMeter.Sample
+    private let start: NIODeadline
 
     /// - Parameter server: the server's process id; nil to measure only this process.
     init(server pid: Int32?) throws(ProcessMeter.Unreadable) {
         server = pid.map { ProcessMeter(pid: $0) }
         serverBefore = try server?.sample()
         ownBefore = try ProcessMeter.own.sample()
+        start = .now()
     }
+
+    /// The time since the meter was created.
+    var seconds: Double { Double((NIODeadline.now() - start).nanoseconds) / 1e9 }
 
     /// The CPU time of this process since the meter was created.
     func ownCPUSeconds() throws(ProcessMeter.Unreadable) -> Double { try ProcessMeter.own.sample().cpuSeconds - ownBefore.cpuSeconds }

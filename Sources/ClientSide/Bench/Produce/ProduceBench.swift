@@ -61,32 +61,26 @@ package struct ProduceBench: Sendable {
         let probeBytes = options.probeDirectory == nil ? 0 : try probeBytes(factory)
 
         let meter = try UseMeter(server: options.serverPID)
-        let start = NIODeadline.now()
         var results: [EventLoopFuture<ProduceResult>] = []
         for worker in 0..<options.connections where shares[worker] > 0 {
             let loop = group.next()
-            let done = loop.makePromise(of: ProduceResult.self)
             let (share, place, producer) = (shares[worker], places[worker], producers[worker])
-            loop.execute {
-                do throws(SyncProbe.Failure) {
-                    let probe = try options.probeDirectory.map { path throws(SyncProbe.Failure) in
-                        try SyncProbe(directory: path, byteCount: probeBytes)
-                    }
-                    let links = Links(loop: loop, options: options.client, bootstrap: bootstrap, view: view, topic: topic)
-                    ProduceWorker(
-                        options, share: share, rate: options.rate.map { $0 / Double(options.connections) }, partitions: place, links: links,
-                        factory: factory, producer: producer?.0, transactions: producer?.1, probe: probe, done: done
-                    ).start()
-                } catch {
-                    done.fail(error)
+            let result: EventLoopFuture<ProduceResult> = loop.startWorker { done in
+                let probe = try options.probeDirectory.map { path throws(SyncProbe.Failure) in
+                    try SyncProbe(directory: path, byteCount: probeBytes)
                 }
+                let links = Links(loop: loop, options: options.client, bootstrap: bootstrap, view: view, topic: topic)
+                ProduceWorker(
+                    options, share: share, rate: options.rate.map { $0 / Double(options.connections) }, partitions: place, links: links,
+                    factory: factory, producer: producer?.0, transactions: producer?.1, probe: probe, done: done
+                ).start()
             }
-            results.append(done.futureResult)
+            results.append(result)
         }
         var result = ProduceResult()
         for future in results { result.merge(try await future.get()) }
         await client.close()
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         return report(
             result, partitions: partitions.count, seconds, try meter.ownCPUSeconds(), try meter.serverUse(records: result.records))
     }

@@ -64,7 +64,6 @@ package struct RebalanceBench: Sendable {
             loops: Array(group.makeIterator()))
         try await fleets.start()
         let meter = try UseMeter(server: options.serverPID)
-        let start = NIODeadline.now()
         let options = options
         let outcomes = try await fleets.onEach { fleet in
             let done = fleet.loop.makePromise(of: RebalanceDriver.Outcome.self)
@@ -80,7 +79,7 @@ package struct RebalanceBench: Sendable {
             ).start()
             return done.futureResult
         }
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         let outcome = outcomes[0]
         let report = Report(
             groupProtocol: options.groupProtocol, members: options.members, rounds: options.rounds,

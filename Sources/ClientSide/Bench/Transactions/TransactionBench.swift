@@ -47,14 +47,13 @@ package struct TransactionBench: Sendable {
         }
 
         let meter = try UseMeter(server: options.serverPID)
-        let start = NIODeadline.now()
         let result = try await withThrowingTaskGroup(of: TransactionResult.self) { tasks in
             for (worker, share) in zip(workers, shares) where share > 0 { tasks.addTask { try await worker.run(share) } }
             var all = TransactionResult()
             for try await one in tasks { all.merge(one) }
             return all
         }
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         let own = try meter.ownCPUSeconds()
         for client in clients { await client.close() }
         return Report(
