@@ -11,8 +11,8 @@ from harness.node import ROOT
 pytestmark = pytest.mark.computes
 
 
-def declaration(header: str, lines: int) -> str:
-    return f"{header} {{\n" + "    // A line.\n" * (lines - 2) + "}\n"
+def declaration(header: str, statements: int) -> str:
+    return f"{header} {{\n" + "    var field = 0\n" * (statements - 1) + "}\n"
 
 
 def check(directory: pathlib.Path, files: dict[str, str], ceilings: str = "") -> tuple[int, str]:
@@ -26,9 +26,22 @@ def check(directory: pathlib.Path, files: dict[str, str], ceilings: str = "") ->
 
 def test_extensions_in_other_modules_count_and_a_ceiling_only_falls(tmp_path: pathlib.Path) -> None:
     files = {"Sources/A/Core.swift": declaration("package final class Core", 350), "Sources/B/Core+More.swift": declaration("extension Core", 300)}
-    assert check(tmp_path, files) == (1, "Core has 650 lines in 2 files, and may have 600: move a job to a new type\n")
+    assert check(tmp_path, files) == (1, "Core has 650 statements in 2 files, and may have 400: move a job to a new type\n")
     assert check(tmp_path, files, "Core 650\n") == (0, "")
-    assert check(tmp_path, files, "Core 700\n") == (1, "Core has 650 lines: lower its ceiling from 700\n")
+    assert check(tmp_path, files, "Core 700\n") == (1, "Core has 650 statements: lower its ceiling from 700\n")
+
+
+@pytest.mark.parametrize(
+    "two_statements",
+    [
+        "    a = first(1, 2)\n    b = 3\n",
+        "    (a, b) = (first(1, 2), 3)\n",
+        "    // The reason.\n    a = first(\n        1,\n        2\n    )\n\n    b =\n        3\n",
+    ],
+)
+def test_squeezing_code_does_not_shrink_a_type(tmp_path: pathlib.Path, two_statements: str) -> None:
+    status, output = check(tmp_path, {"Sources/A/Core.swift": "struct Core {\n" + two_statements * 200 + "}\n"})
+    assert status == 1 and output.startswith("Core has 401 statements")
 
 
 def test_two_types_may_share_a_name_only_if_one_is_private(tmp_path: pathlib.Path) -> None:
