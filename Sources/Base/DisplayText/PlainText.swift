@@ -6,7 +6,8 @@ extension String {
     package func plain(keeping kept: String = "", marking marked: String = "") -> String {
         guard utf8.contains(where: { $0 < 0x20 || $0 >= 0x7F }) || !marked.isEmpty else { return self }
         // Iterate over scalars, because a quote followed by a combining accent is a single `Character`.
-        let (kept, marked) = (Set(kept.unicodeScalars), Set(marked.unicodeScalars))
+        let kept = Set(kept.unicodeScalars)
+        let marked = Set(marked.unicodeScalars)
         var text = String.UnicodeScalarView()
         for scalar in unicodeScalars {
             if marked.contains(scalar) { text.append("\\") }

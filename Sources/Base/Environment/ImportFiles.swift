@@ -49,7 +49,9 @@ package struct ImportLayout: Sendable {
     package var columns: Set<String> = []
 
     package init(generation: Int64, directories: [String], retentionSeconds: Int64? = nil) {
-        (self.generation, self.directories, self.retentionSeconds) = (generation, directories, retentionSeconds)
+        self.generation = generation
+        self.directories = directories
+        self.retentionSeconds = retentionSeconds
     }
 }
 
@@ -61,7 +63,9 @@ package struct ImportCommit: Sendable {
     package var metadata: String
 
     package init(offset: Int64, committedAt: Int64, metadata: String) {
-        (self.offset, self.committedAt, self.metadata) = (offset, committedAt, metadata)
+        self.offset = offset
+        self.committedAt = committedAt
+        self.metadata = metadata
     }
 }
 

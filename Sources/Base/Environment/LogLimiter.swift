@@ -39,7 +39,10 @@ package final class LogLimiter<Key: Hashable & Sendable>: Sendable {
     ///   - silence: the least time without a line after a key has used up its period.
     ///   - keysMax: while so many keys are within their periods, the lines of other keys are omitted.
     package init(lines: Int = 1, per period: Duration, thenSilentFor silence: Duration = .zero, keysMax: Int = 1000) {
-        (linesMax, self.period, self.silence, self.keysMax) = (lines, period, silence, keysMax)
+        linesMax = lines
+        self.period = period
+        self.silence = silence
+        self.keysMax = keysMax
     }
 
     /// Counts a line.

@@ -27,7 +27,10 @@ public struct PublishedCommit: Hashable, Sendable {
     public static let namespace = "kafka"
 
     public init(group: String, topic: String, partition: Int32, offset: Int64) {
-        (self.group, self.topic, self.partition, self.offset) = (group, topic, partition, offset)
+        self.group = group
+        self.topic = topic
+        self.partition = partition
+        self.offset = offset
     }
 }
 
@@ -60,7 +63,10 @@ public struct PublishedPartition: Hashable, Sendable {
     public var destination: String { "\(namespace)/\(topic)" }
 
     public init(namespace: String, topic: String, partition: Int32, partitionCount: Int32) {
-        (self.namespace, self.topic, self.partition, self.partitionCount) = (namespace, topic, partition, partitionCount)
+        self.namespace = namespace
+        self.topic = topic
+        self.partition = partition
+        self.partitionCount = partitionCount
     }
 }
 
@@ -74,7 +80,10 @@ public struct PublishedRecord: Hashable, Sendable {
     public var fields: [PublishedField]?
 
     public init(offset: Int64, timestamp: Int64, key: ByteBuffer?, value: ByteBuffer?) {
-        (self.offset, self.timestamp, self.key, self.value) = (offset, timestamp, key, value)
+        self.offset = offset
+        self.timestamp = timestamp
+        self.key = key
+        self.value = value
     }
 }
 

@@ -33,7 +33,11 @@ package struct RestoreContext {
         store: any ObjectStore, address: String, cluster: any RestoreCluster, clock: any Environment.Clock,
         report: @escaping (String) -> Void
     ) throws {
-        (self.store, self.address, self.cluster, self.clock, self.report) = (store, address, cluster, clock, report)
+        self.store = store
+        self.address = address
+        self.cluster = cluster
+        self.clock = clock
+        self.report = report
         target = try cluster.describe()
     }
 }

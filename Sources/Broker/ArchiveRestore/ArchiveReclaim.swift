@@ -32,7 +32,9 @@ package struct ArchiveReclaim: ArchiveProcedure {
     ///   - takesOver: go on although the owner is running.
     ///   - acceptsLoss: go on although the prefix is empty, or objects of this cluster are gone.
     package init(takesOver: Bool, acceptsLoss: Bool, _ context: RestoreContext) {
-        (self.takesOver, self.acceptsLoss, self.context) = (takesOver, acceptsLoss, context)
+        self.takesOver = takesOver
+        self.acceptsLoss = acceptsLoss
+        self.context = context
     }
 
     package mutating func step() throws -> ProcedureProgress {

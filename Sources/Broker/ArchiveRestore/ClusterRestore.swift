@@ -23,7 +23,8 @@ package struct ClusterRestore: ArchiveProcedure {
     private var phase = Phase.planning
 
     package init(_ request: RestoreRequest, _ context: RestoreContext, using random: inout some RandomNumberGenerator) {
-        (self.request, self.context) = (request, context)
+        self.request = request
+        self.context = context
         restoreID = context.target.pending?.id ?? .random(in: 0 ... .max, using: &random)
         newArchiveID = "\(KafkaUUID.random(using: &random))"
     }
@@ -64,7 +65,8 @@ package struct ClusterRestore: ArchiveProcedure {
 
     /// - Returns: nil if no consumer has to wait, or the cluster's feature level cannot make them.
     private func holdConsumers(of plan: RestorePlan) throws -> PendingRestore? {
-        let (target, cluster) = (context.target, context.cluster)
+        let target = context.target
+        let cluster = context.cluster
         guard target.pending != nil || plan.newTopics.contains(where: { !$0.isCopy }) else { return nil }
         guard target.holdsConsumers else {
             context.report(

@@ -45,7 +45,11 @@ struct RestoreRun {
     private var executor: PlanExecutor { PlanExecutor(plan: plan, context: context) }
 
     init(_ plan: RestorePlan, pending: PendingRestore?, newArchiveID: String, _ context: RestoreContext) {
-        (checked, self.plan, self.pending, self.newArchiveID, self.context) = (plan, plan, pending, newArchiveID, context)
+        checked = plan
+        self.plan = plan
+        self.pending = pending
+        self.newArchiveID = newArchiveID
+        self.context = context
     }
 
     mutating func step() -> ProcedureProgress {
@@ -66,7 +70,8 @@ struct RestoreRun {
 
     /// - Returns: the next phase.
     private mutating func performPhase() throws -> Phase {
-        let (clusterID, store) = (context.target.clusterID, context.store)
+        let clusterID = context.target.clusterID
+        let store = context.store
         switch phase {
         case .announcing:
             reportOwner()

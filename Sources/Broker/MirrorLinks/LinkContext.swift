@@ -29,7 +29,8 @@ struct LinkContext {
     func connect(_ settings: LinkSettings, clusterID: String?) -> SourceClient {
         var options = SourceOptions(
             bootstrap: settings.bootstrap, security: settings.security, clientID: "martlet-mirror", clusterID: clusterID)
-        (options.requestTimeout, options.connectTimeout) = (limits.requestTimeout, limits.requestTimeout)
+        options.requestTimeout = limits.requestTimeout
+        options.connectTimeout = limits.requestTimeout
         return SourceClient(options, connector: connector, runtime: gateway.runtime)
     }
 

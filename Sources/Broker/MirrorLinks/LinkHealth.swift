@@ -19,9 +19,12 @@ final class LinkHealth {
         _ source: LinkSource, topics: TopicFollower, access: AccessFollower, groups: GroupFollower, phases: PhaseDriver,
         problems: NodeProblems
     ) {
-        (self.source, self.topics, self.access, self.groups, self.phases, self.problems) = (
-            source, topics, access, groups, phases, problems
-        )
+        self.source = source
+        self.topics = topics
+        self.access = access
+        self.groups = groups
+        self.phases = phases
+        self.problems = problems
     }
 
     func round(done: @escaping (Duration) -> Void) {

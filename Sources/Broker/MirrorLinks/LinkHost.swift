@@ -12,7 +12,8 @@ package final class LinkHost {
     private var sessions: [String: LinkSession] = [:]
 
     package init(_ gateway: GatewayCore, connector: any SourceConnector, problems: NodeProblems) {
-        (context, self.problems) = (LinkContext(gateway: gateway, connector: connector), problems)
+        context = LinkContext(gateway: gateway, connector: connector)
+        self.problems = problems
     }
 
     /// Call it when the links or their topics have changed.
@@ -68,7 +69,9 @@ final class LinkSource {
     private var cached: (version: UInt64?, topics: [LinkedTopic]) = (nil, [])
 
     init(name: String, context: LinkContext, client: SourceClient) {
-        (self.name, self.context, self.client) = (name, context, client)
+        self.name = name
+        self.context = context
+        self.client = client
         catalog = SourceCatalogCache(client: client, context: context)
     }
 

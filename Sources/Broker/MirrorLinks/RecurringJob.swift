@@ -19,7 +19,8 @@ final class RecurringJob {
     private var waiting: [() -> Void] = []
 
     init(_ context: LinkContext, round: @escaping Round) {
-        (self.context, self.round) = (context, round)
+        self.context = context
+        self.round = round
         pause(for: .zero)
     }
 

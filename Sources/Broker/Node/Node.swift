@@ -117,7 +117,8 @@ package final class Node: Sendable {
             servesRegistry: configuration.servesRegistry)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
-        (self.history, gate) = (history, PeerGate(history.ledger.current))
+        self.history = history
+        gate = PeerGate(history.ledger.current)
         metadataCheckpoint = try history.readCheckpoint { () throws(ImageCheckpointError) in
             try MetadataCheckpoint.read(from: environment.disk, directory: MetadataMachine.directory)
         }
@@ -127,7 +128,8 @@ package final class Node: Sendable {
         if let image = metadataCheckpoint?.image { gateway.metadata.publish(image) }
         let client = JournalListener(inboxes: replicationInboxes, environment: environment)
         var refusal: StartError?
-        let (hasCheckpoint, restoredAt) = (metadataCheckpoint != nil, restoredAt)
+        let hasCheckpoint = metadataCheckpoint != nil
+        let restoredAt = restoredAt
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),

@@ -59,8 +59,10 @@ package final class NodeCore: CoreBody {
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = PartitionFeatures()
         leftovers = LeftoverCleaner(context, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
-        let (archiveStatus, store) = (node.gateway.archive, node.gateway.archive.store)
-        (clusterEpoch, archiveFlushes) = (ClusterEpoch(node), archiveStatus.flushes)
+        let archiveStatus = node.gateway.archive
+        let store = node.gateway.archive.store
+        clusterEpoch = ClusterEpoch(node)
+        archiveFlushes = archiveStatus.flushes
         let archive = ArchiveUploader(context, status: archiveStatus, features: features)
         let homeStore = isHome ? store : nil
         let metadata = isHome ? MetadataHost(context, node: node, opener: opener) : nil

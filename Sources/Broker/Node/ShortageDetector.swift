@@ -38,7 +38,8 @@ struct ShortageDetector {
         }
         changedSince = isShort == canWrite ? changedSince ?? now : nil
         if let since = changedSince, now - since >= (canWrite ? Self.patience : Self.recovery) {
-            (canWrite, changedSince) = (!isShort, nil)
+            canWrite = !isShort
+            changedSince = nil
         }
         if !canWrite { reportsUntil = now + Self.reportRepeated }
         return now < reportsUntil ? FitnessReport(canWrite: canWrite) : nil

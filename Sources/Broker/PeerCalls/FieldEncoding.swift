@@ -28,7 +28,8 @@ package enum ListOf<Element: FieldEncoding>: FieldEncoding {
 /// Milliseconds and a flag. The lowest Int64 stands for nil.
 package enum RecordTimeOrMinimum: FieldEncoding {
     package static func read(from reader: inout EntryReader) throws(EntryCodingError) -> RecordTime? {
-        let (milliseconds, isExact) = (try reader.int(Int64.self), try reader.flag())
+        let milliseconds = try reader.int(Int64.self)
+        let isExact = try reader.flag()
         return milliseconds == .min ? nil : RecordTime(milliseconds: milliseconds, isExact: isExact)
     }
 
@@ -56,7 +57,8 @@ enum NanosecondsOrNegative: FieldEncoding {
 /// The bounds of a range that is not empty and has no negative offset.
 enum OffsetRange: FieldEncoding {
     static func read(from reader: inout EntryReader) throws(EntryCodingError) -> Range<Int64> {
-        let (first, end) = (try reader.int(Int64.self), try reader.int(Int64.self))
+        let first = try reader.int(Int64.self)
+        let end = try reader.int(Int64.self)
         guard first >= 0, first < end else { throw EntryCodingError(description: "invalid range of offsets: \(first) to \(end)") }
         return first..<end
     }

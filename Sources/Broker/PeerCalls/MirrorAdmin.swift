@@ -112,7 +112,10 @@ package struct MirrorReply: Error {
     package init() {}
 
     package init(_ code: ErrorCode, _ message: String, topics: [String] = [], findings: [MirrorFinding] = []) {
-        (self.code, self.message, self.topics, self.findings) = (code, message, topics, findings)
+        self.code = code
+        self.message = message
+        self.topics = topics
+        self.findings = findings
     }
 }
 
@@ -131,7 +134,10 @@ package struct MirrorFinding: Codable, Equatable, Sendable {
     package var remedy: String
 
     package init(_ severity: Severity, _ code: String, _ text: String, remedy: String = "") {
-        (self.severity, self.code, self.text, self.remedy) = (severity, code, text, remedy)
+        self.severity = severity
+        self.code = code
+        self.text = text
+        self.remedy = remedy
     }
 }
 

@@ -34,7 +34,9 @@ package struct BrowsedRecord: Sendable, Encodable {
 
         init(_ field: DecodedField, bytesMax: Int) {
             json = String(decoding: field.json.utf8.prefix(bytesMax), as: UTF8.self)
-            (isTruncated, format, schema) = (field.json.utf8.count > bytesMax, field.format, field.schemaID?.description)
+            isTruncated = field.json.utf8.count > bytesMax
+            format = field.format
+            schema = field.schemaID?.description
             hash = isTruncated ? nil : field.contentHash
         }
     }
@@ -68,7 +70,9 @@ package struct BrowsedRecord: Sendable, Encodable {
     init(_ record: RecordView, in batch: RecordBatchHeader, partition: Int32, bytesMax: Int, _ decoder: PageDecoder) throws {
         self.partition = partition
         if batch.isTransactional { (transactionalProducer, transaction) = (batch.producerID, .unknown) }
-        (offset, timestamp, headerCount) = (record.offset, record.timestamp, record.headerCount)
+        offset = record.offset
+        timestamp = record.timestamp
+        headerCount = record.headerCount
         func field(_ buffer: UnsafeRawBufferPointer, isKey: Bool) throws -> Bytes {
             var room = bytesMax
             var bytes = Bytes(buffer, room: &room)
@@ -82,7 +86,8 @@ package struct BrowsedRecord: Sendable, Encodable {
         }
         key = try record.key.map { try field($0, isKey: true) }
         value = try record.value.map { try field($0, isKey: false) }
-        var (kept, headerRoom) = ([Header](), bytesMax)
+        var kept: [Header] = []
+        var headerRoom = bytesMax
         try record.forEachHeader { name, value in
             guard kept.count < Self.headersMax else { return }
             kept.append(Header(name: Bytes(name, room: &headerRoom), value: value.map { Bytes($0, room: &headerRoom) }))

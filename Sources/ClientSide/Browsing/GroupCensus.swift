@@ -28,7 +28,10 @@ package struct GroupCensus: Sendable {
         private enum CodingKeys: CodingKey { case name, state, type, coordinator, topics, lag, lagIsEstimate, ageMs, ageIsPartial, members }
 
         fileprivate init(name: String, state: String, type: String, coordinator: Int32) {
-            (self.name, self.state, self.type, self.coordinator) = (name, state, type, coordinator)
+            self.name = name
+            self.state = state
+            self.type = type
+            self.coordinator = coordinator
         }
     }
 
@@ -139,9 +142,11 @@ package struct GroupCensus: Sendable {
         let extents = await extents(of: Set(offsets.lazy.flatMap(\.keys)).filter { only == nil || $0 == only }.sorted(), client)
         var all: [[Backlog]] = Array(repeating: [], count: groups.count)
         for index in groups.indices {
-            var (backlogs, isKnown): ([Backlog], Bool) = ([], true)
+            var backlogs: [Backlog] = []
+            var isKnown: Bool = true
             for topic in groups[index].topics ?? [] where only == nil || topic == only {
-                let (partitions, known) = (offsets[index][topic] ?? [], extents[topic])
+                let partitions = offsets[index][topic] ?? []
+                let known = extents[topic]
                 let found = partitions.compactMap { partition, committed in
                     known?[partition].map { Backlog(TopicPartition(topic, partition), committed: committed, start: $0.start, end: $0.end) }
                 }

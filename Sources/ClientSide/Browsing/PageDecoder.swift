@@ -61,7 +61,8 @@ package struct PageDecoder: Sendable {
             }
             lookupTime += .now - began
         }
-        (missing, work) = ([], earlierWork)
+        missing = []
+        work = earlierWork
         return true
     }
 

@@ -100,7 +100,8 @@ package actor RecordAges {
             measurement.forbidden = forbidden
             for probe in probes { found[probe.position] = times[probe] }
             var open = probes.filter { found[$0.position] == nil }[...]
-            var (left, isThrottled) = (budget, false)
+            var left = budget
+            var isThrottled = false
             let deadline = ContinuousClock.now + budget.time
             while !open.isEmpty, left.fetches > 0, left.bytes > 0, ContinuousClock.now < deadline {
                 // Further fetches would delay the client's other requests.
@@ -113,7 +114,8 @@ package actor RecordAges {
                     if outcome.time == nil, budget.waitMs > 0 { measurement.isOverBudget = true }
                     (left.bytes, isThrottled) = (left.bytes - outcome.cost, isThrottled || outcome.isThrottled)
                     if times.count >= Self.cachedMax { times = [:] }
-                    (found[probe.position], times[probe]) = (outcome.time, outcome.time)
+                    found[probe.position] = outcome.time
+                    times[probe] = outcome.time
                     // Records may follow the markers later.
                     if outcome.time == Self.onlyMarkers, !probe.position.isLast { times[probe] = nil }
                 }
@@ -153,7 +155,8 @@ package actor RecordAges {
         var leaders: [TopicPartition: (topicID: KafkaUUID, leader: Int32)] = [:]
         var forbidden: [String] = []
         for topic in try await client.send(request, to: .any).topics where topic.errorCode.isNone {
-            let (name, operations) = (topic.name ?? "", topic.topicAuthorizedOperations)
+            let name = topic.name ?? ""
+            let operations = topic.topicAuthorizedOperations
             guard operations == .min || operations & readBit != 0 else {
                 forbidden.append(name)
                 continue
@@ -190,12 +193,18 @@ package actor RecordAges {
     private static func fetch(_ probe: Probe, afterMarker next: Int64? = nil, waitMs: Int32, _ client: KafkaClient)
         async throws(KafkaClientError) -> Outcome
     {
-        let (place, offset, bytesMax) = (probe.position.place, next ?? probe.position.offset, next == nil ? 1 : markerBytesMax)
+        let place = probe.position.place
+        let offset = next ?? probe.position.offset
+        let bytesMax = next == nil ? 1 : markerBytesMax
         var topic = FetchRequest.FetchTopic()
-        (topic.topic, topic.topicId) = (place.topic, probe.topicID)
+        topic.topic = place.topic
+        topic.topicId = probe.topicID
         topic.partitions = [.with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, bytesMax) }]
         var request = FetchRequest()
-        (request.topics, request.minBytes, request.maxBytes, request.maxWaitMs) = ([topic], 1, bytesMax, waitMs)
+        request.topics = [topic]
+        request.minBytes = 1
+        request.maxBytes = bytesMax
+        request.maxWaitMs = waitMs
         let response = try await client.send(
             request, to: .node(probe.leader), timeout: client.options.requestTimeout + .milliseconds(waitMs))
         let data = response.responses.first?.partitions.first

@@ -86,9 +86,9 @@ package struct RecordSearch: Sendable {
             return shown < found.offsets.count ? found.offsets[shown] + (isBackwards ? 1 : 0) : found.edge
         }
         if next != ranges.map({ isBackwards ? $0.offsets.lowerBound : $0.offsets.upperBound }) { page.next = next }
-        (page.searched, page.undecoded, page.undecodedReason) = (
-            effort.tally.searched, effort.tally.undecoded, effort.tally.undecodedReason
-        )
+        page.searched = effort.tally.searched
+        page.undecoded = effort.tally.undecoded
+        page.undecodedReason = effort.tally.undecodedReason
         await effort.decoder.decode(&page.records, bytesMax: shownBytesMax)
         await markTransactions(&page)
         return page
@@ -123,7 +123,9 @@ package struct RecordSearch: Sendable {
 
     /// Merges by timestamp without sorting. Each partition stays in offset order, so that the next page can resume from a single offset.
     private func merged(_ one: [BrowsedRecord], _ other: [BrowsedRecord]) -> [BrowsedRecord] {
-        var (one, other, all) = (one[...], other[...], [BrowsedRecord]())
+        var one = one[...]
+        var other = other[...]
+        var all: [BrowsedRecord] = []
         while let a = one.first, let b = other.first {
             let isFirst = isBackwards ? a.timestamp >= b.timestamp : a.timestamp <= b.timestamp
             all.append(isFirst ? one.removeFirst() : other.removeFirst())
@@ -193,11 +195,14 @@ package struct RecordSearch: Sendable {
     private func matches(in batch: RecordBatch, _ offsets: Range<Int64>, _ partition: Int32, _ effort: inout Effort) async throws
         -> [BrowsedRecord]
     {
-        let (bytesLeft, tally, work) = (effort.bytesLeft, effort.tally, effort.decoder.work)
+        let bytesLeft = effort.bytesLeft
+        let tally = effort.tally
+        let work = effort.decoder.work
         while true {
             let found = try scan(batch, offsets, partition, &effort)
             guard await effort.decoder.loadMissing(earlierWork: work) else { return found }
-            (effort.bytesLeft, effort.tally) = (bytesLeft, tally)
+            effort.bytesLeft = bytesLeft
+            effort.tally = tally
         }
     }
 

@@ -29,11 +29,13 @@ package struct Throughput: Sendable {
 
     /// - Parameter contents: the sample of the topics in `view`.
     package init(of view: ClusterView, _ contents: TopicContents, at now: ContinuousClock.Instant, since earlier: Throughput?) {
-        (self.contents, measuredAt) = (contents, now)
+        self.contents = contents
+        measuredAt = now
         let seconds = earlier.map { (now - $0.measuredAt) / .seconds(1) } ?? 0
         if seconds > 0 { total = Rate() }
         for topic in view.topics {
-            let (held, heldBefore) = (contents.partitions[topic.name], earlier?.contents.partitions[topic.name])
+            let held = contents.partitions[topic.name]
+            let heldBefore = earlier?.contents.partitions[topic.name]
             for partition in topic.partitions {
                 guard let after = held?[partition.index] else { continue }
                 let place = TopicPartition(topic.name, partition.index)

@@ -72,7 +72,9 @@ struct TransactionLookup {
     private mutating func fetch(from offset: Int64, committedOnly: Bool) async throws -> (FetchResponse.PartitionData, [RecordBatch]) {
         try Task.checkCancellation()
         var request = FetchRequest()
-        (request.maxWaitMs, request.maxBytes, request.isolationLevel) = (0, Self.fetchBytes, committedOnly ? 1 : 0)
+        request.maxWaitMs = 0
+        request.maxBytes = Self.fetchBytes
+        request.isolationLevel = committedOnly ? 1 : 0
         request.topics = [
             .with { topic in
                 topic.topic = place.topic

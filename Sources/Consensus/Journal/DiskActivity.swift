@@ -43,7 +43,9 @@ struct DiskMeter: Sendable {
         var result = activity
         result.completed = count > 0 ? total / count : nil
         result.pending = start.map { max(.zero, now - $0) }
-        (count, total, activity) = (0, .zero, DiskActivity())
+        count = 0
+        total = .zero
+        activity = DiskActivity()
         return result
     }
 }

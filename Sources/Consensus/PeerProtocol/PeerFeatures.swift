@@ -15,7 +15,9 @@ package struct PeerFeatures: Hashable, Sendable {
 
     /// For the generated decoder. A hostile peer may send the bounds in either order.
     init(level: FeatureLevel, oldest: FeatureLevel, newest: FeatureLevel) {
-        (self.level, self.oldest, self.newest) = (level, oldest, newest)
+        self.level = level
+        self.oldest = oldest
+        self.newest = newest
     }
 
     /// Why a node cannot join a cluster at this level; nil if it can, or if the level is unknown.

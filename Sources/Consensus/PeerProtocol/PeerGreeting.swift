@@ -80,7 +80,8 @@ package struct PeerGreeting: Hashable, Sendable {
         of own: PeerIntroduction, versions ownVersions: ClosedRange<Int16> = PeerMessage.versions,
         features ownFeatures: PeerFeatures = PeerFeatures()
     ) -> String? {
-        let (theirs, ours) = (introduction.voter.node, own.voter.node)
+        let theirs = introduction.voter.node
+        let ours = own.voter.node
         if theirs.rawValue < 0 { return "\(theirs) is not a valid node id" }
         if to != ours { return "node \(theirs) expected node \(to) at the address of node \(ours)" }
         if introduction.voter == own.voter { return "node \(ours) has connected to itself" }

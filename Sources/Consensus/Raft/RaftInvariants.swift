@@ -22,7 +22,8 @@ package enum RaftInvariants {
     }
 
     private static func checkLeader(_ group: RaftGroup, _ audit: inout InvariantAudit) {
-        let (leading, last) = (group.leading, group.log.last)
+        let leading = group.leading
+        let last = group.log.last
         audit.check(last.term == group.term, "a leader's log must end with an entry of its own term")
         audit.check(!group.isInstalling, "a leader must not install a snapshot")
         audit.check(

@@ -34,7 +34,8 @@ public struct EntryMemory {
         while isFull, let group = keepers.popFirst() {
             guard let replica = replicas[group] else { continue }
             replica.isKeeper = false
-            let (start, applied) = (replica.raft.logStart.index.rawValue, replica.raft.applied.rawValue)
+            let start = replica.raft.logStart.index.rawValue
+            let applied = replica.raft.applied.rawValue
             guard start < applied else { continue }
             replica.raft.compact(to: LogIndex(start + (applied - start + 1) / 2))
             // A group that could free nothing is queued again when its log changes.

@@ -22,7 +22,8 @@ extension ReplicationCore {
     /// Entries that all members have are dropped, so a sleeping group keeps none. A leader keeps the entries that online members lack
     /// (README, "Snapshots"), and only a short tail for offline members. A follower keeps the same short tail, because it may lead next.
     func compactionPoint(of replica: Replica) -> LogIndex {
-        let (applied, count) = (replica.raft.applied, limits.raft.appliedEntriesKept)
+        let applied = replica.raft.applied
+        let count = limits.raft.appliedEntriesKept
         guard replica.raft.look().needsTicks else { return applied }
         let little = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
         guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return little }

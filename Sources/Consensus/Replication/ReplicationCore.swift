@@ -135,7 +135,8 @@ public final class ReplicationCore {
     /// - Parameter livesOn: the group still exists on other nodes, so keep its leader in the table for clients.
     public func remove(_ group: RaftGroupID, livesOn: Bool = false, at now: Instant) {
         guard let replica = replicas.removeValue(forKey: group) else { return }
-        (sortedGroups, lacking[group]) = (nil, nil)
+        sortedGroups = nil
+        lacking[group] = nil
         ticker.remove(replica)
         entryMemory.forget(replica)
         releaseFetch(of: replica)

@@ -112,7 +112,8 @@ final class Ticker {
     /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
     private func letSleep(_ replica: Replica, _ living: Set<NodeID>) {
         guard case .leader = replica.announcedRole, round - replica.idleSinceRound >= Self.idleRoundsMax else { return }
-        let (own, last) = (replica.core.voter, replica.last)
+        let own = replica.core.voter
+        let last = replica.last
         guard replica.configuration.voters.allSatisfy({ $0 == own || living.contains($0.node) }),
             // A member that is still catching up needs the leader awake, however slow it is.
             replica.members.allSatisfy({ $0.match == last })

@@ -117,7 +117,8 @@ final class PacedOutput: ChannelDuplexHandler {
             while bytes.readableBytes < count {
                 let done = bytes.readableBytes
                 let offset = region.readerIndex + done
-                var (taken, code) = (0, 0 as Int32)
+                var taken = 0
+                var code = 0 as Int32
                 bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: 0) { memory in
                     taken = pread(descriptor, memory.baseAddress, count - done, off_t(offset))
                     code = errno

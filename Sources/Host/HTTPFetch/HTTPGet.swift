@@ -60,7 +60,11 @@ package struct HTTPGet: Sendable {
     ///   - tls: nil for plain HTTP.
     ///   - timeout: for the whole request, from connecting to the last byte.
     package init(_ target: String, host: String, port: Int, tls: TLSDialler? = nil, timeout: Duration) {
-        (self.target, self.host, self.port, self.tls, self.timeout) = (target, host, port, tls, timeout)
+        self.target = target
+        self.host = host
+        self.port = port
+        self.tls = tls
+        self.timeout = timeout
     }
 
     package func send() async throws(Failure) -> Response {

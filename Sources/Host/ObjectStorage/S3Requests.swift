@@ -24,7 +24,11 @@ final class S3Requests: Sendable {
         _ address: StoreAddress, transport: any StoreTransport, provider: CredentialProvider, clock: any Environment.Clock,
         sleep: @escaping @Sendable (Duration) -> Void
     ) {
-        (self.address, self.transport, self.provider, self.clock, self.sleep) = (address, transport, provider, clock, sleep)
+        self.address = address
+        self.transport = transport
+        self.provider = provider
+        self.clock = clock
+        self.sleep = sleep
         jitter = Mutex(SeededRandom(seed: UInt64(truncatingIfNeeded: clock.now.nanoseconds)))
     }
 

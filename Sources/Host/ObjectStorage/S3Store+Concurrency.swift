@@ -12,7 +12,8 @@ extension S3Store {
 
     /// A request blocks its thread, so this starts threads of its own for as long as the work lasts.
     package func concurrently(_ count: Int, _ body: @escaping @Sendable (Int) -> Void) {
-        let (numbers, running) = (Numbers(), DispatchGroup())
+        let numbers = Numbers()
+        let running = DispatchGroup()
         let work: @Sendable () -> Void = {
             while case let number = numbers.next.add(1, ordering: .relaxed).oldValue, number < count { body(number) }
         }

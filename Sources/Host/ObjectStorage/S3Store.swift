@@ -169,7 +169,8 @@ package final class S3Store: ObjectStore {
     }
 
     package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
-        let (prefix, after) = (address.prefix + prefix, after.map { address.prefix + $0 })
+        let prefix = address.prefix + prefix
+        let after = after.map { address.prefix + $0 }
         // XML cannot hold every character of a name.
         var query = "encoding-type=url&list-type=2&prefix=\(PercentEncoding.encode(prefix))"
         if let after { query += "&start-after=\(PercentEncoding.encode(after))" }

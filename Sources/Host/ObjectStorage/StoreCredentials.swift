@@ -6,7 +6,9 @@ package struct StoreCredentials: Hashable, Sendable, CustomStringConvertible, Cu
     package var sessionToken: String?
 
     package init(keyID: String, secret: String, sessionToken: String? = nil) {
-        (self.keyID, self.secret, self.sessionToken) = (keyID, secret, sessionToken)
+        self.keyID = keyID
+        self.secret = secret
+        self.sessionToken = sessionToken
     }
 
     /// Omits the secret, which must never be logged.
@@ -33,12 +35,15 @@ package struct StoreProfile: Sendable {
         var isWanted = false
         var parent: (key: String, indent: Int)?
         for whole in text.split(whereSeparator: \.isNewline) {
-            let (line, indent) = (trimmed(whole), whole.prefix(while: \.isWhitespace).count)
+            let line = trimmed(whole)
+            let indent = whole.prefix(while: \.isWhitespace).count
             if line.hasPrefix("[") {
                 let words = line.dropFirst().prefix { $0 != "]" }.split { $0.isWhitespace || $0 == "\"" }
-                (isWanted, parent) = (sections.contains(words.joined(separator: " ")), nil)
+                isWanted = sections.contains(words.joined(separator: " "))
+                parent = nil
             } else if isWanted, !line.hasPrefix("#"), !line.hasPrefix(";"), let sign = line.firstIndex(of: "=") {
-                let (key, value) = (trimmed(line[..<sign]).lowercased(), trimmed(line[line.index(after: sign)...]))
+                let key = trimmed(line[..<sign]).lowercased()
+                let value = trimmed(line[line.index(after: sign)...])
                 if let parent, indent > parent.indent {
                     values["\(parent.key).\(key)"] = value
                 } else {

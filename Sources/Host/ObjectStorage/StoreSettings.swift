@@ -37,7 +37,9 @@ package struct StoreProxy: Hashable, Sendable, CustomStringConvertible, CustomRe
             (1...65535).contains(port), ["", "/"].contains(parts.path), parts.query == nil
         else { return nil }
         self.host = host.filter { $0 != "[" && $0 != "]" }
-        (self.port, user, password) = (port, parts.user, parts.password ?? "")
+        self.port = port
+        user = parts.user
+        password = parts.password ?? ""
     }
 
     /// Omits the password, which must never be logged.

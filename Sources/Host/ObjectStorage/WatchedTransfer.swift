@@ -29,7 +29,8 @@ final class WatchedTransfer: HTTPClientResponseDelegate {
 
     /// Blocks until the response has arrived.
     func run(on client: HTTPClient, stallMax: Duration) throws -> Response {
-        let (task, ended) = (client.execute(request: request, delegate: self), DispatchSemaphore(value: 0))
+        let task = client.execute(request: request, delegate: self)
+        let ended = DispatchSemaphore(value: 0)
         task.futureResult.whenComplete { _ in ended.signal() }
         var deadline: DispatchTime { lastProgress.withLock { $0 } + .milliseconds(Int(stallMax.milliseconds)) }
         while ended.wait(timeout: deadline) == .timedOut {

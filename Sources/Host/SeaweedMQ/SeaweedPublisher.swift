@@ -76,7 +76,9 @@ final class PublisherHub {
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]
 
     init(_ servers: SeaweedServers, clock: any Environment.Clock, loop: any EventLoop, _ patience: PublisherTimeouts) {
-        (self.clock, self.loop, self.patience) = (clock, loop, patience)
+        self.clock = clock
+        self.loop = loop
+        self.patience = patience
         brokers = BrokerPool(servers, on: loop, patience)
         filer = FilerClient(FilerPool(servers, clock: clock, on: loop, patience), on: loop)
         writer = FilerWriter(servers, clock: clock, on: loop, patience)

@@ -15,7 +15,9 @@ struct FinalFlush {
     private var timeLeft: Duration
 
     init(_ node: Node, logger: Logger) {
-        (self.node, self.logger, timeLeft) = (node, logger, node.configuration.limits.archive.stopFlushMax)
+        self.node = node
+        self.logger = logger
+        timeLeft = node.configuration.limits.archive.stopFlushMax
     }
 
     /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload. A single
@@ -32,7 +34,9 @@ struct FinalFlush {
         guard node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
-        let (id, began, responses) = (Int64.random(in: 1 ... .max), ContinuousClock.now, PeerResponses())
+        let id = Int64.random(in: 1 ... .max)
+        let began = ContinuousClock.now
+        let responses = PeerResponses()
         var cancels: [@Sendable () -> Void] = []
         defer {
             for cancel in cancels { cancel() }

@@ -61,7 +61,8 @@ final class NodeListeners: CustomStringConvertible {
                 security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies,
                 connectionsMax: listener.connectionsMax)
         }
-        (watcher, tls) = (securities.watcher, securities.byListener)
+        watcher = securities.watcher
+        tls = securities.byListener
         needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })
     }
 

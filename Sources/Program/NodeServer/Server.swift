@@ -210,7 +210,8 @@ package struct Server {
 
     /// Addresses that were set at run time outlast a restart, and override the node's own configuration.
     private func warnOfChangedAddresses(_ node: Node) {
-        let (id, key) = (node.configuration.id, BrokerConfigs.advertisedListeners.name)
+        let id = node.configuration.id
+        let key = BrokerConfigs.advertisedListeners.name
         guard let value = node.gateway.metadata.current.brokerConfigs[id]?[key] else { return }
         logger.warning(
             "advertising \(value), which was set at run time: to undo that, run martlet cluster configure --node \(id) --delete \(key)")
@@ -267,7 +268,8 @@ package struct Server {
     private func waitUntilReady(_ node: Node, admitOperator: (LostMajority) async throws -> Void) async throws {
         let deadline = ContinuousClock.now + Self.leaderTime
         let began = ContinuousClock.now
-        var (warnings, checked) = (0, began)
+        var warnings = 0
+        var checked = began
         while let obstacle = node.obstacle() {
             let checkTime = ContinuousClock.now - checked
             if ContinuousClock.now > deadline, node.obstacle(needsLeaders: false) == nil {
@@ -293,7 +295,8 @@ package struct Server {
     private func handOver(_ node: Node, cores: EventLoopCores) async -> Bool {
         let latest = ContinuousClock.now + Self.handOverTimeMax
         var deadline = ContinuousClock.now + Self.handOverTime
-        var (hadSome, fewest) = (false, Int.max)
+        var hadSome = false
+        var fewest = Int.max
         while ContinuousClock.now < deadline {
             var left = 0
             for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
@@ -316,7 +319,8 @@ package struct Server {
     }
 
     private func awaitLastReports(_ node: Node, cores: EventLoopCores) async {
-        let (deadline, home) = (ContinuousClock.now + .milliseconds(500), node.gateway.owner(of: .metadata))
+        let deadline = ContinuousClock.now + .milliseconds(500)
+        let home = node.gateway.owner(of: .metadata)
         while ContinuousClock.now < deadline, await onCore(home, of: cores, { $0.awaitsLastReports() }) { await pause(.milliseconds(2)) }
     }
 

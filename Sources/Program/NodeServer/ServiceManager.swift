@@ -19,7 +19,8 @@ struct ServiceManager {
 
     /// Whether too few other nodes are running for this one to become ready.
     static func lacksMajority(_ node: Node) -> Bool {
-        let (id, registered) = (node.configuration.id, Array(node.gateway.metadata.current.nodes.keys))
+        let id = node.configuration.id
+        let registered = Array(node.gateway.metadata.current.nodes.keys)
         let members = registered.isEmpty ? node.configuration.firstVoters?.map(\.node) ?? [id] : registered
         return node.gateway.recovery.lostMajority != nil || node.nodes.presence(seenBy: id).lacksMajority(members)
     }

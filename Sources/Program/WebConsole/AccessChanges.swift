@@ -16,8 +16,13 @@ struct ConsoleAcl: Codable, Sendable {
     var host: String
 
     init(_ rule: AccessRule) {
-        (principal, allows, operation, host) = (rule.principal.text, rule.permission == .allow, "\(rule.operation)", rule.host.text)
-        (type, name, isPrefix) = ("\(rule.resource.type)", rule.resource.name.text, rule.resource.isPrefix)
+        principal = rule.principal.text
+        allows = rule.permission == .allow
+        operation = "\(rule.operation)"
+        host = rule.host.text
+        type = "\(rule.resource.type)"
+        name = rule.resource.name.text
+        isPrefix = rule.resource.isPrefix
     }
 
     func rule() throws(ConsoleProblem) -> AccessRule {
@@ -100,7 +105,8 @@ enum AccessChanges {
         private static func expand(_ given: ConsoleAcl) throws -> [AccessRule] {
             var named = given
             named.principal = AclAdmin.principal(given.principal)
-            let (producer, consumer) = (given.operation == "producer", given.operation == "consumer")
+            let producer = given.operation == "producer"
+            let consumer = given.operation == "consumer"
             guard producer || consumer else { return [try named.rule()] }
             named.operation = AccessOperation.all.description
             let rule = try named.rule()

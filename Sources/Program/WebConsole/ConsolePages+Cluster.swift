@@ -46,7 +46,9 @@ extension ConsolePages {
         let isWell = report.isWell && findings.isEmpty
         let kinds = [("a leader", report.withoutLeader), ("a majority", report.withoutMajority), ("a replica", report.underReplicated)]
         let lacking = kinds.flatMap { what, places in places.map { ClusterPage.Lack(what: what, place: $0) } }
-        (report.withoutLeader, report.withoutMajority, report.underReplicated) = ([], [], [])
+        report.withoutLeader = []
+        report.withoutMajority = []
+        report.underReplicated = []
         let shown = try SortedPage(
             lacking, query, standard: "missing",
             columns: [

@@ -25,7 +25,9 @@ extension ConsolePages {
         var groupCount: Int?
 
         init(_ topic: ClusterView.Topic, _ contents: TopicContents?) {
-            (name, partitions, replicas) = (topic.name, topic.partitions.count, topic.partitions.first?.replicas.count ?? 0)
+            name = topic.name
+            partitions = topic.partitions.count
+            replicas = topic.partitions.first?.replicas.count ?? 0
             lacking = topic.partitions.count { $0.leader < 0 || $0.inSync.count < $0.replicas.count }
             guard let held = contents?.partitions[name]?.values, held.count == partitions else { return }
             records = held.reduce(Int64(0)) { $0 + $1.end - $1.start }
@@ -67,8 +69,10 @@ extension ConsolePages {
         }
         let rows = shown.rows.map { topic in
             var row = TopicRow(topic, contents)
-            (row.rate, row.policy) = (rates[topic.name], policies?[topic.name])
-            (row.groups, row.groupCount) = (readers.map { Array($0[topic.name].prefix(2)) }, readers?[topic.name].count)
+            row.rate = rates[topic.name]
+            row.policy = policies?[topic.name]
+            row.groups = readers.map { Array($0[topic.name].prefix(2)) }
+            row.groupCount = readers?[topic.name].count
             return row
         }
         notes += Set(contents.problems).union(census?.problems ?? []).sorted()
@@ -107,14 +111,16 @@ extension ConsolePages {
         let may = try await allowed {
             var request = MetadataRequest()
             request.topics = [.with { $0.name = topic.name }]
-            (request.allowAutoTopicCreation, request.includeTopicAuthorizedOperations) = (false, true)
+            request.allowAutoTopicCreation = false
+            request.includeTopicAuthorizedOperations = true
             return try await client.send(request, to: .any).topics.first?.topicAuthorizedOperations
         }
         var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
         switch try query.choice("tab", of: "records", "partitions", "groups", "schemas", "settings") {
         case "partitions":
             let shown = try await partitions(of: topic, contents)
-            (page.partitions, page.paging) = (shown.rows, shown.paging)
+            page.partitions = shown.rows
+            page.paging = shown.paging
         case "groups":
             let readers = try await groups(reading: topic.name)
             page.groups = readers

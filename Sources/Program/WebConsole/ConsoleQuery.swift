@@ -65,7 +65,8 @@ struct Paging: Encodable {
     let sort: String
 
     init(_ query: ConsoleQuery, total: Int, sort: String) throws(ConsoleProblem) {
-        (self.total, self.sort) = (total, sort)
+        self.total = total
+        self.sort = sort
         page = min(Int(try query.index("page") ?? 0), max(0, total - 1) / size)
     }
 

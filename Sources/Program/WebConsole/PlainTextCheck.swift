@@ -48,7 +48,8 @@ struct PlainTextCheck {
             return (place.partition, start..<end)
         }
         var search = RecordSearch(topic.name, client)
-        (search.count, search.decoder) = (10, PageDecoder(topic: topic.name, registry: registry))
+        search.count = 10
+        search.decoder = PageDecoder(topic: topic.name, registry: registry)
         do {
             return try await search.page(of: Array(ranges.prefix(Self.partitionsMax))).records
         } catch let error as KafkaClientError where error.code == .topicAuthorizationFailed {

@@ -34,9 +34,14 @@ struct QueuePage: Encodable {
             let own = try await GroupConfigAdmin(client, group: group.id).all().filter { $0.configSource == GroupConfigAdmin.ownSource }
             return Dictionary(own.map { ($0.name, $0.value ?? "") }) { first, _ in first }
         }
-        (state, type, coordinator) = (group.state, group.type, group.coordinator)
+        state = group.state
+        type = group.type
+        coordinator = group.coordinator
         members = group.members.map { ConsolePages.GroupPage.Member(id: $0.id, client: $0.clientID, host: $0.host, isAway: false) }
-        (partitions, lag, ageMs, self.notes) = (rows, rows.lag, rows.ageMs, notes)
+        partitions = rows
+        lag = rows.lag
+        ageMs = rows.ageMs
+        self.notes = notes
     }
 }
 
@@ -77,8 +82,12 @@ struct RedriveChange: ConsoleChange {
     private func redrive(executes: Bool, _ client: KafkaClient) throws -> DeadLetterRedrive {
         var options = DeadLetterRedrive.Options()
         options.topics = try topic.map { [try ConsoleQuery.selection($0)] } ?? []
-        (options.key, options.text, options.max, options.rate) = (key, contains, max, rate)
-        (options.timeLimit, options.executes) = (Self.timeLimit, executes)
+        options.key = key
+        options.text = contains
+        options.max = max
+        options.rate = rate
+        options.timeLimit = Self.timeLimit
+        options.executes = executes
         do { options.bounds = try ReadBounds(from: from, until: nil, offsets: []) } catch { throw ConsoleProblem(.badRequest, "\(error)") }
         return DeadLetterRedrive(of: group, options, client)
     }

@@ -26,8 +26,10 @@ struct RecordPages {
         let from = try query.choice("from", of: "newest", "live", "oldest", "offset", "time")
         var search = RecordSearch(topic.name, client)
         search.isBackwards = from == "newest" || from == "live"
-        (search.filter, search.decoder) = (try filter(), PageDecoder(topic: topic.name, registry: guest.schemas(client)))
-        (search.decoder.keyFormat, search.decoder.valueFormat) = (try format("keyFormat"), try format("valueFormat"))
+        search.filter = try filter()
+        search.decoder = PageDecoder(topic: topic.name, registry: guest.schemas(client))
+        search.decoder.keyFormat = try format("keyFormat")
+        search.decoder.valueFormat = try format("valueFormat")
         if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
         var lookup = AvailableOffsets(client)
         let starts = try await lookup.offsets(of: .earliest, in: places)
@@ -54,7 +56,9 @@ struct RecordPages {
 
     private func filter() throws -> RecordFilter {
         var filter = RecordFilter()
-        (filter.needle, filter.key, filter.header) = (query["search"].map { Needle($0) }, query["key"], query["header"])
+        filter.needle = query["search"].map { Needle($0) }
+        filter.key = query["key"]
+        filter.header = query["header"]
         do {
             filter.field = try query["field"].map(FieldCondition.init)
         } catch {

@@ -47,12 +47,15 @@ struct SchemaPages {
 
     init(_ pages: ConsolePages) throws {
         if let cause = pages.guest.noRecords { throw ConsoleProblem(.forbidden, cause) }
-        (self.pages, registry) = (pages, RegistryClient(builtInto: pages.client, patience: .zero))
+        self.pages = pages
+        registry = RegistryClient(builtInto: pages.client, patience: .zero)
     }
 
     /// - Parameter topic: lists only its subjects.
     func list(of topic: String? = nil) async throws -> ListPage {
-        let (needle, isServed, topics) = (Needle(query["search"] ?? ""), pages.guest.hasBuiltInRegistry, try await topicNames())
+        let needle = Needle(query["search"] ?? "")
+        let isServed = pages.guest.hasBuiltInRegistry
+        let topics = try await topicNames()
         let names = (isServed ? try await registry.subjects() : []).filter { name in
             topic.map { name.contains($0) && Self.topic(of: name, among: topics) == $0 } ?? needle.isIn(name)
         }
@@ -70,7 +73,8 @@ struct SchemaPages {
         let row = try await row(name, topicNames())
         let number = try query.index("with").map(Int.init) ?? row.versions.last { $0 < shown.number } ?? 0
         let other = number == 0 ? nil : try await registry.version(number, of: name)
-        let (old, new) = (other?.allLines ?? [], shown.allLines)
+        let old = other?.allLines ?? []
+        let new = shown.allLines
         let isCut = max(old.count, new.count) > Self.linesMax
         return SubjectPage(
             subject: row, shown: SubjectPage.Version(shown), other: other.map(SubjectPage.Version.init),
@@ -91,7 +95,8 @@ struct SchemaPages {
         do {
             (row.compatibility, row.versions) = try await (registry.compatibility(of: name), registry.versions(of: name))
             let latest = try await registry.version(nil, of: name)
-            (row.type, row.id) = (latest.type, latest.id)
+            row.type = latest.type
+            row.id = latest.id
         } catch let error as RegistryClient.Rejection where [403, 404].contains(error.status) {
             // The subject may also have been deleted since it was listed.
             return row

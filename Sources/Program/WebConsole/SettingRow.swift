@@ -28,7 +28,11 @@ struct SettingRow: Encodable {
     }
 
     private init(_ config: DescribeConfigsResponse.DescribeConfigsResourceResult, _ definition: ConfigDefinition?) {
-        (name, value, source) = (config.name, config.value, config.configSource)
-        (meaning, allowed, hasEffect) = (definition?.documentation, definition?.allowed, definition?.effect != .stored)
+        name = config.name
+        value = config.value
+        source = config.configSource
+        meaning = definition?.documentation
+        allowed = definition?.allowed
+        hasEffect = definition?.effect != .stored
     }
 }

@@ -92,7 +92,10 @@ actor Viewer {
 
     func close() async {
         let open = client
-        (client, census, examined, sampled) = (nil, nil, nil, nil)
+        client = nil
+        census = nil
+        examined = nil
+        sampled = nil
         examining?.cancel()
         recordAges = RecordAges(.page)
         await open?.close()
@@ -101,7 +104,9 @@ actor Viewer {
     private func newClient(patience: Duration) throws -> KafkaClient {
         var options = ClientOptions()
         options.clientID = "martlet-console"
-        (options.connectTimeout, options.requestTimeout, options.retryTimeout) = (patience, patience, patience / 2)
+        options.connectTimeout = patience
+        options.requestTimeout = patience
+        options.retryTimeout = patience / 2
         options.login = login
         // Never present the node's own certificate: that would give the viewer the node's permissions.
         if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities, password: target.authoritiesPassword) }
@@ -165,7 +170,8 @@ actor Viewer {
         guard examining == nil else { return }
         var options = given
         // An unresponsive node is tried twice, with and without TLS.
-        (options.connectTimeout, options.requestTimeout) = (Self.patience / 2, Self.patience / 2)
+        options.connectTimeout = Self.patience / 2
+        options.requestTimeout = Self.patience / 2
         let examination = Examination(addresses: [target.address], options: options)
         examining = Task {
             let findings = Diagnosis(await examination.facts()).findings

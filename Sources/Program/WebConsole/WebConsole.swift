@@ -129,7 +129,8 @@ package actor WebConsole {
 
     func admit(_ request: ConsoleRequest) throws -> Guest {
         guard var guest = guest(request, try serving(request).node) else { throw ConsoleProblem(.needsLogin, "log in first") }
-        (guest.registry, guest.hasBuiltInRegistry) = (registry, node?.configuration.servesRegistry == true)
+        guest.registry = registry
+        guest.hasBuiltInRegistry = node?.configuration.servesRegistry == true
         return guest
     }
 
@@ -140,8 +141,11 @@ package actor WebConsole {
             isAdmitted: false, isLoggedIn: session(of: request) != nil,
             asksForToken: access.token != nil && (!isAtPort || mechanisms.isEmpty), mechanisms: mechanisms.map(\.name))
         guard let guest = guest(request, node) else { return welcome }
-        (welcome.isAdmitted, welcome.user, welcome.readOnly) = (true, guest.viewer.login?.user, guest.readOnly)
-        (welcome.node, welcome.version) = (node.configuration.id.rawValue, Release.version)
+        welcome.isAdmitted = true
+        welcome.user = guest.viewer.login?.user
+        welcome.readOnly = guest.readOnly
+        welcome.node = node.configuration.id.rawValue
+        welcome.version = Release.version
         welcome.enforcesRules = node.configuration.authorization != nil
         return welcome
     }

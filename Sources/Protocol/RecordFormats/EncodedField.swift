@@ -58,14 +58,20 @@ package struct EncodedField: Sendable {
         var id: SchemaID?
         var headerRest: ArraySlice<UInt8>?
         if format == .auto, let header, header.count >= 17, header[0] == 1 {
-            (id, headerRest) = (.guid(ValueText.uuid(header[1..<17])), header[17...])
+            id = .guid(ValueText.uuid(header[1..<17]))
+            headerRest = header[17...]
         } else if format == .auto, let header, let number = header.withUnsafeBytes(Self.number) {
-            (id, headerRest) = (number, header[5...])
+            id = number
+            headerRest = header[5...]
         } else if format == .auto {
             id = Self.number(field)
         }
         guard format != .raw, format != .auto || id != nil || isKey && Self.guess(field) != nil else { return nil }
-        (bytes, schemaID, self.headerRest, self.format, self.isKey) = (Array(field), id, headerRest, format, isKey)
+        bytes = Array(field)
+        schemaID = id
+        self.headerRest = headerRest
+        self.format = format
+        self.isKey = isKey
     }
 
     /// Nil without a schema id.

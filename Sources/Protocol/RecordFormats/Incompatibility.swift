@@ -29,7 +29,10 @@ package struct Incompatibility: Hashable, Sendable, CustomStringConvertible {
     package var remedy: String
 
     init(_ code: String, at path: String = "", _ problem: String, remedy: String) {
-        (self.code, self.path, self.problem, self.remedy) = (code, path.excerpt(300), problem, remedy)
+        self.code = code
+        self.path = path.excerpt(300)
+        self.problem = problem
+        self.remedy = remedy
     }
 
     package var description: String { "\(path.isEmpty ? "" : "\(path): ")\(problem); \(remedy) [\(code)]" }

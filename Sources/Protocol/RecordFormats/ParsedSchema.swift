@@ -57,13 +57,21 @@ package final class ParsedSchema: Sendable {
         let budget = StepBudget(limits.stepsMax, for: "parsing the schema")
         let (model, canonical) = try FormatError.reporting { try Self.parse(type, text, imports, strict: strict, budget) }
         guard importBytes + canonical.utf8.count <= limits.textBytesMax else { throw tooLarge }
-        (self.type, self.model, self.limits, canonicalText, textBytes) = (type, model, limits, canonical, importBytes + text.utf8.count)
+        self.type = type
+        self.model = model
+        self.limits = limits
+        canonicalText = canonical
+        textBytes = importBytes + text.utf8.count
         isDescriptor = type == .protobuf && ProtoSchema.descriptorBytes(in: text) != nil
     }
 
     private init(_ file: ProtoFile, _ schema: ProtoSchema, text: String, like other: ParsedSchema) {
-        (type, model, limits, canonicalText) = (.protobuf, .protobuf(file, schema), other.limits, text)
-        (textBytes, isDescriptor) = (other.textBytes, false)
+        type = .protobuf
+        model = .protobuf(file, schema)
+        limits = other.limits
+        canonicalText = text
+        textBytes = other.textBytes
+        isDescriptor = false
     }
 
     private static func parse(_ type: SchemaType, _ text: String, _ imports: [SchemaImport], strict: Bool, _ budget: StepBudget) throws

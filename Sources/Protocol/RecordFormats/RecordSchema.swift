@@ -94,7 +94,9 @@ package final class RecordSchema: Sendable {
     package static func imports(of root: JSONValue, in owner: String, get: (String) async throws -> JSONValue) async throws
         -> [SchemaImport]
     {
-        var (imports, seen, bytes) = ([SchemaImport](), Set<[String]>(), 0)
+        var imports: [SchemaImport] = []
+        var seen = Set<[String]>()
+        var bytes = 0
         func addReferences(of entry: JSONValue, in owner: String) async throws {
             bytes += try text(of: entry).utf8.count
             guard bytes <= textBytesMax, seen.count <= referencesMax else {
@@ -104,7 +106,8 @@ package final class RecordSchema: Sendable {
                 guard let written = reference["subject"]?.string, let version = reference["version"]?.integer else {
                     throw FormatError("a reference has no subject or no version")
                 }
-                let (name, subject) = (reference["name"]?.string ?? "", subject(written, referencedFrom: owner))
+                let name = reference["name"]?.string ?? ""
+                let subject = subject(written, referencedFrom: owner)
                 // Old records may need a version that has been soft-deleted since.
                 let path = "/subjects/\(percentEncoded(subject))/versions/\(version == -1 ? "latest" : String(version))?deleted=true"
                 guard seen.insert([name, path]).inserted else { continue }

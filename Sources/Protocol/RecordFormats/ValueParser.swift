@@ -14,7 +14,8 @@ enum ValueParser {
     static func days(_ text: Substring) -> Int? {
         let parts = text.split(separator: "-").compactMap { UInt16($0).map(Int.init) }
         guard parts.count == 3 else { return nil }
-        let (year, month) = (parts[0] - (parts[1] <= 2 ? 1 : 0), (parts[1] + 9) % 12)
+        let year = parts[0] - (parts[1] <= 2 ? 1 : 0)
+        let month = (parts[1] + 9) % 12
         let yearStart: Int = 365 * year + year / 4 - year / 100 + year / 400
         let days: Int = yearStart + (153 * month + 2) / 5 + parts[2] - 719_469
         return ValueText.date(days: days) == String(text) ? days : nil
@@ -34,7 +35,8 @@ enum ValueParser {
 
     /// Nanoseconds since the epoch.
     static func timestamp(_ text: String, hasZone: Bool) -> Int128? {
-        var (clock, offset) = (text.dropFirst(11), Int128(0))
+        var clock = text.dropFirst(11)
+        var offset = Int128(0)
         if hasZone, clock.last == "Z" {
             clock.removeLast()
         } else if hasZone {

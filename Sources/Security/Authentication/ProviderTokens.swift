@@ -71,7 +71,8 @@ public final class ProviderTokens: Sendable {
     }
 
     private func bearer(_ claims: Claims, at now: WallTime) throws(TokenRefusal) -> Bearer {
-        let (seconds, skew) = (Double(now.milliseconds) / 1000, rules.clockSkew / .seconds(1))
+        let seconds = Double(now.milliseconds) / 1000
+        let skew = rules.clockSkew / .seconds(1)
         guard let end = try claims.number("exp"), try claims.number("iat") != nil else {
             throw TokenRefusal("it lacks an issue time or an expiration time (iat, exp)")
         }

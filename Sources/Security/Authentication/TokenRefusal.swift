@@ -9,7 +9,8 @@ public struct TokenRefusal: Error, Hashable, Sendable {
     private static let causeMax = 500
 
     init(_ cause: String, lacking scopes: String? = nil) {
-        (self.cause, self.scopes) = (String(cause.unicodeScalars.prefix(Self.causeMax)), scopes)
+        self.cause = String(cause.unicodeScalars.prefix(Self.causeMax))
+        self.scopes = scopes
     }
 
     /// The error that the client receives (RFC 7628, section 3.2.2), formatted as Kafka does.

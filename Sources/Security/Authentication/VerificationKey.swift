@@ -12,7 +12,8 @@ final class VerificationKey: @unchecked Sendable {
 
     private init?(_ kind: SignatureAlgorithm.KeyKind, _ key: OpaquePointer?) {
         guard let key else { return nil }
-        (self.kind, self.key) = (kind, key)
+        self.kind = kind
+        self.key = key
     }
 
     deinit { EVP_PKEY_free(key) }

@@ -96,7 +96,8 @@ struct AclTable: Sendable {
 
     /// The patterns on which an ACL allows the operation.
     func allowing(_ operation: AccessOperation, on type: ResourceType) -> [ResourcePattern] {
-        let (resources, operation) = (types[Self.place(of: type)], OperationSet(operation))
+        let resources = types[Self.place(of: type)]
+        let operation = OperationSet(operation)
         let everything = resources.everything.allowed.contains(operation) ? [ResourcePattern(type, "*")] : []
         let names = resources.names.lazy.filter { $0.value.allowed.contains(operation) }.map { ResourcePattern(type, $0.key.text) }
         let prefixes = resources.prefixes.lazy.filter { $0.verdict.allowed.contains(operation) }

@@ -41,7 +41,9 @@ public struct Authorizer {
     public mutating func rights(of principal: Name, at address: String, by acls: AccessRules, version: UInt64) -> Rights {
         if settings.superUsers.contains(principal) { return .all }
         if self.version != version || clients.count >= Self.clientsMax {
-            (self.version, named, clients) = (version, [:], [:])
+            self.version = version
+            named = [:]
+            clients = [:]
             covered = settings.sharesUnruled ? AclTable(acls.inOrder) : nil
         }
         let client = Client(principal: principal, address: address)

@@ -20,7 +20,9 @@ public struct QuotaEntity: Hashable, Sendable {
     public var address: Part?
 
     public init(user: Part? = nil, clientID: Part? = nil, address: Part? = nil) {
-        (self.user, self.clientID, self.address) = (user, clientID, address)
+        self.user = user
+        self.clientID = clientID
+        self.address = address
     }
 
     public var parts: [(type: PartType, part: Part)] { PartType.allCases.compactMap { type in self[type].map { (type, $0) } } }

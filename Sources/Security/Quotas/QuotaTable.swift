@@ -23,7 +23,8 @@ public struct QuotaTable: Sendable {
 
     /// The quota that applies to a client. As in Kafka, a user's quota takes precedence over a client id's, and a name over a default.
     public func limit(_ quota: Quota, user: Name, clientID: Name) -> QuotaLimit? {
-        let (user, clientID) = (QuotaEntity.Part.named(user), QuotaEntity.Part.named(clientID))
+        let user = QuotaEntity.Part.named(user)
+        let clientID = QuotaEntity.Part.named(clientID)
         func find(_ source: QuotaEntity) -> QuotaLimit? {
             guard let value = values[source]?[quota] else { return nil }
             let payer = QuotaEntity(user: source.user == nil ? nil : user, clientID: source.clientID == nil ? nil : clientID)

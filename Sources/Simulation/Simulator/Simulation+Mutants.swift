@@ -189,7 +189,9 @@ extension Simulation {
             profile.traffic.groups.goingChance = 0.01
         case .deletionNotInHistory, .historyNotRebuilt:
             // A transactor makes the nodes start with the current release, which has the history.
-            (profile.traffic.groups.admins, profile.traffic.groups.checksHistory, profile.traffic.transactors) = (2, true, 1)
+            profile.traffic.groups.admins = 2
+            profile.traffic.groups.checksHistory = true
+            profile.traffic.transactors = 1
             OffsetHistorian.adjust(&profile.limits.groups)
         case .expiryWhileMembers: profile.traffic.groups.keepers = 2
         case .expiryForgotten, .deletedGroupResurrects, .offsetsNotRebuilt: profile.traffic.groups.admins = 2
@@ -239,13 +241,16 @@ extension Simulation {
             profile.traffic.keyedProducers = 6
         case .abortIndexIgnored, .archivedAbortsForgotten:
             quiet(&profile, nodes: 1)
-            (profile.traffic.transactors, profile.limits.recordLog.abortedPerSegment) = (3, 1)
+            profile.traffic.transactors = 3
+            profile.limits.recordLog.abortedPerSegment = 1
             profile.traffic.isArchived = mutant == .archivedAbortsForgotten
         case .restorePassesRecoveryPoint, .recoveryPointWithoutHold, .recoveryPointBeforeUpload:
             // Slow messages keep the markers of a commit apart.
             quiet(&profile, nodes: 3)
-            (profile.duration, profile.delayMax) = (.seconds(8), .milliseconds(10))
-            (profile.traffic.transactors, profile.limits.recordLog.abortedPerSegment) = (2, 5)
+            profile.duration = .seconds(8)
+            profile.delayMax = .milliseconds(10)
+            profile.traffic.transactors = 2
+            profile.limits.recordLog.abortedPerSegment = 5
             profile.traffic.isArchived = true
         case .newestRecordCleaned, .cleanedOffsetsMove: profile.traffic.keyedProducers = 3
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
@@ -280,7 +285,8 @@ extension Simulation {
             quiet(&profile, nodes: 1)
             profile.duration = .seconds(40)
             profile.delayMax = .milliseconds(1)
-            (profile.partitions, profile.producers) = (4, 4)
+            profile.partitions = 4
+            profile.producers = 4
             profile.producePause = .milliseconds(400)
             profile.valueBytesMax = 10
             profile.retentionBytes = nil
@@ -306,7 +312,8 @@ extension Simulation {
             profile.producePause = .milliseconds(500)
             // An assignment must take long enough for the group to change meanwhile.
             if mutant == .staleAssignmentInstalled {
-                (profile.limits.groups.inlineAssignmentMax, profile.syncMax) = (0, .milliseconds(100))
+                profile.limits.groups.inlineAssignmentMax = 0
+                profile.syncMax = .milliseconds(100)
             }
             profile.traffic.groups.consumerGroups = mutant == .migrationForgetsOwners ? [.rolling, .rolling] : [.consumer]
         default: break
@@ -322,10 +329,14 @@ extension Simulation {
         profile.delayMax = .milliseconds(2)
         profile.loss = 0
         profile.limits.groups.shards = 1
-        (profile.producers, profile.consumers, profile.wireClients) = (1, 1, 1)
+        profile.producers = 1
+        profile.consumers = 1
+        profile.wireClients = 1
         profile.traffic = .none
-        (profile.traffic.groups.groups, profile.traffic.groups.committers) = (0, 0)
-        (profile.traffic.groups.admins, profile.traffic.groups.keepers) = (0, 0)
+        profile.traffic.groups.groups = 0
+        profile.traffic.groups.committers = 0
+        profile.traffic.groups.admins = 0
+        profile.traffic.groups.keepers = 0
     }
 
     /// Leaders are paused or isolated while others are elected. They keep responding to clients, which try all nodes and time out quickly.
@@ -343,9 +354,13 @@ extension Simulation {
         profile.driftMax = 0
         profile.loss = 0
         profile.partitions = 1
-        (profile.producers, profile.consumers, profile.wireClients) = (1, 1, 1)
+        profile.producers = 1
+        profile.consumers = 1
+        profile.wireClients = 1
         profile.traffic = .none
         profile.traffic.patience = .milliseconds(600)
-        (profile.traffic.groups.groups, profile.traffic.groups.committers, profile.traffic.groups.admins) = (0, 0, 0)
+        profile.traffic.groups.groups = 0
+        profile.traffic.groups.committers = 0
+        profile.traffic.groups.admins = 0
     }
 }

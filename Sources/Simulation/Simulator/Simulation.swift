@@ -77,7 +77,8 @@ package struct Simulation: Sendable {
     static func combineFeatures(_ profile: inout Profile) {
         ShareGroupWorkload.adjust(&profile)
         HistoryFaults.adjust(&profile)
-        (profile.registrars, profile.traffic.isArchived) = (3, true)
+        profile.registrars = 3
+        profile.traffic.isArchived = true
     }
 }
 

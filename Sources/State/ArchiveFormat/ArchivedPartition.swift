@@ -37,7 +37,8 @@ package struct ArchivedPartition: Sendable {
     ) throws {
         self.place = place
         if mutant != .leftoversRestored, let manifest = try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: store) {
-            (startOffset, hasManifest) = (manifest.startOffset, true)
+            startOffset = manifest.startOffset
+            hasManifest = true
             objects = manifest.segments.map { Object(name: $0.name, size: $0.size, maxTimestamp: $0.maxTimestamp) }
             writtenAt = manifest.writtenAt
             leaderEpoch = manifest.highestEpoch
@@ -46,7 +47,8 @@ package struct ArchivedPartition: Sendable {
         let names = try listed ?? place.listObjects(in: store)
         let history = mutant == .leftoversRestored ? names : ArchivedName.history(names)
         let start = history.first?.baseOffset ?? 0
-        (startOffset, hasManifest) = (start, false)
+        startOffset = start
+        hasManifest = false
         objects = history.map { Object(name: $0) }
         leaderEpoch = names.map(\.epoch).max() ?? 0
         gap = names.map(\.endOffset).filter { $0 < start }.max().map { $0..<start }

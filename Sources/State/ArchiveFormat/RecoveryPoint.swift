@@ -47,7 +47,9 @@ package struct RecoveryPoint: Equatable, Sendable {
         package var deliveryState = ByteBuffer()
 
         package init(partition: Int32, offset: Int64, metadata: String) {
-            (self.partition, self.offset, self.metadata) = (partition, offset, metadata)
+            self.partition = partition
+            self.offset = offset
+            self.metadata = metadata
         }
     }
 
@@ -138,8 +140,11 @@ package struct RecoveryPoint: Equatable, Sendable {
         else { throw ArchiveObjectError("the recovery point cannot be decoded") }
         self.init(offsets: offsets)
         for (index, kind) in kinds.enumerated() { self.offsets[index].isShareGroup = kind != 0 }
-        (self.takenAt, self.clusterID, self.topics) = (takenAt, clusterID, topics)
-        (self.otherTopics, self.groupShards) = (otherTopics, groupShards)
+        self.takenAt = takenAt
+        self.clusterID = clusterID
+        self.topics = topics
+        self.otherTopics = otherTopics
+        self.groupShards = groupShards
     }
 
     /// - Returns: false if bytes are missing.

@@ -54,7 +54,8 @@ public final class ShardMemory<Size: Footprint> {
         let owner = entry?.owner ?? user
         let unowned = entry?.owner == nil ? entry?.size.bytes ?? 0 : 0
         func fits(_ used: (own: Int, total: Int), in place: String, _ limit: Int, setting: String) -> Bool {
-            let (own, who) = (used.own + unowned, owner ?? "its user")
+            let own = used.own + unowned
+            let who = owner ?? "its user"
             if FairShare.allows(own: own + growth, total: used.total + growth, limit: limit) { return true }
             let reason =
                 "'\(name.prefix(bytesMax: 200))' needs \(growth) more bytes, but \(who) already has \(own) and \(place) "

@@ -9,7 +9,8 @@ extension ConsumerGroups {
     package func list(
         states: [String], types: [String], reply: @escaping Reply<[ListGroupsResponse.ListedGroup]>, _ decision: inout GroupDecision
     ) {
-        let (states, types) = (Set(states.map { $0.lowercased() }), Set(types.map { $0.lowercased() }))
+        let states = Set(states.map { $0.lowercased() })
+        let types = Set(types.map { $0.lowercased() })
         var groups: [ListGroupsResponse.ListedGroup] = []
         func add(_ entry: ListGroupsResponse.ListedGroup) {
             guard states.isEmpty || states.contains(entry.groupState.lowercased()) else { return }

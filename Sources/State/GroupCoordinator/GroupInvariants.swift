@@ -36,7 +36,8 @@ package enum GroupInvariants {
 
     /// Checks the pending image and the leader-only state between two decisions.
     package static func check(_ logic: ConsumerGroups, _ audit: inout InvariantAudit) {
-        let (classic, consumer) = (logic.classic.table.live, logic.consumer.table.live)
+        let classic = logic.classic.table.live
+        let consumer = logic.consumer.table.live
         for (name, group) in logic.image.groups where group.membership.hasMembers {
             let share = logic.share.table.live[name]
             audit.check(

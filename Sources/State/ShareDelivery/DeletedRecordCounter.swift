@@ -13,10 +13,13 @@ package struct DeletedRecordCounter {
     /// Call it when the result of `neededTrim` is proposed. At most one may be in flight.
     package mutating func proposed(_ action: DeliveryCommand.Action, _ dispatcher: Dispatcher, _ state: DeliveryState) {
         guard case .trim(let logStart) = action else { return }
-        (floor, uncommitted) = (logStart, 0)
+        floor = logStart
+        uncommitted = 0
         var next = state.startOffset
         while next < logStart {
-            let (stored, lock, change) = (state.span(at: next), dispatcher.locks.span(at: next), dispatcher.settling.span(at: next))
+            let stored = state.span(at: next)
+            let lock = dispatcher.locks.span(at: next)
+            let change = dispatcher.settling.span(at: next)
             let end = min(stored.end, lock.end, change.end, logStart)
             if stored.value?.isArchiving == false, lock.value == nil, change.value == nil { uncommitted += end - next }
             next = end

@@ -30,7 +30,8 @@ extension DeliveryCommand {
     /// nil if the bytes are invalid.
     package init?(decoding bytes: ByteBuffer) {
         var reader = DeliveryReader(bytes: bytes)
-        (group, epoch) = (reader.name(), reader.number())
+        group = reader.name()
+        epoch = reader.number()
         switch reader.number() {
         case 0: action = .create(startOffset: reader.number())
         case 1: action = .reset(startOffset: reader.number())
@@ -178,7 +179,8 @@ private struct DeliveryReader {
     }
 
     mutating func change() -> RecordChange {
-        let (offsets, bits) = (range(), number(in: 0...Int64(Int16.max) << 4))
+        let offsets = range()
+        let bits = number(in: 0...Int64(Int16.max) << 4)
         let phase = RecordStatus.Phase(rawValue: UInt8(bits >> 1 & 7))
         if phase == nil { isValid = false }
         if bits & 1 == 1 { lastDue &+= number() }

@@ -9,7 +9,9 @@ package enum DeliveryInvariants {
             audit.check(archiving == (run.value.isArchiving ? [run.range] : []), "the archiving records must be those in that phase")
             audit.check(state.failed.runs(in: run.range).isEmpty, "a failed record must be finished")
         }
-        let (ready, locks, keys) = (dispatcher.ready, dispatcher.locks, dispatcher.keys)
+        let ready = dispatcher.ready
+        let locks = dispatcher.locks
+        let keys = dispatcher.keys
         for run in ready.runs {
             let isBusy = !locks.runs(in: run.range).isEmpty || !dispatcher.settling.runs(in: run.range).isEmpty
             let waits = !keys.unkeyed.runs(in: run.range).isEmpty || !keys.parked.runs(in: run.range).isEmpty

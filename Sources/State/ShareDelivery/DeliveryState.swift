@@ -41,8 +41,11 @@ package struct DeadLetterWrite: Hashable, Sendable {
     package var offsets: [Int64]
 
     package init(topicID: KafkaUUID, partition: Int32, producerID: Int64, producerEpoch: Int16, offsets: [Int64]) {
-        (self.topicID, self.partition, self.offsets) = (topicID, partition, offsets)
-        (self.producerID, self.producerEpoch) = (producerID, producerEpoch)
+        self.topicID = topicID
+        self.partition = partition
+        self.offsets = offsets
+        self.producerID = producerID
+        self.producerEpoch = producerEpoch
     }
 }
 
@@ -76,7 +79,8 @@ package struct DeliveryState: Hashable, Sendable {
 
     /// The first offsets that wait for dead letters.
     package func archivingOffsets(from start: Int64 = 0, max count: Int) -> [Int64] {
-        var (offsets, next) = ([Int64](), start)
+        var offsets: [Int64] = []
+        var next = start
         while offsets.count < count, let run = archiving.first(from: next)?.range {
             offsets += run.prefix(count - offsets.count)
             next = run.upperBound
@@ -131,7 +135,8 @@ package struct DeliveryState: Hashable, Sendable {
     }
 
     private mutating func apply(_ change: RecordChange) {
-        let (offsets, status) = (change.offsets, change.status)
+        let offsets = change.offsets
+        let status = change.status
         if offsets.lowerBound > end { unfinished.set(end..<offsets.lowerBound, to: RecordStatus()) }
         end = max(end, offsets.upperBound)
         if status.isArchiving {
@@ -195,7 +200,8 @@ package struct DeliveryTable: Hashable, Sendable {
     }
 
     package mutating func replay(_ command: DeliveryCommand) {
-        let (group, epoch) = (command.group, command.epoch)
+        let group = command.group
+        let epoch = command.epoch
         let stored = states[group]?.epoch
         switch command.action {
         case .create(let offset): if stored == nil { states[group] = DeliveryState(epoch: epoch, end: offset) }

@@ -9,32 +9,40 @@ extension Dispatcher {
     {
         var result = ShareStateResult()
         guard state.hasStarted else { return result }
-        (result.startOffset, result.lag) = (max(state.startOffset, log.lowerBound), state.lag(in: log))
+        result.startOffset = max(state.startOffset, log.lowerBound)
+        result.lag = state.lag(in: log)
         (result.acquired, result.waiting) = (locks.offsetCount, min(retries.offsetCount, result.lag))
-        (result.archiving, result.failed) = (state.archivingCount, state.failed.offsetCount)
+        result.archiving = state.archivingCount
+        result.failed = state.failed.offsetCount
         var next = max(from, result.startOffset)
         while next < log.upperBound, result.unfinished.count < rangesMax {
-            let (stored, lock) = (state.span(at: next), locks.span(at: next))
+            let stored = state.span(at: next)
+            let lock = locks.span(at: next)
             var end = min(stored.end, lock.end, log.upperBound)
             defer { next = end }
             guard let status = stored.value else { continue }
             var records = UnfinishedRecords()
             records.deliveryCount = lock.value?.deliveryCount ?? status.deliveryCount
             if let lock = lock.value {
-                (records.state, records.memberID) = (.acquired, lock.holder.member.text)
+                records.state = .acquired
+                records.memberID = lock.holder.member.text
                 records.dueTimestamp = time.milliseconds + (lock.deadline - time.instant).milliseconds
             } else if status.isArchiving {
                 records.state = .archiving
             } else if let blocker = keys.blocker(of: next) {
-                (records.state, records.blockedBy, end) = (.blocked, blocker, next + 1)
+                records.state = .blocked
+                records.blockedBy = blocker
+                end = next + 1
             } else if keys.parked.contains(next) {
-                (records.state, end) = (.blocked, min(end, keys.parked.span(at: next).end))
+                records.state = .blocked
+                end = min(end, keys.parked.span(at: next).end)
             } else {
                 let free = ready.span(at: next)
                 end = min(end, free.end, keys.parked.span(at: next).end, settling.span(at: next).end)
                 if free.value == nil, status.due > time.milliseconds { (records.state, records.dueTimestamp) = (.waiting, status.due) }
             }
-            (records.firstOffset, records.lastOffset) = (next, end - 1)
+            records.firstOffset = next
+            records.lastOffset = end - 1
             result.unfinished.append(records)
         }
         return result

@@ -69,7 +69,10 @@ package struct FetchAllowance: Sendable {
     private var isExclusive = false
 
     package init(records: Int, bytes: Int, isStrict: Bool = false, rangeSize: Int = .max) {
-        (self.records, self.bytes, self.isStrict, self.rangeSize) = (records, bytes, isStrict, rangeSize)
+        self.records = records
+        self.bytes = bytes
+        self.isStrict = isStrict
+        self.rangeSize = rangeSize
     }
 
     package var isUsedUp: Bool { records <= 0 || hasAcquired && bytes <= 0 }
@@ -106,7 +109,8 @@ package struct Acquisition: Sendable {
     /// Keeps only the first records.
     /// - Returns: the offsets of the others.
     package mutating func keep(_ count: Int) -> [Range<Int64>] {
-        var (left, dropped) = (count, [Range<Int64>]())
+        var left = count
+        var dropped = [Range<Int64>]()
         ranges = ranges.compactMap { offsets, deliveryCount in
             let kept = offsets.prefix(left)
             left -= kept.count

@@ -142,7 +142,8 @@ struct KeyOrder {
     ) {
         var rest = records[...]
         for run in runs {
-            var (next, freeFrom) = (run.range.lowerBound, run.range.lowerBound)
+            var next = run.range.lowerBound
+            var freeFrom = run.range.lowerBound
             var parking = next..<next
             while let record = rest.first, record.offset < run.range.upperBound {
                 rest.removeFirst()
@@ -163,7 +164,8 @@ struct KeyOrder {
     }
 
     private mutating func place(_ record: KeyedOffset, _ isLocked: (Int64) -> Bool, _ changes: inout Changes) -> Placement {
-        let (offset, key) = (record.offset, record.key)
+        let offset = record.offset
+        let key = record.key
         if isLocked(offset) { addStray(offset, of: key, &changes) }
         var queue = queues[key]
         if let overtaken = queue, offset < overtaken.last {

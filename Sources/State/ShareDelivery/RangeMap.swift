@@ -32,7 +32,8 @@ struct RangeMap<Value: Hashable & Sendable>: Sendable {
 
     /// The parts of the runs that lie in a range.
     func runs(in range: Range<Int64>) -> [Run] {
-        var (found, next) = ([Run](), range.lowerBound)
+        var found: [Run] = []
+        var next = range.lowerBound
         while next < range.upperBound, let run = first(from: next), run.range.lowerBound < range.upperBound {
             found.append(Run(range: run.range.clamped(to: range), value: run.value))
             next = run.range.upperBound
@@ -69,7 +70,8 @@ struct RangeMap<Value: Hashable & Sendable>: Sendable {
             let run = chunks[place.chunk][place.index]
             let cut = run.range.clamped(to: range)
             guard !cut.isEmpty else { return }
-            let (before, after) = (run.range.lowerBound..<cut.lowerBound, cut.upperBound..<run.range.upperBound)
+            let before = run.range.lowerBound..<cut.lowerBound
+            let after = cut.upperBound..<run.range.upperBound
             if before.isEmpty, after.isEmpty {
                 delete(at: place)
             } else {
@@ -98,7 +100,8 @@ struct RangeMap<Value: Hashable & Sendable>: Sendable {
         }
         chunks[chunk].insert(run, at: index)
         guard chunks[chunk].count > Self.chunkMax else { return }
-        let (whole, half) = (chunks[chunk], Self.chunkMax / 2)
+        let whole = chunks[chunk]
+        let half = Self.chunkMax / 2
         chunks.replaceSubrange(chunk...chunk, with: [Array(whole[..<half]), Array(whole[half...])])
     }
 
@@ -136,7 +139,8 @@ extension Range<Int64> {
 
 /// A binary search for the first index from which a condition holds; `count` if there is none.
 func firstIndex(below count: Int, where holds: (Int) -> Bool) -> Int {
-    var (low, high) = (0, count)
+    var low = 0
+    var high = count
     while low < high {
         let middle = (low + high) / 2
         if holds(middle) { high = middle } else { low = middle + 1 }

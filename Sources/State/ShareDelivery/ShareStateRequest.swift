@@ -8,7 +8,9 @@ package struct ShareStateRequest: Equatable, Sendable {
     package var operation: ShareStateOperation
 
     package init(group: String, partition: RaftGroupID, operation: ShareStateOperation) {
-        (self.group, self.partition, self.operation) = (group, partition, operation)
+        self.group = group
+        self.partition = partition
+        self.operation = operation
     }
 }
 

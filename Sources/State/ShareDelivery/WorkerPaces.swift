@@ -69,7 +69,9 @@ struct WorkerPaces {
     private static func measure(_ count: Int, in pace: inout Pace, lockDuration: Duration, at now: Instant) {
         let elapsed = max(now - pace.since, .milliseconds(1))
         if elapsed < lockDuration { pace.quickest = min(pace.quickest ?? elapsed, elapsed) }
-        (pace.finished, pace.isLate, pace.isKnown) = (min(pace.finished + count, unlimited), false, true)
+        pace.finished = min(pace.finished + count, unlimited)
+        pace.isLate = false
+        pace.isKnown = true
         let aim = (min(pace.quickest ?? .zero, lockDuration) + lockDuration) / 2
         let estimate = Double(pace.finished) * (aim / elapsed)
         let ceiling = max(pace.limit, pace.finished * growthMax)
@@ -80,7 +82,10 @@ struct WorkerPaces {
     /// The worker's speed is unknown until it acknowledges, so it gets single records.
     mutating func noteExpiry(of session: UInt64) {
         guard var pace = paces[session] else { return }
-        (pace.limit, pace.previous, pace.floor, pace.isLate) = (1, 1, 1, true)
+        pace.limit = 1
+        pace.previous = 1
+        pace.floor = 1
+        pace.isLate = true
         paces[session] = pace
         hasSeenExpiry = true
     }

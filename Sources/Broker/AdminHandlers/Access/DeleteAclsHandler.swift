@@ -62,8 +62,10 @@ struct DeleteAclsHandler: RequestHandler {
             $0.resourceType = rule.resource.type.rawValue
             $0.resourceName = rule.resource.name.text
             $0.patternType = rule.resource.names.rawValue
-            ($0.principal, $0.host) = (rule.principal.text, rule.host.text)
-            ($0.operation, $0.permissionType) = (rule.operation.rawValue, rule.permission.rawValue)
+            $0.principal = rule.principal.text
+            $0.host = rule.host.text
+            $0.operation = rule.operation.rawValue
+            $0.permissionType = rule.permission.rawValue
         }
     }
 

@@ -24,7 +24,8 @@ struct DescribeAclsHandler: RequestHandler {
         }
         var response = DescribeAclsResponse()
         if let refusal = accessControl.aclError {
-            (response.errorCode, response.errorMessage) = (refusal, AccessControl.aclErrorText)
+            response.errorCode = refusal
+            response.errorMessage = AccessControl.aclErrorText
             return request.respond(response)
         }
         let filter = RuleFilter(
@@ -43,8 +44,10 @@ struct DescribeAclsHandler: RequestHandler {
             }
             response.resources[response.resources.count - 1].acls.append(
                 .with {
-                    ($0.principal, $0.host) = (rule.principal.text, rule.host.text)
-                    ($0.operation, $0.permissionType) = (rule.operation.rawValue, rule.permission.rawValue)
+                    $0.principal = rule.principal.text
+                    $0.host = rule.host.text
+                    $0.operation = rule.operation.rawValue
+                    $0.permissionType = rule.permission.rawValue
                 })
         }
         request.respond(response)

@@ -11,10 +11,12 @@ extension RuleFilter {
         self.init()
         guard let names = Names(rawValue: pattern) else { return nil }
         self.names = names
-        (self.name, self.principal, self.host) = (name.map(Name.init), principal.map(Name.init), host.map(Name.init))
-        (self.type, self.operation, self.permission) = (
-            ResourceType(rawValue: type), AccessOperation(rawValue: operation), Permission(rawValue: permission)
-        )
+        self.name = name.map(Name.init)
+        self.principal = principal.map(Name.init)
+        self.host = host.map(Name.init)
+        self.type = ResourceType(rawValue: type)
+        self.operation = AccessOperation(rawValue: operation)
+        self.permission = Permission(rawValue: permission)
         guard type == 1 || self.type != nil, operation == 1 || self.operation != nil, permission == 1 || self.permission != nil else {
             return nil
         }

@@ -18,11 +18,13 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
     static func admit(_ message: inout AlterPartitionReassignmentsRequest, for access: Access) -> Admission<
         AlterPartitionReassignmentsResponse
     > {
-        let (topics, changesFactor) = (message.topics, message.allowReplicationFactorChange)
+        let topics = message.topics
+        let changesFactor = message.allowReplicationFactorChange
         return access.toCluster(.alter) { code in
             .with {
                 $0.allowReplicationFactorChange = changesFactor
-                ($0.errorCode, $0.errorMessage) = (code, code.message)
+                $0.errorCode = code
+                $0.errorMessage = code.message
                 $0.responses = topics.map { topic in
                     .with {
                         $0.name = topic.name

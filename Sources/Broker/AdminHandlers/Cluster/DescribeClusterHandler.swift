@@ -88,7 +88,8 @@ struct DescribeClusterHandler: RequestHandler {
 
     /// Lists every topic that uploads records, so that the client can tell which partitions no node has flushed.
     private func flushArchive(_ id: Int64, in response: inout DescribeClusterResponse) {
-        let (progress, image) = (archive.flushes.request(id), cluster.metadata)
+        let progress = archive.flushes.request(id)
+        let image = cluster.metadata
         let flushed = Set(progress.flushed)
         response.archiveFlushWaiting = Int32(clamping: progress.waiting + progress.failing)
         for topic in image.topics.values.filter(\.writesToArchive).sorted(by: { $0.name < $1.name }) {
@@ -124,9 +125,14 @@ struct DescribeClusterHandler: RequestHandler {
         describeHealth(image, in: &response)
         response.refusals = refusals.all.map { refusal, count in
             .with {
-                ($0.principal, $0.address) = (refusal.principal.text, refusal.address)
-                ($0.operation, $0.resourceType, $0.resourceName) = (refusal.operation.rawValue, refusal.type.rawValue, refusal.name.text)
-                ($0.times, $0.lastMs, $0.isTrial) = (Int32(clamping: count.times), count.last.milliseconds, refusals.isTrial)
+                $0.principal = refusal.principal.text
+                $0.address = refusal.address
+                $0.operation = refusal.operation.rawValue
+                $0.resourceType = refusal.type.rawValue
+                $0.resourceName = refusal.name.text
+                $0.times = Int32(clamping: count.times)
+                $0.lastMs = count.last.milliseconds
+                $0.isTrial = refusals.isTrial
             }
         }
         response.refusalsDropped = Int64(refusals.dropped)
@@ -158,7 +164,10 @@ struct DescribeClusterHandler: RequestHandler {
         response.securityProblems = image.nodesInOrder.flatMap { record in
             findings.problems(of: record.id).map { problem in
                 .with {
-                    ($0.nodeId, $0.kind, $0.text, $0.remedy) = (record.id.rawValue, problem.kind.rawValue, problem.text, problem.remedy)
+                    $0.nodeId = record.id.rawValue
+                    $0.kind = problem.kind.rawValue
+                    $0.text = problem.text
+                    $0.remedy = problem.remedy
                 }
             }
         }

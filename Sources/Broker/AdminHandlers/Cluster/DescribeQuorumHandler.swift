@@ -84,11 +84,13 @@ struct DescribeQuorumHandler: RequestHandler {
     private func describe(_ reports: [MemberReport]) -> Partition {
         var partition = Partition()
         guard let leader = liveCluster.leader(of: .metadata) else {
-            (partition.errorCode, partition.leaderId) = (.leaderNotAvailable, -1)
+            partition.errorCode = .leaderNotAvailable
+            partition.leaderId = -1
             partition.errorMessage = "the metadata quorum has no leader: a majority of nodes is needed"
             return partition
         }
-        (partition.leaderId, partition.leaderEpoch) = (leader.node.rawValue, leader.term.leaderEpoch)
+        partition.leaderId = leader.node.rawValue
+        partition.leaderEpoch = leader.term.leaderEpoch
         let own = reports.first { $0.member.node == leader.node }
         let voters = (own ?? reports.first)?.voters ?? []
         let now = runtime.environment.clock.wallTime.milliseconds

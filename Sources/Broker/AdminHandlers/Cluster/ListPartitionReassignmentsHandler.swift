@@ -22,7 +22,8 @@ struct ListPartitionReassignmentsHandler: RequestHandler {
         var response = ListPartitionReassignmentsResponse()
         response.errorMessage = nil
         guard request.context.take(work: (message.topics ?? []).reduce(0) { $0 + 1 + $1.partitionIndexes.count }) else {
-            (response.errorCode, response.errorMessage) = (.policyViolation, ErrorCode.policyViolation.message)
+            response.errorCode = .policyViolation
+            response.errorMessage = ErrorCode.policyViolation.message
             return request.respond(response)
         }
         let asked: [(name: String, indexes: [Int32]?)] =

@@ -37,8 +37,12 @@ final class LogDirSurvey {
         of asked: [Requested], withCompaction: Bool, withPublishing: Bool, runtime: CoreRuntime, localNode: LocalNode,
         partitions: PartitionClient, done: @escaping (Topics) -> Void
     ) {
-        (self.asked, self.withCompaction, self.withPublishing, self.done) = (asked[...], withCompaction, withPublishing, done)
-        (self.runtime, self.partitions) = (runtime, partitions)
+        self.asked = asked[...]
+        self.withCompaction = withCompaction
+        self.withPublishing = withPublishing
+        self.done = done
+        self.runtime = runtime
+        self.partitions = partitions
         self.localNode = localNode
     }
 
@@ -70,7 +74,8 @@ final class LogDirSurvey {
         var places: [Place] = []
         while let next = asked.first, places.count < max(1, localNode.limits.raft.groupsPerTurn) {
             if nextIndex < next.topic.partitions.count {
-                let (partition, index) = (next.topic.partitions[nextIndex], Int32(nextIndex))
+                let partition = next.topic.partitions[nextIndex]
+                let index = Int32(nextIndex)
                 if partition.replicas.contains(localNode.id), next.indices?.contains(index) ?? true {
                     places.append(Place(topic: next.topic.name, index: index, group: partition.group))
                 }
@@ -84,7 +89,8 @@ final class LogDirSurvey {
     private func add(_ usage: PartitionUsage, of place: Place) {
         if topics.last?.name != place.topic { topics.append(.with { $0.name = place.topic }) }
         var partition = DescribeLogDirsResponse.DescribeLogDirsPartition()
-        (partition.partitionIndex, partition.partitionSize) = (place.index, usage.bytes)
+        partition.partitionIndex = place.index
+        partition.partitionSize = usage.bytes
         if withCompaction, let compaction = usage.compaction {
             partition.dirtyBytes = compaction.dirtyBytes
             partition.compactedBytes = compaction.savedBytes

@@ -23,7 +23,8 @@ final class QuorumSurvey {
         runtime: CoreRuntime, localNode: LocalNode, peerClient: any PeerClient, cluster: ClusterState,
         done: @escaping ([MemberReport]) -> Void
     ) {
-        (self.runtime, self.done) = (runtime, done)
+        self.runtime = runtime
+        self.done = done
         self.localNode = localNode
         self.peerClient = peerClient
         open = cluster.presence.living.union([localNode.id])

@@ -16,8 +16,10 @@ struct AlterConfigsHandler: RequestHandler {
         .without(access.withheld(from: &message.resources, .alterConfigs) { ($0.resourceType, $0.resourceName) }) { response, withheld in
             response.responses += withheld.map { resource, code in
                 .with {
-                    ($0.errorCode, $0.errorMessage) = (code, code.message)
-                    ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)
+                    $0.errorCode = code
+                    $0.errorMessage = code.message
+                    $0.resourceType = resource.resourceType
+                    $0.resourceName = resource.resourceName
                 }
             }
         }

@@ -65,7 +65,9 @@ struct ConfigAlterer {
         }
         guard !wanted.isEmpty else { return done(outcomes) }
         let alterations = wanted.map(\.alteration)
-        let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
+        let node = localNode.id
+        let statics = localNode.staticConfigs
+        let limits = localNode.limits.metadata
         controllerClient.perform({ [localNode] image in
             image.alterConfigs(
                 alterations, node: node, staticConfigs: statics, hasArchive: localNode.hasArchive(in: image), limits: limits,

@@ -34,7 +34,8 @@ struct DeadLetterSettingCheck {
 
     /// - Returns: nil if the change is allowed.
     func refusal(of alteration: ConfigAlteration, of group: String) -> (ErrorCode, String?)? {
-        let (key, copy) = (ShareDeliveryConfigs.deadLetterTopic, ShareDeliveryConfigs.deadLetterCopyEnable)
+        let key = ShareDeliveryConfigs.deadLetterTopic
+        let copy = ShareDeliveryConfigs.deadLetterCopyEnable
         let current = access.metadata.groupConfigs[group] ?? [:]
         // A restore names the former owner. A user with Alter on the cluster could grant itself that owner's permissions.
         let namesOwner = alteration.operations.contains { $0.name == Self.owner && $0.verb != .delete && $0.value != current[Self.owner] }

@@ -29,8 +29,10 @@ struct DescribeConfigsHandler: RequestHandler {
         .without(access.withheld(from: &message.resources, .describeConfigs) { ($0.resourceType, $0.resourceName) }) { response, withheld in
             response.results += withheld.map { resource, code in
                 .with {
-                    ($0.errorCode, $0.errorMessage) = (code, code.message)
-                    ($0.resourceType, $0.resourceName) = (resource.resourceType, resource.resourceName)
+                    $0.errorCode = code
+                    $0.errorMessage = code.message
+                    $0.resourceType = resource.resourceType
+                    $0.resourceName = resource.resourceName
                 }
             }
         }
@@ -86,7 +88,9 @@ struct DescribeConfigsHandler: RequestHandler {
     private func values(
         of resource: DescribeConfigsRequest.DescribeConfigsResource
     ) throws(OperationError) -> [ConfigValue] {
-        let (image, node, statics) = (cluster.metadata, localNode.id, localNode.staticConfigs)
+        let image = cluster.metadata
+        let node = localNode.id
+        let statics = localNode.staticConfigs
         let name = resource.resourceName
         switch ConfigResourceType(rawValue: resource.resourceType) {
         case .topic:

@@ -50,7 +50,8 @@ struct AlterClientQuotasHandler: RequestHandler {
                 case .failure(let error): (outcomes[index].code, outcomes[index].message) = (ErrorCode(error), ErrorCode(error).message)
                 case .success(let refusals):
                     guard let refusal = refusals[change] else { continue }
-                    (outcomes[index].code, outcomes[index].message) = (ErrorCode(refusal.kind), refusal.message)
+                    outcomes[index].code = ErrorCode(refusal.kind)
+                    outcomes[index].message = refusal.message
                 }
             }
             request.respond(Self.makeResponse(outcomes))
@@ -70,7 +71,8 @@ struct AlterClientQuotasHandler: RequestHandler {
                 let names = parts.map { "\($0.entityType)=\($0.entityName ?? "<default>")" }.joined(separator: ", ")
                 let repeated = "Ignoring duplicate entity ClientQuotaEntity(entries={\(names)})"
                 if let place = places[entity] {
-                    (outcomes[place].code, outcomes[place].message) = (.invalidRequest, repeated)
+                    outcomes[place].code = .invalidRequest
+                    outcomes[place].message = repeated
                     continue
                 }
                 places[entity] = outcomes.count

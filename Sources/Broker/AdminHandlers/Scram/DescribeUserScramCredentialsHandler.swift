@@ -19,7 +19,8 @@ struct DescribeUserScramCredentialsHandler: RequestHandler {
         let count = message.users?.count ?? 0
         return access.toCluster(.describe) { code in
             .with {
-                ($0.errorCode, $0.errorMessage) = (code, code.message)
+                $0.errorCode = code
+                $0.errorMessage = code.message
                 $0.results = Array(repeating: .with { $0.errorCode = code }, count: count)
             }
         }

@@ -31,7 +31,10 @@ struct CreateDelegationTokenHandler: RequestHandler {
         func refuse(_ code: ErrorCode) {
             request.respond(
                 Self.response(owner, requester) {
-                    ($0.errorCode, $0.issueTimestampMs, $0.expiryTimestampMs, $0.maxTimestampMs) = (code, -1, -1, -1)
+                    $0.errorCode = code
+                    $0.issueTimestampMs = -1
+                    $0.expiryTimestampMs = -1
+                    $0.maxTimestampMs = -1
                 })
         }
         guard request.context.take(work: message.renewers.count) else { return refuse(.policyViolation) }
@@ -75,7 +78,8 @@ struct CreateDelegationTokenHandler: RequestHandler {
                 case .success(nil):
                     request.respond(
                         Self.response(owner, requester) {
-                            ($0.tokenId, $0.hmac) = (id, ByteBuffer(bytes: password))
+                            $0.tokenId = id
+                            $0.hmac = ByteBuffer(bytes: password)
                             $0.issueTimestampMs = token.issued.milliseconds
                             $0.expiryTimestampMs = token.expires.milliseconds
                             $0.maxTimestampMs = token.expiresAtLatest.milliseconds
@@ -89,8 +93,10 @@ struct CreateDelegationTokenHandler: RequestHandler {
         _ owner: Principal, _ requester: Principal, change: (inout CreateDelegationTokenResponse) -> Void
     ) -> CreateDelegationTokenResponse {
         .with {
-            ($0.principalType, $0.principalName) = (owner.type, owner.name)
-            ($0.tokenRequesterPrincipalType, $0.tokenRequesterPrincipalName) = (requester.type, requester.name)
+            $0.principalType = owner.type
+            $0.principalName = owner.name
+            $0.tokenRequesterPrincipalType = requester.type
+            $0.tokenRequesterPrincipalName = requester.name
             change(&$0)
         }
     }

@@ -28,7 +28,8 @@ struct DelegationTokens {
         case .failure(let refusal): return done(refusal, -1)
         case .success(let known): rules = known
         }
-        let (fingerprint, principal) = (TokenSecret.fingerprint(of: password), Name("\(request.context.principal)"))
+        let fingerprint = TokenSecret.fingerprint(of: password)
+        let principal = Name("\(request.context.principal)")
         let now = localNode.environment.clock.wallTime
         controllerClient.perform { image in
             image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now))

@@ -32,9 +32,9 @@ struct DescribeDelegationTokenHandler: RequestHandler {
         case .success(let known): rules = known
         }
         let asked = message.owners.map { Set($0.map { Name("\($0.principalType):\($0.principalName)") }) }
-        let (access, principal, now) = (
-            accessControl.access(of: request), Name("\(request.context.principal)"), runtime.environment.clock.wallTime
-        )
+        let access = accessControl.access(of: request)
+        let principal = Name("\(request.context.principal)")
+        let now = runtime.environment.clock.wallTime
         let tokens = cluster.metadata.tokens.inOrder.map(\.value).filter { token in
             guard token.expires >= now, asked?.contains(where: token.concerns) ?? true else { return false }
             return token.concerns(principal) || access.shows(.delegationToken, token.id)
@@ -46,12 +46,17 @@ struct DescribeDelegationTokenHandler: RequestHandler {
 
     private static func describe(_ token: DelegationToken, _ password: [UInt8]) -> Token {
         .with {
-            let (owner, requester) = (Principal(token.owner), Principal(token.requester))
-            ($0.principalType, $0.principalName) = (owner.type, owner.name)
-            ($0.tokenRequesterPrincipalType, $0.tokenRequesterPrincipalName) = (requester.type, requester.name)
-            ($0.issueTimestamp, $0.expiryTimestamp) = (token.issued.milliseconds, token.expires.milliseconds)
+            let owner = Principal(token.owner)
+            let requester = Principal(token.requester)
+            $0.principalType = owner.type
+            $0.principalName = owner.name
+            $0.tokenRequesterPrincipalType = requester.type
+            $0.tokenRequesterPrincipalName = requester.name
+            $0.issueTimestamp = token.issued.milliseconds
+            $0.expiryTimestamp = token.expires.milliseconds
             $0.maxTimestamp = token.expiresAtLatest.milliseconds
-            ($0.tokenId, $0.hmac) = (token.id, ByteBuffer(bytes: password))
+            $0.tokenId = token.id
+            $0.hmac = ByteBuffer(bytes: password)
             $0.renewers = token.renewers.map(Principal.init).map { renewer in
                 .with { ($0.principalType, $0.principalName) = (renewer.type, renewer.name) }
             }

@@ -34,7 +34,8 @@ struct CreatePartitionsHandler: RequestHandler {
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
         var wanted = message.topics.filter { times[$0.name] == 1 && $0.name != RegistryTopic.name }.map { increase(of: $0, request) }
         let offline = cluster.offlineNodes
-        let (limits, validateOnly) = (localNode.limits.metadata, message.validateOnly)
+        let limits = localNode.limits.metadata
+        let validateOnly = message.validateOnly
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
         controllerClient.perform { [wanted] image in

@@ -56,7 +56,8 @@ struct CreateTopicsHandler: RequestHandler {
         let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
         var wanted = message.topics.filter { counts[$0.name] == 1 }.map { creation(of: $0, request) }
         let repeated = Set(names.filter { counts[$0] != 1 }).sorted()
-        let (validateOnly, access) = (message.validateOnly, accessControl.access(of: request))
+        let validateOnly = message.validateOnly
+        let access = accessControl.access(of: request)
         // A restore also validates a topic without settings, to learn the cluster's defaults.
         let reserved = wanted.firstIndex { $0.name == RegistryTopic.name && !validateOnly && !Self.restoresRegistry($0, access) }
         if let reserved { wanted.remove(at: reserved) }
@@ -115,7 +116,8 @@ struct CreateTopicsHandler: RequestHandler {
             assignments.allSatisfy({ cluster.meansWholeCluster($0.replicas, in: request) }),
             assignments.map({ Int($0.partition) }).sorted().elementsEqual(assignments.indices)
         else { return creation }
-        (creation.partitions, creation.assignments) = (Int32(assignments.count), [])
+        creation.partitions = Int32(assignments.count)
+        creation.assignments = []
         return creation
     }
 

@@ -40,7 +40,9 @@ struct DeleteTopicsHandler: RequestHandler {
             response.responses += withheld.map { topic in
                 .with {
                     $0.name = topic.name ?? names[topic.topicId].flatMap { access.shows(.topic, $0) ? $0 : nil }
-                    ($0.topicId, $0.errorCode, $0.errorMessage) = (topic.topicId, code, code.message)
+                    $0.topicId = topic.topicId
+                    $0.errorCode = code
+                    $0.errorMessage = code.message
                 }
             }
         }

@@ -74,8 +74,10 @@ package struct ArchivedOffsets {
 
     /// - Parameter excluded: a cluster whose current recovery point does not count.
     package func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
-        let (topic, handover) = (entry.topic, inventory.handover)
-        let (saved, isOwners) = (handover?.topics[topic.id], topic.clusterID == inventory.source?.clusterID)
+        let topic = entry.topic
+        let handover = inventory.handover
+        let saved = handover?.topics[topic.id]
+        let isOwners = topic.clusterID == inventory.source?.clusterID
         var found = saved ?? Handover.TopicOffsets()
         if case .found(let point, _, let offsets) = inventory.point(for: topic, excluding: excluded) {
             found.atPoint += offsets

@@ -13,7 +13,8 @@ enum RegistryRestore {
     /// Blocks.
     /// - Parameter owner: the id of the cluster that owns the archive.
     init(_ restore: TopicRestore, for request: RestoreRequest, owner: String?, _ context: RestoreContext) throws {
-        let (target, source) = (context.target, restore.entry.topic)
+        let target = context.target
+        let source = restore.entry.topic
         func planned(_ state: PlannedTopic.State, isCopy: Bool = false) -> Self {
             .planned(PlannedTopic(restore: restore, name: source.name, state: state, isCopy: isCopy))
         }

@@ -21,7 +21,8 @@ struct RestoreContent {
         _ plan: [PlannedTopic], of inventory: ArchiveInventory, _ options: TopicRestore.Options, restoresAll: Bool, takesOver: Bool,
         in store: any ObjectStore
     ) throws {
-        (self.inventory, self.options) = (inventory, options)
+        self.inventory = inventory
+        self.options = options
         let open = plan.filter { $0.usesArchive && ($0.state == .new || inventory.handover?.topics[$0.restore.entry.topic.id] != nil) }
         let needsFiles = plan.contains { $0.usesArchive && !$0.isCopy && $0.restore.point == nil }
         archived = try ArchivedOffsets(inventory, readsFiles: takesOver || needsFiles, in: store)
@@ -55,8 +56,10 @@ struct RestoreContent {
     }
 
     private func lossesWithoutPoint(of topic: PlannedTopic, in store: any ObjectStore) throws -> [String] {
-        let (entry, parts) = (topic.restore.entry, topic.restore.parts)
-        let (name, offsets) = (entry.topic.name.plain(), archived.offsets(of: entry, excluding: options.excludedCluster))
+        let entry = topic.restore.entry
+        let parts = topic.restore.parts
+        let name = entry.topic.name.plain()
+        let offsets = archived.offsets(of: entry, excluding: options.excludedCluster)
         var found = topic.isCopy ? [] : offsets.losses
         let isDescribed = topic.state == .new && !entry.isUndescribed
         if isDescribed, let lost = parts.first(where: { !$0.history.hasManifest && $0.history.objects.isEmpty }) {

@@ -44,7 +44,8 @@ struct RestorePlan {
 
     /// - Throws: if the restore cannot succeed, or would lose something without consent.
     init(_ request: RestoreRequest, _ context: RestoreContext) throws {
-        let (store, target) = (context.store, context.target)
+        let store = context.store
+        let target = context.target
         let inventory = try ArchiveInventory.existing(in: store, at: context.address, ownerEpoch: request.ownerEpoch)
         if request.ownerEpoch != nil, inventory.source == inventory.owner {
             throw ArchiveProblem("--owner-epoch must be below the archive's current owner epoch, which is \(inventory.owner?.epoch ?? 0)")
@@ -53,10 +54,14 @@ struct RestorePlan {
         let entries = try inventory.select(request.topics, for: target.clusterID)
         if entries.isEmpty { throw ArchiveProblem("the archive at \(context.address) has no topics") }
         var options = TopicRestore.Options(target: target.clusterID)
-        (options.isLatest, options.isReadOnly) = (request.isLatest, request.isReadOnly)
-        (options.skipsGaps, options.passesEnds) = (request.accepted.contains(.gaps), target.takesOriginOptions)
-        var (topics, schemaLosses) = ([PlannedTopic](), [String]())
-        let (ids, prerequisites) = (Set(target.topics.values), Self.prerequisites(of: entries, for: request, in: inventory, target))
+        options.isLatest = request.isLatest
+        options.isReadOnly = request.isReadOnly
+        options.skipsGaps = request.accepted.contains(.gaps)
+        options.passesEnds = target.takesOriginOptions
+        var topics: [PlannedTopic] = []
+        var schemaLosses: [String] = []
+        let ids = Set(target.topics.values)
+        let prerequisites = Self.prerequisites(of: entries, for: request, in: inventory, target)
         let implied = Set(prerequisites.map(\.topic.id))
         let all = prerequisites + entries.filter { !implied.contains($0.topic.id) }
         for restore in try TopicRestore.plan(all, of: inventory, options, in: store) {
@@ -67,13 +72,17 @@ struct RestorePlan {
                 }
                 continue
             }
-            let (source, name) = (restore.entry.topic, request.newName ?? restore.entry.topic.name)
+            let source = restore.entry.topic
+            let name = request.newName ?? restore.entry.topic.name
             topics.append(
                 PlannedTopic(
                     restore: restore, name: name, state: try target.state(of: name, for: restore, in: context.cluster),
                     isCopy: source.clusterID == target.clusterID && (request.isReadOnly || ids.contains(source.id))))
         }
-        (self.request, self.inventory, self.topics, self.schemaLosses) = (request, inventory, topics, schemaLosses)
+        self.request = request
+        self.inventory = inventory
+        self.topics = topics
+        self.schemaLosses = schemaLosses
         changesOwner =
             !request.isReadOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners
             && topics.contains(where: \.restore.entry.topic.isArchived)

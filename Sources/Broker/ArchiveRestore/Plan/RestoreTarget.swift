@@ -30,7 +30,11 @@ package struct RestoreTarget: Sendable {
         clusterID: String, nodes: [Int32], featureLevel: Int, settings: [String: String], topics: [String: String], knowsOwners: Bool,
         isOutdated: Bool
     ) {
-        (self.clusterID, self.nodes, self.topics, self.knowsOwners, self.isOutdated) = (clusterID, nodes, topics, knowsOwners, isOutdated)
+        self.clusterID = clusterID
+        self.nodes = nodes
+        self.topics = topics
+        self.knowsOwners = knowsOwners
+        self.isOutdated = isOutdated
         takesOriginOptions = featureLevel >= Int(FeatureLevel.archiveManifest.rawValue)
         holdsConsumers = featureLevel >= Int(FeatureLevel.restoreInProgress.rawValue)
         servesSchemas = featureLevel >= Int(FeatureLevel.schemaRegistry.rawValue)
@@ -59,7 +63,8 @@ package struct RestoreTarget: Sendable {
     }
 
     func state(of name: String, for restore: TopicRestore, in cluster: any RestoreCluster) throws -> PlannedTopic.State {
-        let (source, key) = (restore.entry.topic, TopicConfigs.archiveOrigin.name)
+        let source = restore.entry.topic
+        let key = TopicConfigs.archiveOrigin.name
         guard let id = topics[name] else { return .new }
         guard source.isArchived else { return .present }
         // After a takeover, the topic has the same id as in the earlier owner epoch, but other records.

@@ -32,7 +32,9 @@ struct OffsetsRestore {
     private typealias Offsets = [String: [Int32: RecoveryPoint.Offset]]
 
     func run(isDryRun: Bool) -> Outcome {
-        var (byGroup, isShareGroup, outcome) = ([String: Offsets](), [String: Bool](), Outcome())
+        var byGroup = [String: Offsets]()
+        var isShareGroup = [String: Bool]()
+        var outcome = Outcome()
         for topic in topics {
             for committed in content.offsets(of: topic) {
                 isShareGroup[committed.group] = committed.isShareGroup
@@ -61,7 +63,8 @@ struct OffsetsRestore {
     /// An offset past the end is lowered to the end. Otherwise consumers would skip the records that are written next.
     private func restore(_ offsets: Offsets, of group: String, isShareGroup: Bool, _ outcome: inout Outcome) throws {
         let committed = try isShareGroup ? cluster.startOffsets(ofShareGroup: group) : cluster.committedOffsets(of: group)
-        var (new, kept) = ([String: [RecoveryPoint.Offset]](), [String]())
+        var new = [String: [RecoveryPoint.Offset]]()
+        var kept: [String] = []
         for (topic, partitions) in offsets {
             for (partition, archived) in partitions.sorted(by: { $0.key < $1.key }) {
                 guard let extent = extents[topic]?[partition] else { continue }
@@ -86,7 +89,8 @@ struct OffsetsRestore {
                 "group \(group.plain()) committed before its offsets were restored, and may have skipped records: "
                     + "\(kept.sorted().joined(separator: ", ")). Stop its consumers, and move it with `martlet groups reset-offsets`")
         }
-        let (waiting, others) = (new.filter { held.contains($0.key) }, new.filter { !held.contains($0.key) })
+        let waiting = new.filter { held.contains($0.key) }
+        let others = new.filter { !held.contains($0.key) }
         for (offsets, holder) in [(waiting, pending), (others, nil)] where !offsets.isEmpty {
             try isShareGroup ? cluster.setStartOffsets(offsets, ofShareGroup: group) : cluster.commit(offsets, of: group, as: holder)
         }

@@ -20,8 +20,11 @@ struct OwnerCheck {
         if heartbeat == nil, case .intact(let body, _) = try RecoveryPoint.file(ownerEpoch: owner.epoch).read(in: context.store) {
             lastWrite = WallTime(milliseconds: try RecoveryPoint(decoding: body).takenAt)
         }
-        (self.owner, self.advice, self.context) = (owner, advice, context)
-        (liveness, began) = (OwnerLiveness(heartbeat, lastWrite: lastWrite, at: context.clock.wallTime), context.clock.now)
+        self.owner = owner
+        self.advice = advice
+        self.context = context
+        liveness = OwnerLiveness(heartbeat, lastWrite: lastWrite, at: context.clock.wallTime)
+        began = context.clock.now
         if try isStopped(liveness.verdict(seeing: heartbeat, after: .zero)) { return nil }
         context.report(
             "checking for \(liveness.silence.components.seconds) s that the archive's owner, cluster \(owner.clusterID), has stopped")

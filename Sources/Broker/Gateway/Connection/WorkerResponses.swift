@@ -19,7 +19,8 @@ struct WorkerResponses {
 
     mutating func begin() -> Abandonment {
         let shared = abandonment ?? Abandonment()
-        (count, abandonment) = (count + 1, shared)
+        count = count + 1
+        abandonment = shared
         return shared
     }
 

@@ -19,7 +19,8 @@ package final class ClientTracer: CorePart {
     private var latestCloses = LatestCloses()
 
     init(runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, peerClient: any PeerClient, connections: CoreConnections) {
-        (self.runtime, self.connections) = (runtime, connections)
+        self.runtime = runtime
+        self.connections = connections
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.peerClient = peerClient
@@ -73,7 +74,8 @@ private final class ClientSearch {
 
     init(_ count: Int, open: Int, _ done: @escaping ([ClientTrace]) -> Void) {
         found = Array(repeating: ClientTrace(), count: count)
-        (self.open, self.done) = (open, done)
+        self.open = open
+        self.done = done
     }
 
     func add(_ traces: [ClientTrace]) {

@@ -18,7 +18,8 @@ struct CoordinatorRetries<Operation> {
 
     /// Takes the waiting operations, in order. One is overtaken if a later one is not waiting, and so may have taken effect.
     mutating func takeAll() -> [(operation: Operation, isOvertaken: Bool)] {
-        let (sorted, last) = (waiting.sorted { $0.number < $1.number }, issued)
+        let sorted = waiting.sorted { $0.number < $1.number }
+        let last = issued
         waiting = []
         return sorted.enumerated().map { place, item in (item.operation, last - item.number > sorted.count - 1 - place) }
     }

@@ -36,7 +36,9 @@ final class GroupDisconnects {
     private var unreported: [Disconnect] = []
 
     init(runtime: CoreRuntime, localNode: LocalNode, coordinatorClient: CoordinatorClient, clientTracer: ClientTracer) {
-        (self.runtime, self.coordinatorClient, self.clientTracer) = (runtime, coordinatorClient, clientTracer)
+        self.runtime = runtime
+        self.coordinatorClient = coordinatorClient
+        self.clientTracer = clientTracer
         self.localNode = localNode
         proxyProtocolListeners = BrokerConfigs.proxyProtocolListeners.value(in: localNode.staticConfigs).map { $0.uppercased() }
     }
@@ -81,7 +83,8 @@ final class GroupDisconnects {
         memberConnectionCount -= 1
         if session.hasSilentEntryNode, !localNode.isSingleAddress(connection.listener) { extendSessions(of: session, on: connection.id) }
         guard reason.isByClient else { return }
-        let (id, isProxied) = (connection.id, isProxied(connection))
+        let id = connection.id
+        let isProxied = isProxied(connection)
         for member in session.members {
             coordinatorClient.notifyGroup(member.group) { groups, _ in
                 groups.connectionClosed(id, member: member.id, of: member.group, at: now, isProxied: isProxied)

@@ -29,7 +29,10 @@ final class GroupFanOut<Answer> {
     ) {
         context = request.context
         responses = Array(repeating: nil, count: count)
-        (self.bytes, self.refusal, self.ask, self.done) = (bytes, refusal, ask, done)
+        self.bytes = bytes
+        self.refusal = refusal
+        self.ask = ask
+        self.done = done
     }
 
     func begin() {

@@ -89,7 +89,8 @@ package final class CoreRuntime {
         _ lane: (any Lane)? = nil, work: @escaping @Sendable (any NodeEnvironment) -> Value, done: @escaping (Value) -> Void
     ) {
         let ticket = tickets.issue(done)
-        let (home, environment) = (inbox, environment)
+        let home = inbox
+        let environment = environment
         (lane ?? environment.readLane).run {
             let result = work(environment)
             home.post { $0.runtime.redeem(ticket, result) }

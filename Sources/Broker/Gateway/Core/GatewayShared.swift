@@ -44,8 +44,14 @@ package final class GatewayShared: Sendable {
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
         release: String = "", problems: NodeProblems = NodeProblems(), registry: (any RegistryBackend)? = nil, servesRegistry: Bool = false
     ) {
-        let (environment, limits, mutant) = (localNode.environment, localNode.limits, localNode.mutant)
-        (self.localNode, self.metadata, self.leaders, self.peerClient, self.peers) = (localNode, metadata, leaders, peerClient, peers)
+        let environment = localNode.environment
+        let limits = localNode.limits
+        let mutant = localNode.mutant
+        self.localNode = localNode
+        self.metadata = metadata
+        self.leaders = leaders
+        self.peerClient = peerClient
+        self.peers = peers
         self.liveCluster = LiveCluster(seenBy: localNode.id, leaders: leaders, sync: sync, nodes: nodes, voters: voters)
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))

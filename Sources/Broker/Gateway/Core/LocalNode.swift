@@ -26,8 +26,14 @@ package final class LocalNode: Sendable {
         logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
         mutant: Mutant? = nil
     ) {
-        (self.id, self.environment, self.limits, self.staticConfigs) = (id, environment, limits, staticConfigs)
-        (self.logins, self.authorization, self.security, self.mutant) = (logins, authorization, security, mutant)
+        self.id = id
+        self.environment = environment
+        self.limits = limits
+        self.staticConfigs = staticConfigs
+        self.logins = logins
+        self.authorization = authorization
+        self.security = security
+        self.mutant = mutant
         tokens = TokenRules(staticConfigs)
         coreCount = environment.cores.coreCount
         singleAddressListeners = Set(BrokerConfigs.singleAddressListeners.value(in: staticConfigs).map { ListenerName($0.uppercased()) })
@@ -50,7 +56,8 @@ package final class LocalNode: Sendable {
     /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
     package func authorization(in image: MetadataImage) -> Authorizer.Settings? {
         guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }
-        (settings.superUsers, settings.sharesUnruled) = (exemptions.superUsers, exemptions.allowsEveryone)
+        settings.superUsers = exemptions.superUsers
+        settings.sharesUnruled = exemptions.allowsEveryone
         return settings
     }
 

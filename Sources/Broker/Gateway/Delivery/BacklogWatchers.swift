@@ -35,8 +35,11 @@ final class BacklogWatchers {
         measured = Bounds(next: watchers.isEmpty ? seen.next : max(seen.next, measured.next), end: seen.end)
         watchers.append(notify)
         guard timer == nil else { return }
-        let (reader, group, id) = (leader.reader, leader.group, leader.id)
-        let (inbox, committedOnly) = (reader.runtime.inbox, leader.settings.committedOnly)
+        let reader = leader.reader
+        let group = leader.group
+        let id = leader.id
+        let inbox = reader.runtime.inbox
+        let committedOnly = leader.settings.committedOnly
         timer = reader.runtime.setTimer(at: reader.runtime.now + Self.waitMax) { [weak self] in
             self?.timer = nil
             self?.notifyAll()

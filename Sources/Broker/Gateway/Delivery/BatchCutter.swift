@@ -79,7 +79,8 @@ final class BatchCutter {
     }
 
     private static func parts(of taken: Acquisition) -> [Part] {
-        var (parts, rest) = ([Part](), taken.ranges[...])
+        var parts: [Part] = []
+        var rest = taken.ranges[...]
         for (position, bytes) in taken.batches.enumerated() {
             let batch: RecordBatch
             do throws(RecordsError) { batch = try RecordBatch(parsing: bytes) } catch { violated("a window's batches must be parsed") }

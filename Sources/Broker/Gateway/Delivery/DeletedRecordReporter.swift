@@ -14,7 +14,9 @@ final class DeletedRecordReporter {
     private static let reportedFor: Duration = .seconds(3600)
 
     init(_ leader: SharePartitionLeader, runtime: CoreRuntime, problems: NodeProblems) {
-        (self.leader, self.runtime, self.problems) = (leader, runtime, problems)
+        self.leader = leader
+        self.runtime = runtime
+        self.problems = problems
     }
 
     /// Since this node became the leader.
@@ -27,7 +29,8 @@ final class DeletedRecordReporter {
     func committed(_ action: DeliveryCommand.Action) {
         let count = counter.committed(action)
         guard count > 0 else { return }
-        let (name, logStart) = (leader.name, leader.partition.offsets.lowerBound)
+        let name = leader.name
+        let logStart = leader.partition.offsets.lowerBound
         runtime.environment.log(
             .warning, "retention or DeleteRecords has removed \(count) unfinished records of \(name), below offset \(logStart)")
         endProblem()

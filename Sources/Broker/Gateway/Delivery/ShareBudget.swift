@@ -12,7 +12,8 @@ final class ShareBudget: Sendable {
         private let total: GroupTotal
 
         init(for group: Name, to budget: ShareBudget) {
-            (self.budget, self.group) = (budget, group)
+            self.budget = budget
+            self.group = group
             total = budget.groups.withLock { groups in
                 let known = groups[group] ?? (total: GroupTotal(), charges: 0)
                 groups[group] = (known.total, known.charges + 1)

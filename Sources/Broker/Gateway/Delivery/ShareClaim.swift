@@ -41,7 +41,9 @@ final class ShareClaim: Sendable {
     private let state: Mutex<State>
 
     init(group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), allowance: FetchAllowance) {
-        (self.group, self.holder, self.home) = (group, holder, home)
+        self.group = group
+        self.holder = holder
+        self.home = home
         state = Mutex(State(allowance: allowance))
     }
 

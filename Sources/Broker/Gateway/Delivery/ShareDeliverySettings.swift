@@ -13,7 +13,8 @@ struct ShareDeliverySettings: Equatable {
     let deadLetterOwner: ConfigOwner?
 
     init(of group: Name, in cluster: ClusterState) {
-        let (own, broker) = (cluster.metadata.groupConfigs[group.text] ?? [:], cluster.settings)
+        let own = cluster.metadata.groupConfigs[group.text] ?? [:]
+        let broker = cluster.settings
         // Releases without share groups stored any text.
         offsetReset = ShareOffsetReset(ShareDeliveryConfigs.autoOffsetReset.value(in: own)) ?? .latest
         committedOnly = ShareDeliveryConfigs.isolationLevel.value(in: own) == "read_committed"

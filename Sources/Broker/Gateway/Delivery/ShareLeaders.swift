@@ -23,8 +23,13 @@ package final class ShareLeaders: CorePart {
         runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine, budget: ShareBudget,
         rejections: LimitRejections, deadLetterTargets: DeadLetterTargets
     ) {
-        (self.runtime, self.localNode, self.cluster, self.engine) = (runtime, localNode, cluster, engine)
-        (self.budget, self.rejections, self.deadLetterTargets) = (budget, rejections, deadLetterTargets)
+        self.runtime = runtime
+        self.localNode = localNode
+        self.cluster = cluster
+        self.engine = engine
+        self.budget = budget
+        self.rejections = rejections
+        self.deadLetterTargets = deadLetterTargets
         engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
         engine.observeShareRoles { [weak self] partition in
             self?.stopLeaders(of: partition) { _ in true }

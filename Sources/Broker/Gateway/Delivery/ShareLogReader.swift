@@ -23,7 +23,8 @@ struct ShareLogReader {
         var request = ReadRequest(offset: offset, bytesMax: isSmall ? Self.smallReadBytes : Self.readBytes, atLeastOneBatch: true)
         request.committedOnly = committedOnly
         read(request, opensBatches: withKeys, done: done) { batches, end throws(RecordsError) in
-            var (window, keys) = (RecordWindow(offsets: offset..<end), [KeyedOffset]())
+            var window = RecordWindow(offsets: offset..<end)
+            var keys: [KeyedOffset] = []
             window.batches = batches.map { ($0.header.baseOffset..<$0.header.nextOffset, $0.bytes) }
             for batch in batches where withKeys {
                 try batch.forEachRecord(limit: Self.decompressedBytesMax) { record in
@@ -86,7 +87,10 @@ struct ShareLogReader {
     }
 
     private static func pick(_ offsets: ArraySlice<Int64>, from batches: [RecordBatch], room: Int?) throws(RecordsError) -> [Record?] {
-        var (picked, batches, records, room) = ([Record?](), batches[...], ArraySlice<Record>(), room)
+        var picked: [Record?] = []
+        var batches = batches[...]
+        var records = ArraySlice<Record>()
+        var room = room
         for offset in offsets where room ?? 0 >= 0 {
             while let batch = batches.first, batch.header.baseOffset <= offset {
                 batches.removeFirst()

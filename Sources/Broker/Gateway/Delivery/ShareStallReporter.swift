@@ -21,7 +21,9 @@ final class ShareStallReporter {
     private static let keyBytesMax = 128
 
     init(_ leader: SharePartitionLeader, host: ShareLeaders) {
-        (self.leader, problems, hidesKeys) = (leader, host.deadLetterTargets.problems, host.localNode.authorization != nil)
+        self.leader = leader
+        problems = host.deadLetterTargets.problems
+        hidesKeys = host.localNode.authorization != nil
     }
 
     private var runtime: CoreRuntime { leader.reader.runtime }

@@ -20,7 +20,10 @@ package final class ShareStateClient {
     private static let requestsPerCall = 100
 
     init(runtime: CoreRuntime, cluster: ClusterState, liveCluster: LiveCluster, peerClient: any PeerClient) {
-        (self.runtime, self.cluster, self.liveCluster, self.peerClient) = (runtime, cluster, liveCluster, peerClient)
+        self.runtime = runtime
+        self.cluster = cluster
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
     }
 
     /// - Parameter done: gets the outcomes in order. `COORDINATOR_NOT_AVAILABLE` means that no leader has responded within 5 s, and the
@@ -37,7 +40,8 @@ package final class ShareStateClient {
                 self?.attempt(missed, of: requests, until: deadline, outcomes)
             }
         }
-        var (byNode, leaderless) = ([NodeID: [Int]](), [Int]())
+        var byNode = [NodeID: [Int]]()
+        var leaderless: [Int] = []
         for position in positions {
             if let leader = liveCluster.leader(of: requests[position].partition) {
                 byNode[leader.node, default: []].append(position)

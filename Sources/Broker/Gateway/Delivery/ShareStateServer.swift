@@ -80,7 +80,8 @@ package struct ShareStateServer {
     private func restore(
         _ bytes: ByteBuffer, for request: ShareStateRequest, in shares: PartitionShares, _ done: @escaping (Outcome) -> Void
     ) {
-        let (group, metadata) = (Name(request.group), host.cluster.metadata)
+        let group = Name(request.group)
+        let metadata = host.cluster.metadata
         guard PendingRestore(in: metadata)?.holds(metadata.topics[shares.topic]) == true, let state = shares.table[group], state.hasStarted,
             let action = SavedDeliveries.action(restoring: bytes, in: shares.offsets)
         else { return done(.failure(.invalidRequest)) }
@@ -140,7 +141,8 @@ package struct ShareStateServer {
         let doubtful = leader.partition.mayHaveGaps ? Set(offsets).filter { leader.partition.offsets.contains($0) }.sorted() : []
         leader.reader.findRecords(at: doubtful, bytesMax: nil) { [weak leader] found in
             guard let leader, !leader.isStopped, case .success(let records) = found else { return done(.failure(.notLeaderOrFollower)) }
-            let (compacted, log) = (Set(zip(doubtful, records).filter { $1 == nil }.map(\.0)), leader.partition.offsets)
+            let compacted = Set(zip(doubtful, records).filter { $1 == nil }.map(\.0))
+            let log = leader.partition.offsets
             let room = leader.hasRoom() ? host.localNode.limits.shares.unfinishedRangesMax - leader.state.rangeCount : 0
             let (outcomes, plan) = leader.dispatcher.planRedrive(of: offsets, isForced: isForced, room: room, leader.state) {
                 log.contains($0) && !compacted.contains($0)

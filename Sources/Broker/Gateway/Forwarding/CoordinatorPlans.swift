@@ -108,7 +108,8 @@ struct CoordinatorPlans {
             var response = OffsetCommitResponse()
             response.topics = message.topics.map { topic in
                 .with {
-                    ($0.name, $0.topicId) = (topic.name, topic.topicId)
+                    $0.name = topic.name
+                    $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
                         .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
                     }
@@ -125,7 +126,8 @@ struct CoordinatorPlans {
             var response = TxnOffsetCommitResponse()
             response.topics = message.topics.map { topic in
                 .with {
-                    ($0.name, $0.topicId) = (topic.name, topic.topicId)
+                    $0.name = topic.name
+                    $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
                         .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
                     }

@@ -56,7 +56,9 @@ final class DestinationQueues {
     private var isTimerSet = false
 
     init(_ forwarder: Forwarder, didGiveUp: @escaping () -> Void, didDrop: @escaping () -> Void) {
-        (self.forwarder, self.didGiveUp, self.didDrop) = (forwarder, didGiveUp, didDrop)
+        self.forwarder = forwarder
+        self.didGiveUp = didGiveUp
+        self.didDrop = didDrop
     }
 
     func add(_ request: any AnyForwardedRequest, parts: [(destination: Destination, retry: RetryRule)]) {
@@ -82,7 +84,8 @@ final class DestinationQueues {
     /// Drops all parts, because the connection has closed.
     func removeAll() {
         for queue in queues.values { (queue.retries, queue.unsent) = ([], []) }
-        (queues, fences) = ([:], [:])
+        queues = [:]
+        fences = [:]
     }
 
     private func key(of destination: Destination) -> Key {
@@ -99,7 +102,8 @@ final class DestinationQueues {
     private func advance(_ touched: [Queue], isPauseOver: Bool) {
         var ready: [(part: Part, queue: Queue, node: NodeID)] = []
         var abandoned: [Part] = []
-        var (lacksLeader, hasDropped) = (false, false)
+        var lacksLeader = false
+        var hasDropped = false
         for queue in touched {
             defer { if queue.inFlight == 0, queue.retries.isEmpty, queue.unsent.isEmpty { queues[queue.key] = nil } }
             guard !queue.retries.isEmpty || !queue.unsent.isEmpty else { continue }
@@ -149,7 +153,8 @@ final class DestinationQueues {
     private func hasFailedTooLong(_ queue: Queue) -> Bool {
         // No other node can take a node's place.
         if case .node = queue.destination { return true }
-        let (now, retryMax) = (forwarder.runtime.now, forwarder.localNode.limits.forwarding.retryMax)
+        let now = forwarder.runtime.now
+        let retryMax = forwarder.localNode.limits.forwarding.retryMax
         let since = queue.failingSince ?? now
         queue.failingSince = since
         return now - since >= min(retryMax, (queue.retries.first ?? queue.unsent.first)?.request.patience ?? retryMax)

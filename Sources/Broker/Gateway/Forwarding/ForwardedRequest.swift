@@ -38,7 +38,9 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
     private var doubtful: Set<Int> = []
 
     init(_ request: Request, _ plan: RequestPlan<Message, Outcome>, in session: ForwardingSession) {
-        (self.request, self.plan, self.session) = (request, plan, session)
+        self.request = request
+        self.plan = plan
+        self.session = session
         outcomes = Array(repeating: nil, count: plan.parts.count)
         open = plan.parts.count
         if plan.outlivesConnection {

@@ -24,12 +24,16 @@ final class Forwarder {
         cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
         router: Router, decodingLimits: DecodingLimits
     ) {
-        (self.runtime, self.cluster, self.links) = (runtime, cluster, links)
+        self.runtime = runtime
+        self.cluster = cluster
+        self.links = links
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.forwardingPeers = forwardingPeers
         self.pauses = pauses
-        (self.workers, self.router, self.decodingLimits) = (workers, router, decodingLimits)
+        self.workers = workers
+        self.router = router
+        self.decodingLimits = decodingLimits
     }
 
     /// The node that serves a destination now; nil if none is known.
@@ -73,7 +77,8 @@ final class Forwarder {
     /// This node, and the others that a direct listener would list. If one of them is unreachable, the client gets an error instead of a
     /// list that may be incomplete. A node whose process has ended leads nothing.
     var servingNodes: [NodeID] {
-        let (presence, unlisted) = (cluster.presence, cluster.unlistedNodes)
+        let presence = cluster.presence
+        let unlisted = cluster.unlistedNodes
         let others = cluster.metadata.nodes.keys.filter { $0 != localNode.id && !unlisted.contains($0) && !presence.gone.contains($0) }
         return (others + [localNode.id]).sorted()
     }

@@ -10,7 +10,8 @@ package struct ForwardingRule: Sendable {
     let forward: (@Sendable (ForwardingPlanner) -> Bool)?
 
     init(carriesMembers: Bool = false, _ forward: (@Sendable (ForwardingPlanner) -> Bool)?) {
-        (self.carriesMembers, self.forward) = (carriesMembers, forward)
+        self.carriesMembers = carriesMembers
+        self.forward = forward
     }
 
     /// Every node can serve the API on any listener.

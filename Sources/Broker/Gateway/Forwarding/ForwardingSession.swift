@@ -139,6 +139,8 @@ final class ForwardingSession {
             for (_, channel) in channels.sorted(by: { $0.key < $1.key }) { channel.close() }
         }
         shareChannels = [:]
-        (channels, idleFetchChannels, heartbeatChannel) = ([:], [:], nil)
+        channels = [:]
+        idleFetchChannels = [:]
+        heartbeatChannel = nil
     }
 }

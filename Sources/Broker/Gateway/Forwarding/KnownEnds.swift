@@ -49,8 +49,10 @@ struct KnownEnds {
         guard let end = ends[group], now - (end.hiddenSince ?? now) < timeMax else { return nil }
         ends[group]?.hiddenSince = end.hiddenSince ?? now
         var data = failed
-        (data.errorCode, data.highWatermark) = (.none, end.highWatermark)
-        (data.lastStableOffset, data.logStartOffset) = (end.lastStableOffset, end.logStart)
+        data.errorCode = .none
+        data.highWatermark = end.highWatermark
+        data.lastStableOffset = end.lastStableOffset
+        data.logStartOffset = end.logStart
         return data
     }
 }

@@ -32,7 +32,9 @@ final class LeaderReads {
     private var timer: Timers.ID?
 
     init(_ message: FetchRequest, _ request: Request, in session: ForwardingSession) {
-        (self.message, self.request, self.session) = (message, request, session)
+        self.message = message
+        self.request = request
+        self.session = session
     }
 
     /// Whether the partition is not read from this node's replica.
@@ -50,9 +52,13 @@ final class LeaderReads {
 
     /// Call before each read. Picks the partitions that have no replica on this node, or one that is not in sync.
     func locate(_ partitions: FetchedPartitions) {
-        let (localNode, liveCluster, metadata) = (forwarder.localNode, forwarder.liveCluster, forwarder.cluster.metadata)
+        let localNode = forwarder.localNode
+        let liveCluster = forwarder.liveCluster
+        let metadata = forwarder.cluster.metadata
         let sync = liveCluster.sync
-        (records, sources, withRecords) = ([:], [:], [])
+        records = [:]
+        sources = [:]
+        withRecords = []
         session.knownEnds.makeRoom(for: partitions.targets.count)
         for (index, target) in partitions.targets.enumerated() where partitions.readableGroup(at: index) != nil {
             let topic = request.version >= 13 ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic]
@@ -108,7 +114,8 @@ final class LeaderReads {
     /// Whether a follower that has returned no records may be behind. If another partition has records, the fetch responds at once, and a
     /// client that stops at the end of the log would take the follower's end for it.
     private func mayLag(at index: Int, _ group: RaftGroupID, _ partitions: FetchedPartitions) -> Bool {
-        let (local, offset) = (partitions.data[index], partitions.offsets[index])
+        let local = partitions.data[index]
+        let offset = partitions.offsets[index]
         let end = partitions.isCommittedOnly ? local.lastStableOffset : local.highWatermark
         return local.highWatermark < offset || end <= offset && !session.knownEnds.isReached(by: local, of: group)
     }
@@ -163,7 +170,8 @@ final class LeaderReads {
     /// their errors, because its client would take an empty response for the end of the log.
     func hideElections(in partitions: inout FetchedPartitions) {
         guard message.maxWaitMs > 0 else { return }
-        let (now, timeMax) = (forwarder.runtime.now, forwarder.localNode.limits.forwarding.retryMax)
+        let now = forwarder.runtime.now
+        let timeMax = forwarder.localNode.limits.forwarding.retryMax
         for index in leaderless {
             guard let group = records[index]?.group,
                 let data = session.knownEnds.standIn(for: partitions.data[index], of: group, at: now, timeMax: timeMax)
@@ -182,7 +190,9 @@ final class LeaderReads {
     ) {
         let spares = request.connection.coreConnections.responsesAreFull || request.connection.requestsInFlight > Self.pipelineMax
         var fetch = FetchRequest()
-        (fetch.maxWaitMs, fetch.minBytes, fetch.isolationLevel) = (waitMilliseconds, Int32(bytes.lowerBound), message.isolationLevel)
+        fetch.maxWaitMs = waitMilliseconds
+        fetch.minBytes = Int32(bytes.lowerBound)
+        fetch.isolationLevel = message.isolationLevel
         fetch.maxBytes = Int32(
             clamping: min(bytes.upperBound, spares ? Self.sparingBytesMax : forwarder.localNode.limits.forwarding.fetchBytesMax))
         for (index, offset) in places {

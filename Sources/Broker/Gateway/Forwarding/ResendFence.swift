@@ -16,7 +16,10 @@ struct ResendFence {
     private var lastRejection: Instant
 
     init(after request: Request, at now: Instant) {
-        (connection, failed, reportedAt, lastRejection) = (request.connection, request.slot, now, now)
+        connection = request.connection
+        failed = request.slot
+        reportedAt = now
+        lastRejection = now
     }
 
     /// Whether the client may have sent a batch that arrives now before it learned of the failure. After false, drop the fence.

@@ -29,7 +29,11 @@ package final class NodeHealth: Sendable {
         release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: ArchiveStanding,
         problems: NodeProblems, sources: [any ProblemSource]
     ) {
-        (self.release, self.localNode, self.metadata, self.liveCluster, self.archive) = (release, localNode, metadata, liveCluster, archive)
+        self.release = release
+        self.localNode = localNode
+        self.metadata = metadata
+        self.liveCluster = liveCluster
+        self.archive = archive
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
         self.sources = [problems, archive, SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
@@ -54,7 +58,8 @@ package final class NodeHealth: Sendable {
 
     /// The cluster as this node sees it, with its own report. Other nodes' reports are missing.
     package var facts: HealthFacts {
-        let (node, image) = (localNode.id, metadata.current)
+        let node = localNode.id
+        let image = metadata.current
         let presence = liveCluster.presence
         var facts = HealthFacts(now: environment.clock.wallTime)
         facts.nodes = Set(image.nodes.keys).union([node]).sorted().map { id in

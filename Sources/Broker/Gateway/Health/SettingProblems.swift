@@ -55,7 +55,8 @@ struct SettingProblems: ProblemSource {
             return topic.isEmpty || !ShareDeliveryConfigs.deadLetterOwner.value(in: settings).isEmpty ? nil : (group, topic)
         }
         guard let first = groups.min(by: { $0.name < $1.name }) else { return nil }
-        let (name, others) = (first.name.prefix(bytesMax: 256).debugDescription, groups.count > 1 ? " and \(groups.count - 1) more" : "")
+        let name = first.name.prefix(bytesMax: 256).debugDescription
+        let others = groups.count > 1 ? " and \(groups.count - 1) more" : ""
         return NodeProblem(
             .deadLettersUnchecked,
             "no ACLs apply to the dead letters of share group \(name)\(others): whoever reads "

@@ -29,7 +29,10 @@ final class GroupGate {
     private var filters: [String: (patterns: [[String]], filter: LinkFilter, verdicts: NameTable<Bool>)] = [:]
 
     init(runtime: CoreRuntime, cluster: ClusterState, liveCluster: LiveCluster, peerClient: any PeerClient, limits: LinkLimits) {
-        (self.runtime, self.cluster, self.liveCluster, self.peerClient) = (runtime, cluster, liveCluster, peerClient)
+        self.runtime = runtime
+        self.cluster = cluster
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
         holdMax = limits.holdMax
     }
 
@@ -95,7 +98,8 @@ final class GroupGate {
     /// Asks on behalf of the requests that wait now. Those that arrive meanwhile get the next call.
     private func askCoordinator(of group: String) {
         let requests = held[group] ?? []
-        let (links, moves) = (Set(requests.flatMap(\.links)).sorted(), requests.contains { $0.moves && !$0.links.isEmpty })
+        let links = Set(requests.flatMap(\.links)).sorted()
+        let moves = requests.contains { $0.moves && !$0.links.isEmpty }
         let verdicts = Collector<Bool>(count: links.count) { [unowned self] verdicts in
             let refusing = zip(links, verdicts).filter { !$1 }.map(\.0)
             for request in requests { request.resume(!request.links.contains(where: refusing.contains)) }

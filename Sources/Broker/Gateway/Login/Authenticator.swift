@@ -66,9 +66,10 @@ final class Authenticator {
     func authenticate(_ connection: Connection, _ token: ByteBuffer, done: @escaping (Result<[UInt8], LoginRefusal>?) -> Void) {
         guard let login = connection.authentication.login else { return done(nil) }
         connection.authentication.login?.beginVerifying()
-        let (now, wallTime, metadata, settings) = (
-            runtime.now, runtime.environment.clock.wallTime, cluster.metadata, localNode.staticConfigs
-        )
+        let now = runtime.now
+        let wallTime = runtime.environment.clock.wallTime
+        let metadata = cluster.metadata
+        let settings = localNode.staticConfigs
         runtime.runOnLane(runtime.environment.loginLane) { _ in
             var login = login
             let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)

@@ -36,7 +36,9 @@ package final class RequestLogins: Sendable {
     /// Nil if the listener does not use SASL.
     package init?(listener: ListenerName, of gateway: GatewayShared) {
         guard let settings = gateway.localNode.logins[listener] else { return nil }
-        (self.settings, environment, metadata) = (settings, gateway.localNode.environment, gateway.metadata)
+        self.settings = settings
+        environment = gateway.localNode.environment
+        metadata = gateway.metadata
     }
 
     /// How long to delay the response to wrong credentials.
@@ -113,7 +115,8 @@ package final class RequestLogins: Sendable {
     private var mechanisms: [ScramMechanism] { ScramMechanism.allCases.filter { settings.mechanisms.contains(.scram($0)) } }
 
     private func account(_ user: [UInt8], _ mechanism: ScramMechanism) -> (principal: Principal, stored: ScramCredential)? {
-        let (image, name) = (metadata.current, String(decoding: user, as: UTF8.self))
+        let image = metadata.current
+        let name = String(decoding: user, as: UTF8.self)
         if let stored = image.users[name]?[mechanism] { return (Principal(name: name), stored) }
         guard let token = image.tokens[name], token.expires > environment.clock.wallTime else { return nil }
         return token.credentials[mechanism].map { (Principal(token.owner), $0) }

@@ -112,7 +112,8 @@ package final class ClusterState {
         guard localNode.isSingleAddress(request.context.listener), var record = metadata.nodes[localNode.id],
             let endpoint = record.endpoint(listener: request.context.listener.rawValue)
         else { return nil }
-        (record.id, record.rack) = (.singleAddress, nil)
+        record.id = .singleAddress
+        record.rack = nil
         return ListedNode(record: record, endpoint: endpoint, isAbsent: false)
     }
 

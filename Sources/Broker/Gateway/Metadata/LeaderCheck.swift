@@ -31,8 +31,11 @@ final class LeaderCheck {
         peerClient: any PeerClient, leaderWaits: LeaderWaits,
         done: @escaping () -> Void
     ) {
-        (self.groups, self.deadline, self.done) = (groups, deadline, done)
-        (self.runtime, self.leaderWaits) = (runtime, leaderWaits)
+        self.groups = groups
+        self.deadline = deadline
+        self.done = done
+        self.runtime = runtime
+        self.leaderWaits = leaderWaits
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.peerClient = peerClient

@@ -11,7 +11,10 @@ private final class LeaderWait {
     let done: () -> Void
 
     init(_ number: UInt64, _ groups: [RaftGroupID], at place: Int, _ done: @escaping () -> Void) {
-        (self.number, self.groups, self.place, self.done) = (number, groups, place, done)
+        self.number = number
+        self.groups = groups
+        self.place = place
+        self.done = done
     }
 }
 
@@ -68,7 +71,9 @@ package final class LeaderWaits {
     private var isWatching = false
 
     init(runtime: CoreRuntime, leaders: LeaderTable, requestedWaitMax: Duration) {
-        (self.runtime, self.leaders, self.requestedWaitMax) = (runtime, leaders, requestedWaitMax)
+        self.runtime = runtime
+        self.leaders = leaders
+        self.requestedWaitMax = requestedWaitMax
     }
 
     /// How long a request with this timeout may wait for leaders.

@@ -16,7 +16,11 @@ package final class LiveCluster: Sendable {
     private static let termLeadMax: UInt64 = 200
 
     init(seenBy own: NodeID, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
-        (self.own, leaderTable, syncTable, peerTable, peerVoters) = (own, leaders, sync, nodes, voters)
+        self.own = own
+        leaderTable = leaders
+        syncTable = sync
+        peerTable = nodes
+        peerVoters = voters
     }
 
     // MARK: - Raft groups
@@ -43,7 +47,8 @@ package final class LiveCluster: Sendable {
     /// Whether any Raft group has just had an unclean election. That puts its term ahead of the minutes since 1970 for a few minutes, and
     /// for longer if it is repeated.
     package func hasJustRecovered(at time: WallTime) -> Bool {
-        let (highest, minutes) = (leaderTable.highestTermOfAll.rawValue, Term(afterLossAt: time).rawValue)
+        let highest = leaderTable.highestTermOfAll.rawValue
+        let minutes = Term(afterLossAt: time).rawValue
         return highest > 0 && highest >= minutes && highest - minutes <= Self.termLeadMax
     }
 

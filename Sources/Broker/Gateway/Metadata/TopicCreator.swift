@@ -28,7 +28,9 @@ package final class TopicCreator {
         _ wanted: [TopicCreation], validateOnly: Bool = false,
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
-        let (node, statics, limits) = (localNode.id, localNode.staticConfigs, localNode.limits.metadata)
+        let node = localNode.id
+        let statics = localNode.staticConfigs
+        let limits = localNode.limits.metadata
         let hasArchive = localNode.hasArchive(in: cluster.metadata)
         let offline = cluster.offlineNodes
         controllerClient.perform(

@@ -43,7 +43,9 @@ struct JavaPattern: Sendable {
 
     /// Java's `replaceAll`. An empty match directly after another match counts, so `.*` matches twice.
     func replacingAll(in text: [UInt8], with replacement: (Groups) -> [UInt8]) throws(TooExpensive) -> [UInt8] {
-        var (result, copied, start): ([UInt8], Int, Int) = ([], 0, 0)
+        var result: [UInt8] = []
+        var copied: Int = 0
+        var start: Int = 0
         while start <= text.count, let groups = try search(text, from: start, with: anywhere), let match = groups[0] {
             result += text[copied..<match.lowerBound]
             result += replacement(groups)

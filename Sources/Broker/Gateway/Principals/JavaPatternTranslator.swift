@@ -50,7 +50,9 @@ struct JavaPatternTranslator {
 
     /// Replaces what is between `\Q` and `\E` with escapes.
     private static func unquoted(_ text: String) -> [Unicode.Scalar] {
-        var (rest, result, isQuoted) = (ArraySlice(text.unicodeScalars), [Unicode.Scalar](), false)
+        var rest = ArraySlice(text.unicodeScalars)
+        var result: [Unicode.Scalar] = []
+        var isQuoted = false
         while let next = rest.popFirst() {
             if next == "\\", rest.first == (isQuoted ? "E" : "Q") {
                 rest.removeFirst()
@@ -84,7 +86,8 @@ struct JavaPatternTranslator {
 
     /// Takes as many digits as there are within `count`, while the number stays at most `limit`.
     private mutating func number(radix: Int, count: ClosedRange<Int>, limit: Int = .max) throws(Problem) -> Int {
-        var (value, digits) = (0, 0)
+        var value = 0
+        var digits = 0
         while digits < count.upperBound, let digit = rest.first.flatMap({ Int(String($0), radix: radix) }),
             digits == 0 || value * radix + digit <= limit
         {
@@ -153,7 +156,8 @@ struct JavaPatternTranslator {
         let mode = peek() == nil ? "" : take("?") ? "?" : take("+") ? "+" : ""
         let text = "(?:\(atom.text)){\(least),\(most.map { String($0) } ?? "")}\(mode)"
         guard let most, most <= Self.variantsMax, mode != "+" else { return Piece(text, variants: nil) }
-        var (repeated, variants) = (Piece(""), [String]())
+        var repeated = Piece("")
+        var variants: [String] = []
         for count in 0...most {
             guard let more = repeated.variants else { return Piece(text, variants: nil) }
             if count >= least { variants += more }
@@ -163,7 +167,8 @@ struct JavaPatternTranslator {
     }
 
     private mutating func group() throws(Problem) -> Piece? {
-        let (outerFlags, groupsBefore) = (flags, groupCount)
+        let outerFlags = flags
+        let groupsBefore = groupCount
         var opening = "("
         if let known = ["?=", "?!", "?<=", "?<!", "?>"].first(where: { take($0) }) {
             opening += known

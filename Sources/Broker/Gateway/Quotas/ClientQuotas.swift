@@ -10,7 +10,8 @@ struct ClientQuotas {
     private let limits: [Quota: QuotaLimit]
 
     init(_ table: QuotaTable, version: UInt64, user: String, clientID: String) {
-        (self.version, self.clientID) = (version, clientID)
+        self.version = version
+        self.clientID = clientID
         var limits: [Quota: QuotaLimit] = [:]
         for quota in Quota.allCases { limits[quota] = table.limit(quota, user: Name(user), clientID: Name(clientID)) }
         self.limits = limits

@@ -100,7 +100,8 @@ package final class QuotaEnforcer {
     }
 
     private func quotas(of request: Request) -> ClientQuotas? {
-        let (metadata, connection) = (cluster.metadata, request.connection)
+        let metadata = cluster.metadata
+        let connection = request.connection
         guard !metadata.quotas.isEmpty, !connection.isForwarded else { return nil }
         let clientID = request.clientID ?? ""
         if let known = connection.quotas.cached, known.version == metadata.quotasVersion || localNode.mutant == .quotasKept,
@@ -148,7 +149,9 @@ package final class QuotaEnforcer {
 
     /// The longest throttle time that the connection's client owes under the current quotas.
     private func debt(of connection: Connection) -> Duration {
-        let (table, user, clientID) = (cluster.metadata.quotas, Name(connection.principal.name), Name(connection.latestClientID ?? ""))
+        let table = cluster.metadata.quotas
+        let user = Name(connection.principal.name)
+        let clientID = Name(connection.latestClientID ?? "")
         return Quota.allCases.reduce(.zero) { longest, quota in
             let limit = quota == .connections ? connectionRate(of: connection) : table.limit(quota, user: user, clientID: clientID)
             let owed = limit.map { meter.owed(to: $0, at: runtime.now) } ?? .zero

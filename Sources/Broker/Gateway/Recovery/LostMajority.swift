@@ -61,13 +61,17 @@ extension LostMajority {
     package func quorumResponse(for request: Request) -> DescribeQuorumResponse {
         func state(_ member: VoterID) -> DescribeQuorumResponse.ReplicaState {
             .with {
-                ($0.replicaId, $0.logEndOffset) = (member.node.rawValue, -1)
+                $0.replicaId = member.node.rawValue
+                $0.logEndOffset = -1
                 $0.replicaDirectoryId = KafkaUUID(high: 0, low: member.directory)
             }
         }
         var partition = DescribeQuorumResponse.PartitionData()
-        (partition.errorCode, partition.errorMessage, partition.leaderId) = (.leaderNotAvailable, text, -1)
-        (partition.currentVoters, partition.observers) = (voters.map(state), emptied.map(state))
+        partition.errorCode = .leaderNotAvailable
+        partition.errorMessage = text
+        partition.leaderId = -1
+        partition.currentVoters = voters.map(state)
+        partition.observers = emptied.map(state)
         var response = DescribeQuorumResponse()
         response.topics = [.with { ($0.topicName, $0.partitions) = (Self.metadataTopic, [partition]) }]
         guard let survivor else { return response }

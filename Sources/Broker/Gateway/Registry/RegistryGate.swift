@@ -47,7 +47,11 @@ package final class RegistryGate: Sendable {
     private let load = Mutex(Load())
 
     init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals, backend: (any RegistryBackend)?, isEnabled: Bool) {
-        (self.localNode, self.metadata, self.refusals, self.backend, self.isEnabled) = (localNode, metadata, refusals, backend, isEnabled)
+        self.localNode = localNode
+        self.metadata = metadata
+        self.refusals = refusals
+        self.backend = backend
+        self.isEnabled = isEnabled
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
 
@@ -96,7 +100,8 @@ package final class RegistryGate: Sendable {
 
     package func access(of caller: RegistryCaller) -> RegistryAccess {
         guard localNode.authorization != nil else { return .unrestricted }
-        let (image, principal) = (metadata.current, Name("\(caller.principal)"))
+        let image = metadata.current
+        let principal = Name("\(caller.principal)")
         let rights = authorizer.withLock { state in
             if state.version != image.aclsVersion { state = (image.aclsVersion, localNode.authorization(in: image).map { Authorizer($0) }) }
             return state.cache?.rights(of: principal, at: caller.address, by: image.acls, version: image.aclsVersion)

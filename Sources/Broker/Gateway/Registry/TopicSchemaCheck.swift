@@ -9,7 +9,9 @@ final class TopicSchemaCheck: Sendable {
     private let registry: RegistryGate
 
     init(_ rules: SchemaValidation, topic: String, registry: RegistryGate) {
-        (self.rules, self.topic, self.registry) = (rules, topic, registry)
+        self.rules = rules
+        self.topic = topic
+        self.registry = registry
     }
 
     /// - Parameter isCurrent: whether the node has caught up with the registry since the request arrived.

@@ -9,7 +9,10 @@ private struct NewerError {
     let replacement: ErrorCode
 
     init(_ code: ErrorCode, in api: ApiKey, since: Int16, else replacement: ErrorCode) {
-        (self.code, self.api, self.since, self.replacement) = (code, api, since, replacement)
+        self.code = code
+        self.api = api
+        self.since = since
+        self.replacement = replacement
     }
 
     /// Other new codes need no entry, because only a new field of the request can cause them.

@@ -76,7 +76,11 @@ struct ConnectionMemory {
         guard frameLength > 0 else { return }
         budget.addPartial(-frameBytes)
         if frameBytes > budget.freeFrameBytes { budget.releaseFrame(on: id, isComplete: isComplete) }
-        (frameLength, frameBytes, verdict, progress, wasBlocking) = (0, 0, .read, 0, false)
+        frameLength = 0
+        frameBytes = 0
+        verdict = .read
+        progress = 0
+        wasBlocking = false
     }
 
     /// Call once for each inspection.

@@ -8,7 +8,10 @@ package final class RequestWorkers {
     private let large: FairWorkers
 
     init(runtime: CoreRuntime, quotas: QuotaEnforcer, ordinary: FairWorkers, large: FairWorkers) {
-        (self.runtime, self.quotas, self.ordinary, self.large) = (runtime, quotas, ordinary, large)
+        self.runtime = runtime
+        self.quotas = quotas
+        self.ordinary = ordinary
+        self.large = large
     }
 
     /// Runs work in the turn of the request's client, and counts its time towards the client's `request_percentage`.

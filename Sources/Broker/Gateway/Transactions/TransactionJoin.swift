@@ -15,7 +15,10 @@ package struct TransactionJoin: Sendable {
     package var adds: Bool
 
     package init(_ name: String, _ producer: ProducerIdentity, _ participants: [RaftGroupID], adds: Bool) {
-        (self.name, self.producer, self.participants, self.adds) = (name, producer, participants, adds)
+        self.name = name
+        self.producer = producer
+        self.participants = participants
+        self.adds = adds
     }
 }
 

@@ -64,7 +64,8 @@ final class ImportCatalog {
     /// The leader epochs stay hidden, because only the partition's leader has a reason to read its index.
     private static func metadata(of topic: Topic?, named name: String) -> MetadataResponse.MetadataResponseTopic {
         var described = MetadataResponse.MetadataResponseTopic()
-        (described.name, described.topicId) = (name, topic?.id ?? .zero)
+        described.name = name
+        described.topicId = topic?.id ?? .zero
         described.errorCode = topic == nil ? .unknownTopicOrPartition : .none
         described.partitions = (0..<(topic?.partitions.count ?? 0)).map { index in .with { $0.partitionIndex = Int32(index) } }
         return described
@@ -73,7 +74,8 @@ final class ImportCatalog {
     /// With this cluster's default retention, old records would be deleted as soon as they are imported.
     func settings(of name: String) -> DescribeConfigsResponse.DescribeConfigsResult {
         var result = DescribeConfigsResponse.DescribeConfigsResult()
-        (result.resourceType, result.resourceName) = (2, name)
+        result.resourceType = 2
+        result.resourceName = name
         guard let layout = topics[name]?.layout else {
             result.errorCode = .unknownTopicOrPartition
             return result

@@ -32,8 +32,11 @@ final class ImportChunkReader {
 
     /// Reads a whole chunk.
     func summarize(_ chunk: ImportFile.Chunk, done: @escaping ImportDone<Summary>) {
-        var (lowest, highest, hasher) = (Int64.max, Int64.min, Hasher())
-        var (earliest, latest) = (Int64.max, Int64.min)
+        var lowest = Int64.max
+        var highest = Int64.min
+        var hasher = Hasher()
+        var earliest = Int64.max
+        var latest = Int64.min
         func scan(from start: Cursor) {
             read(chunk, from: start, bytes: Self.scanBytes, failed: { done(.failure($0)) }) { piece, next in
                 for entry in piece.entries {
@@ -70,7 +73,8 @@ final class ImportChunkReader {
         of span: ImportIndex.Span, from offset: Int64, bytes: Int, _ conversion: ImportPiece.Conversion,
         done: @escaping ImportDone<ByteBuffer>
     ) {
-        let (chunk, first) = (span.chunk, max(offset, span.base))
+        let chunk = span.chunk
+        let first = max(offset, span.base)
         let resumes = cursor.chunk == chunk.id && cursor.position < chunk.size && span.base + cursor.count <= first
         let start = resumes ? cursor : Cursor(chunk: chunk.id)
         let base = span.base + start.count

@@ -59,7 +59,8 @@ struct ImportIndex {
     }
 
     private func position(of offset: Int64) -> Int {
-        var (low, high) = (0, spans.count)
+        var low = 0
+        var high = spans.count
         while low < high {
             let middle = (low + high) / 2
             if spans[middle].end <= offset { low = middle + 1 } else { high = middle }

@@ -39,7 +39,10 @@ final class ImportPartition {
     private var repeats: (span: ImportIndex.Span, records: Set<ImportPiece.Identity>)?
 
     init(directory: String, files: any ImportFiles) {
-        (self.directory, self.files, reader, grownAt) = (directory, files, ImportChunkReader(files), files.now)
+        self.directory = directory
+        self.files = files
+        reader = ImportChunkReader(files)
+        grownAt = files.now
     }
 
     /// Refreshes the index, unless that was done recently.

@@ -63,15 +63,19 @@ struct ImportPiece {
     ///
     /// An entry without a key and a value is left out. Publishers write one when they close their stream.
     func batches(base: Int64, wanted: Range<Int64>, _ conversion: Conversion) throws(RecordsError) -> ByteBuffer {
-        let (epoch, columns, repeats) = (conversion.epoch, conversion.columns, conversion.repeats)
-        var (output, builder) = (ByteBuffer(), RecordBatchBuilder())
+        let epoch = conversion.epoch
+        let columns = conversion.columns
+        let repeats = conversion.repeats
+        var output = ByteBuffer()
+        var builder = RecordBatchBuilder()
         for (entry, offset) in zip(entries, base...) where wanted.contains(offset) && (entry.key != nil || entry.value != nil) {
             if !repeats.isEmpty, repeats.contains(entry.identity) { continue }
             let isAdjacent = offset == builder.options.baseOffset + Int64(builder.recordCount)
             if builder.isEmpty || !isAdjacent || builder.uncompressedByteCount >= Self.batchBytesMax {
                 if !builder.isEmpty { output.writeImmutableBuffer(try builder.finish()) }
                 var options = RecordBatchBuilder.Options()
-                (options.baseOffset, options.partitionLeaderEpoch) = (offset, epoch)
+                options.baseOffset = offset
+                options.partitionLeaderEpoch = epoch
                 builder = RecordBatchBuilder(options)
             }
             let value = columns.isEmpty ? entry.value : entry.value.map { Self.readable($0, columns: columns) }
@@ -89,7 +93,8 @@ struct ImportPiece {
     }
 
     private static func entry(_ message: ByteBuffer) -> Entry? {
-        var (rest, entry) = (message, Entry())
+        var rest = message
+        var entry = Entry()
         while rest.readableBytes > 0 {
             guard let tag = number(&rest), tag >= 8 else { return nil }
             switch tag & 7 {

@@ -28,7 +28,8 @@ struct ImportRecords {
                 response.name = topic.name
                 response.partitions = zip(topic.partitions, indexes).map { asked, found in
                     var partition = ListOffsetsResponse.ListOffsetsPartitionResponse()
-                    (partition.partitionIndex, partition.errorCode) = (asked.partitionIndex, found.code)
+                    partition.partitionIndex = asked.partitionIndex
+                    partition.errorCode = found.code
                     partition.offset = asked.timestamp == -2 ? 0 : found.index.end
                     return partition
                 }
@@ -47,9 +48,11 @@ struct ImportRecords {
                 response.topic = topic.topic
                 response.partitions = zip(topic.partitions, indexes).map { asked, found in
                     var partition = OffsetForLeaderEpochResponse.EpochEndOffset()
-                    (partition.partition, partition.errorCode) = (asked.partition, found.code)
+                    partition.partition = asked.partition
+                    partition.errorCode = found.code
                     if let end = found.index.end(ofEpoch: asked.leaderEpoch) {
-                        (partition.leaderEpoch, partition.endOffset) = (asked.leaderEpoch, end)
+                        partition.leaderEpoch = asked.leaderEpoch
+                        partition.endOffset = end
                     }
                     return partition
                 }
@@ -96,9 +99,12 @@ struct ImportRecords {
 
     private static func state(of wanted: Wanted, polled code: ErrorCode) -> FetchResponse.PartitionData {
         var data = FetchResponse.PartitionData()
-        (data.partitionIndex, data.errorCode) = (wanted.asked.partition, code)
+        data.partitionIndex = wanted.asked.partition
+        data.errorCode = code
         guard code.isNone, let partition = wanted.partition else { return data }
-        (data.logStartOffset, data.highWatermark, data.lastStableOffset) = (0, partition.index.end, partition.index.end)
+        data.logStartOffset = 0
+        data.highWatermark = partition.index.end
+        data.lastStableOffset = partition.index.end
         if wanted.asked.fetchOffset > partition.index.end { data.errorCode = .offsetOutOfRange }
         if exchange(&partition.isRenumbered, with: false) { data.errorCode = .fencedLeaderEpoch }
         return data

@@ -52,7 +52,9 @@ package final class ImportConnection {
     private var closed: ((SourceFailure) -> Void)?
 
     fileprivate init(to address: SourceAddress, _ catalog: ImportCatalog, closed: @escaping (SourceFailure) -> Void) {
-        (self.address, self.catalog, self.closed) = (address, catalog, closed)
+        self.address = address
+        self.catalog = catalog
+        self.closed = closed
     }
 
     package func send(_ frame: ByteBuffer, response: @escaping (ByteBuffer) -> Void) {
@@ -99,7 +101,9 @@ package final class ImportConnection {
     }
 
     private func serve(_ api: ApiKey, _ body: ByteBuffer, version: Int16, done: @escaping Done) throws(ProtocolError) {
-        let (records, groups, host) = (ImportRecords(catalog: catalog), ImportGroups(catalog: catalog), address.host)
+        let records = ImportRecords(catalog: catalog)
+        let groups = ImportGroups(catalog: catalog)
+        let host = address.host
         switch api {
         case .apiVersions:
             var response = ApiVersionsResponse()
@@ -110,7 +114,8 @@ package final class ImportConnection {
         case .metadata:
             catalog.describe(try MetadataRequest.decode(body, version: version).topics?.compactMap(\.name)) { result in
                 var response = MetadataResponse()
-                (response.clusterId, response.brokers) = (host, [.with { $0.host = host }])
+                response.clusterId = host
+                response.brokers = [.with { $0.host = host }]
                 do throws(SourceFailure) { response.topics = try result.get() } catch { return done(.failure(error)) }
                 done(.success(response))
             }

@@ -28,7 +28,8 @@ final class DivergentRecords {
     }
 
     func advance(_ progress: MirrorProgress) {
-        let (host, end) = (partition.host, partition.log.endOffset)
+        let host = partition.host
+        let end = partition.log.endOffset
         guard !isWorking, partition.now >= retryAt else { return }
         guard offset < end else {
             var next = progress

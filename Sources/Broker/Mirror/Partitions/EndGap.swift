@@ -23,7 +23,10 @@ final class EndGap {
 
     /// - Parameter epochBefore: that of the last batch before the gap.
     init(_ offsets: Range<Int64>, of partition: MirroredPartition, at source: SourceLeader, epochBefore: Int32) {
-        (self.offsets, self.partition, self.source, self.epochBefore) = (offsets, partition, source, epochBefore)
+        self.offsets = offsets
+        self.partition = partition
+        self.source = source
+        self.epochBefore = epochBefore
         state = .suspected(until: partition.now + partition.host.pacing.holdMax)
     }
 
@@ -46,7 +49,9 @@ final class EndGap {
     /// Compaction may have removed every batch. Unlike a fetch, a lookup by timestamp waits for tiered storage, or fails.
     private func checkEmptyLog() {
         var wanted = ListOffsetsRequest.ListOffsetsPartition()
-        (wanted.partitionIndex, wanted.currentLeaderEpoch, wanted.timestamp) = (partition.key.index, source.epoch, 0)
+        wanted.partitionIndex = partition.key.index
+        wanted.currentLeaderEpoch = source.epoch
+        wanted.timestamp = 0
         var request = ListOffsetsRequest()
         request.replicaId = -1
         request.topics = [.with { ($0.name, $0.partitions) = (partition.key.topic, [wanted]) }]
@@ -70,10 +75,15 @@ final class EndGap {
     /// Martlet completes such a fetch only after a download. Kafka does not tier compacted topics.
     private func fetch(_ offset: Int64, done: @escaping (EndGap, _ hasRecords: Bool) -> Void) {
         var wanted = FetchRequest.FetchPartition()
-        (wanted.partition, wanted.currentLeaderEpoch) = (partition.key.index, source.epoch)
-        (wanted.fetchOffset, wanted.partitionMaxBytes) = (offset, 1)
+        wanted.partition = partition.key.index
+        wanted.currentLeaderEpoch = source.epoch
+        wanted.fetchOffset = offset
+        wanted.partitionMaxBytes = 1
         var request = FetchRequest()
-        (request.sessionEpoch, request.maxWaitMs, request.minBytes, request.maxBytes) = (-1, 0, 1, 1)
+        request.sessionEpoch = -1
+        request.maxWaitMs = 0
+        request.minBytes = 1
+        request.maxBytes = 1
         request.topics = [.with { ($0.topic, $0.partitions) = (partition.key.topic, [wanted]) }]
         send(request, versions: 11...12) { gap, response in
             guard response.errorCode.isNone, response.throttleTimeMs == 0, let data = response.responses.first?.partitions.first,

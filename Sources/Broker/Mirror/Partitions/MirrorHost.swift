@@ -39,10 +39,15 @@ package final class MirrorHost {
         node: NodeID, gateway: GatewayCore, engine: EmbeddedEngine, connector: (any SourceConnector)?, rates: MirrorRates,
         pacing: MirrorPacing, limits: Limits
     ) {
-        (self.node, self.engine, self.connector, self.rates, self.pacing) = (node, engine, connector, rates, pacing)
+        self.node = node
+        self.engine = engine
+        self.connector = connector
+        self.rates = rates
+        self.pacing = pacing
         self.gateway = gateway
         runtime = gateway.runtime
-        (batchBytesMax, freeBytesMin) = (limits.connections.frameBytesMax, limits.journal.freeBytesReserve)
+        batchBytesMax = limits.connections.frameBytesMax
+        freeBytesMin = limits.journal.freeBytesReserve
         // A mirror takes the place of producers, so it uses a part of their share.
         bufferedBytesMax = max(1, limits.memory.requests / 4 / gateway.runtime.environment.cores.coreCount)
         refreshAt = gateway.runtime.now + pacing.metadataInterval
@@ -124,7 +129,9 @@ package final class MirrorHost {
         var options = SourceOptions(
             bootstrap: link.settings.bootstrap, security: link.settings.security, clientID: "martlet-mirror-\(link.name)",
             clusterID: link.sourceClusterID.isEmpty ? nil : link.sourceClusterID)
-        (options.requestTimeout, options.connectTimeout, options.backOff) = (pacing.transferTimeout, pacing.queryTimeout, pacing.backOff)
+        options.requestTimeout = pacing.transferTimeout
+        options.connectTimeout = pacing.queryTimeout
+        options.backOff = pacing.backOff
         options.responseBytesMax = max(options.responseBytesMax, batchBytesMax + pacing.fetchBytesMax)
         return options
     }

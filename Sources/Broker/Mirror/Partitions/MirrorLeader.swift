@@ -26,7 +26,9 @@ final class MirrorLeader: MirrorLeading {
     private var needsEntries = true
 
     init(_ partition: MirroredPartition) {
-        (self.partition, copier, forwarder) = (partition, PartitionCopier(partition), WriteForwarder(partition))
+        self.partition = partition
+        copier = PartitionCopier(partition)
+        forwarder = WriteForwarder(partition)
         positions = PositionsPastEnd(partition)
         lagSavedAt = partition.now
         partition.log.attach(self)
@@ -60,7 +62,8 @@ final class MirrorLeader: MirrorLeading {
             partition.forgetSource()
             divergent = nil
         }
-        (partition.order, forwarder.isOpen) = (newOrder, false)
+        partition.order = newOrder
+        forwarder.isOpen = false
         partition.wake()
     }
 
@@ -118,7 +121,8 @@ final class MirrorLeader: MirrorLeading {
     private func enter(_ phase: MirrorProgress.Phase) {
         guard log.progress?.phase != phase || log.progress?.version != order.version else { return }
         var next = log.progress ?? MirrorProgress(phase, version: order.version)
-        (next.phase, next.version) = (phase, order.version)
+        next.phase = phase
+        next.version = order.version
         if !log.isMirror { partition.succeed() }
         partition.save(next)
     }
@@ -164,7 +168,8 @@ final class MirrorLeader: MirrorLeading {
 
     /// Asks once for each order and attempt.
     private func findSourceEnd() {
-        let (version, attempt) = (order.version, partition.attempt)
+        let version = order.version
+        let attempt = partition.attempt
         guard partition.source != nil, endQuery?.version != version || endQuery?.attempt != attempt else { return }
         endQuery = (version, attempt, nil)
         partition.query(.end) { [weak self] found in
@@ -180,8 +185,10 @@ final class MirrorLeader: MirrorLeading {
         forwarder.abandon()
         guard log.nextOffset == log.endOffset else { return }
         var next = MirrorProgress(.cutOff, version: order.version)
-        (next.promotionOffset, next.aborted) = (log.endOffset, log.openTransactions)
-        (next.begunAt, next.completeAt) = (partition.wallTime, progress.map { max($0.begunAt, copier.completeAt) } ?? partition.wallTime)
+        next.promotionOffset = log.endOffset
+        next.aborted = log.openTransactions
+        next.begunAt = partition.wallTime
+        next.completeAt = progress.map { max($0.begunAt, copier.completeAt) } ?? partition.wallTime
         next.sourceEnd = partition.sourceEnd ?? progress?.sourceEnd ?? -1
         next.isForced = order.step == .forcePromotion || progress?.phase == .copying
         next.epochMin = epochMin(hasBegun: progress != nil)
@@ -244,7 +251,8 @@ final class MirrorLeader: MirrorLeading {
 
     /// The next leader may never reach the source. It needs the lag to estimate a loss, and to know whether tombstones may be missing.
     private func saveLag() {
-        let (age, pacing) = (partition.now - lagSavedAt, partition.host.pacing)
+        let age = partition.now - lagSavedAt
+        let pacing = partition.host.pacing
         guard let end = partition.sourceEnd, var progress = log.progress, progress.isCopying, progress.stop == nil else { return }
         let completeAt = copier.completeAt
         let hasNewLag = end > max(log.endOffset, progress.sourceEnd) && (age >= pacing.roundInterval * 5 || !copier.isFollowing)
@@ -254,7 +262,9 @@ final class MirrorLeader: MirrorLeading {
         let hasFinishedFirstCopy =
             log.tombstoneMilliseconds != nil && progress.completeAt <= progress.begunAt && completeAt > progress.begunAt
         guard hasNewLag || isOutdated || hasFinishedFirstCopy else { return }
-        (progress.sourceEnd, progress.completeAt, lagSavedAt) = (end, completeAt, partition.now)
+        progress.sourceEnd = end
+        progress.completeAt = completeAt
+        lagSavedAt = partition.now
         partition.save(progress)
     }
 
@@ -280,12 +290,16 @@ final class MirrorLeader: MirrorLeading {
             link: order.link, topic: partition.key.topic, partition: partition.key.index, group: log.group, leaderEpoch: log.leaderEpoch)
         // After a demotion, the progress is at first that of the earlier link.
         let progress = log.progress.flatMap { log.isMirror && !$0.isCopying && $0.phase != .cutOff ? nil : $0 }
-        (report.phase, report.version) = (phase(progress), progress?.version ?? 0)
-        (report.startOffset, report.endOffset) = (log.startOffset, log.endOffset)
+        report.phase = phase(progress)
+        report.version = progress?.version ?? 0
+        report.startOffset = log.startOffset
+        report.endOffset = log.endOffset
         report.sourceEndOffset = partition.sourceEnd ?? progress?.sourceEnd ?? -1
-        (report.copiedBytes, report.forwardedRecords) = (copier.copiedBytes, forwarder.forwardedRecords)
+        report.copiedBytes = copier.copiedBytes
+        report.forwardedRecords = forwarder.forwardedRecords
         if let (text, since) = partition.trouble ?? (log.isMirror ? forwarder.denial : nil) {
-            (report.trouble, report.troubleAge) = (text, partition.now - since)
+            report.trouble = text
+            report.troubleAge = partition.now - since
         }
         if order.version < report.version { report.trouble = "the leader's metadata is older than its log" }
         if let stop = progress?.stop { report.trouble = stop + (divergent?.failure.map { ", and \($0)" } ?? "") }

@@ -39,7 +39,10 @@ struct MirrorOrder: Equatable, Sendable {
     var epochMin: Int32
 
     init(_ topic: MirroredTopic, _ link: MirrorLink?) {
-        (self.link, version, sourceTopicID, epochMin) = (topic.link, topic.serial, topic.sourceID, topic.epochMin)
+        self.link = topic.link
+        version = topic.serial
+        sourceTopicID = topic.sourceID
+        epochMin = topic.epochMin
         forwardsWrites = link?.settings.forwardsWrites ?? false
         step =
             switch topic.phase {

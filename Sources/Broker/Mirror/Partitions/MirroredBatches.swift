@@ -17,7 +17,8 @@ enum MirroredBatches {
     /// memory for as long as its Raft entry.
     /// - Parameter epoch: that of the preceding batch. A log's epochs never fall, but a converted message has none.
     static func verified(_ records: ByteBuffer, after epoch: Int32) throws(RecordsError) -> [RecordBatch] {
-        var (rest, epoch) = (records, epoch)
+        var rest = records
+        var epoch = epoch
         var batches: [RecordBatch] = []
         while !isMessageSet(rest), let slice = try next(in: &rest) {
             let header = try RecordBatchHeader(parsing: slice)
@@ -50,15 +51,16 @@ enum MirroredBatches {
     ///   - offset: a compressed message may begin before it. Those records are left out.
     ///   - limit: the maximum decompressed size of one message.
     static func converted(_ records: ByteBuffer, from offset: Int64, limit: Int) throws(RecordsError) -> ByteBuffer {
-        var (rest, output) = (records, ByteBuffer())
+        var rest = records
+        var output = ByteBuffer()
         var builder = RecordBatchBuilder()
         while isMessageSet(rest), let message = try next(in: &rest) {
             let attributes = RecordBatchAttributes(rawValue: message.getInteger(at: magicPosition, as: Int16.self) ?? 0)
             for record in try MessageSet.records(in: message, limit: limit) where record.offset >= offset {
                 var options = RecordBatchBuilder.Options()
-                (options.baseOffset, options.codec, options.timestampType) = (
-                    record.offset, attributes.codec ?? .none, attributes.timestampType
-                )
+                options.baseOffset = record.offset
+                options.codec = attributes.codec ?? .none
+                options.timestampType = attributes.timestampType
                 if options.timestampType == .logAppendTime { options.maxTimestamp = record.timestamp }
                 let current = builder.options
                 if builder.isEmpty || record.offset - current.baseOffset != builder.recordCount || options.codec != current.codec

@@ -65,7 +65,10 @@ final class MirroredPartition {
     private var alarm: Instant?
 
     init(_ key: SourcePartition, log: PartitionMirror, order: MirrorOrder, host: MirrorHost) {
-        (self.key, self.log, self.order, self.host) = (key, log, order, host)
+        self.key = key
+        self.log = log
+        self.order = order
+        self.host = host
         pause = RetryPause(host.pacing.backOff)
         directWrites = DirectWrites(at: host.runtime.now, settleTime: host.pacing.settleTime)
     }
@@ -110,13 +113,16 @@ final class MirroredPartition {
 
     func use(_ newLink: SourceLink?) {
         guard newLink !== link else { return }
-        (link, isLookingUp, lookUpAt) = (newLink, false, .origin)
+        link = newLink
+        isLookingUp = false
+        lookUpAt = .origin
         change(to: nil)
     }
 
     func forgetSource() {
         directWrites = DirectWrites(at: now, settleTime: host.pacing.settleTime)
-        (sourceEnd, isRecreated) = (nil, false)
+        sourceEnd = nil
+        isRecreated = false
         change(to: nil)
     }
 

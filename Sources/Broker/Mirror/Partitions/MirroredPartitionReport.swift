@@ -65,12 +65,19 @@ package struct MirroredPartitionReport: Equatable, Sendable {
         package var timestamp: Int64
 
         package init(producerID: Int64, producerEpoch: Int16, offset: Int64, timestamp: Int64) {
-            (self.producerID, self.producerEpoch, self.offset, self.timestamp) = (producerID, producerEpoch, offset, timestamp)
+            self.producerID = producerID
+            self.producerEpoch = producerEpoch
+            self.offset = offset
+            self.timestamp = timestamp
         }
     }
 
     package init(link: String, topic: String, partition: Int32, group: RaftGroupID, leaderEpoch: Int32) {
-        (self.link, self.topic, self.partition, self.group, self.leaderEpoch) = (link, topic, partition, group, leaderEpoch)
+        self.link = link
+        self.topic = topic
+        self.partition = partition
+        self.group = group
+        self.leaderEpoch = leaderEpoch
     }
 }
 
@@ -98,7 +105,8 @@ package struct TornTransaction: Equatable, Sendable, CustomStringConvertible {
             for commit in report.lastCommits { commits[commit.producerID, default: []].append((place, commit)) }
         }
         func follows(_ commit: Found, _ open: Found) -> Bool {
-            let (marker, records) = (commit.transaction, open.transaction)
+            let marker = commit.transaction
+            let records = open.transaction
             return commit.place != open.place && (marker.producerEpoch, marker.timestamp) >= (records.producerEpoch, records.timestamp)
         }
         return aborted.sorted { $0.key < $1.key }.compactMap { producer, opens in

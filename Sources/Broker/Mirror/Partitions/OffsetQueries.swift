@@ -58,9 +58,9 @@ final class OffsetQueries {
                 $0.name = topic
                 $0.partitions = queries.map { query in
                     .with {
-                        ($0.partitionIndex, $0.currentLeaderEpoch, $0.timestamp) = (
-                            query.key.index, query.leaderEpoch, Int64(query.argument)
-                        )
+                        $0.partitionIndex = query.key.index
+                        $0.currentLeaderEpoch = query.leaderEpoch
+                        $0.timestamp = Int64(query.argument)
                     }
                 }
             }

@@ -23,7 +23,8 @@ final class PendingBatches {
 
     func removeAll() {
         count(-bytes)
-        (batches, blockedSince) = ([], nil)
+        batches = []
+        blockedSince = nil
     }
 
     /// Proposes as many as the partition accepts.

@@ -31,7 +31,8 @@ final class PositionsPastEnd {
         doubted = doubted.filter { $0.key > end }
         guard !doubted.isEmpty else { return }
         partition.refreshSource()
-        let (now, patience) = (partition.now, partition.host.pacing.holdMax)
+        let now = partition.now
+        let patience = partition.host.pacing.holdMax
         let due = Set(doubted.filter { now - $0.value >= patience }.keys)
         guard !due.isEmpty else { return }
         partition.query(.end) { [weak self] found in

@@ -44,7 +44,10 @@ final class SourceFetcher {
     private var isFetching = false
 
     init(_ channel: SourceChannel, role: Role, link: SourceLink, host: MirrorHost) {
-        (self.channel, self.role, self.link, self.host) = (channel, role, link, host)
+        self.channel = channel
+        self.role = role
+        self.link = link
+        self.host = host
     }
 
     var isActive: Bool { !members.isEmpty }
@@ -93,7 +96,8 @@ final class SourceFetcher {
         if session.epoch == 0 {
             keys = members.keys.sorted()
             if let lastServed, let first = keys.firstIndex(where: { $0 > lastServed }) { keys = Array(keys[first...] + keys[..<first]) }
-            (forgotten, changed) = ([:], [])
+            forgotten = [:]
+            changed = []
         } else {
             // A returning member is forgotten first. Only then does the source report its offsets, even if they have not changed.
             keys = changed.filter { forgotten[$0] == nil }.sorted()
@@ -104,17 +108,23 @@ final class SourceFetcher {
         for key in keys { members[key]?.isRequested = true }
 
         var request = FetchRequest()
-        (request.sessionId, request.sessionEpoch, request.minBytes, request.maxBytes) = (session.id, session.epoch, 1, bytesMax)
+        request.sessionId = session.id
+        request.sessionEpoch = session.epoch
+        request.minBytes = 1
+        request.maxBytes = bytesMax
         // Kafka reads from tiered storage only for as long as the request waits.
         request.maxWaitMs = hasNewMembers ? 0 : Int32(clamping: host.pacing.fetchWait.milliseconds / (isLive ? 1 : 2))
         let partitionBytesMax = Int32(clamping: host.pacing.fetchBytesMax / min(4, members.count))
         request.topics = SourcePartition.byTopic(listed, key: \.copier.key).map { topic, members in
             .with {
-                ($0.topic, $0.topicId) = (topic, members[0].source.topicID)
+                $0.topic = topic
+                $0.topicId = members[0].source.topicID
                 $0.partitions = members.map { member in
                     .with {
-                        ($0.partition, $0.currentLeaderEpoch) = (member.copier.key.index, member.source.epoch)
-                        ($0.fetchOffset, $0.partitionMaxBytes) = (member.copier.fetchOffset, partitionBytesMax)
+                        $0.partition = member.copier.key.index
+                        $0.currentLeaderEpoch = member.source.epoch
+                        $0.fetchOffset = member.copier.fetchOffset
+                        $0.partitionMaxBytes = partitionBytesMax
                     }
                 }
             }

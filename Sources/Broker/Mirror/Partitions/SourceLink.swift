@@ -65,7 +65,8 @@ final class SourceLink {
     private func sendLookups() {
         guard !isLookingUp, !lookups.isEmpty else { return }
         let asked = lookups
-        (lookups, isLookingUp) = ([], true)
+        lookups = []
+        isLookingUp = true
         // The broker that has responded so far may have stale metadata.
         if asked.contains(where: { $0.pause.failures > 1 || $0.source != nil }) { client.rotate() }
         client.metadata(topics: Set(asked.map(\.key.topic)).sorted(), timeout: host.pacing.queryTimeout) { [weak self] result in

@@ -64,7 +64,10 @@ final class SourceProducer {
     }
 
     private func takeWrites(for channel: SourceChannel) -> [Write] {
-        var (taken, rest, keys, bytes) = ([Write](), [Write](), Set<SourcePartition>(), 0)
+        var taken: [Write] = []
+        var rest: [Write] = []
+        var keys = Set<SourcePartition>()
+        var bytes = 0
         for write in waiting {
             let keepsOrder = flights[write.stream].map { $0.channel === channel } ?? true
             if keepsOrder, bytes < Self.requestBytesMax, keys.insert(write.key).inserted {
@@ -93,7 +96,8 @@ final class SourceProducer {
 
     private func send(_ writes: [Write], on channel: SourceChannel) {
         var request = ProduceRequest()
-        (request.acks, request.timeoutMs) = (-1, Int32(clamping: timeout.milliseconds / 2))
+        request.acks = -1
+        request.timeoutMs = Int32(clamping: timeout.milliseconds / 2)
         request.topicData = SourcePartition.byTopic(writes, key: \.key).map { topic, writes in
             .with {
                 $0.name = topic

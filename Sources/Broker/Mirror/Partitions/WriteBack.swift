@@ -34,7 +34,8 @@ final class WriteBack {
         guard progress.stop == nil else { return }
         if stop != nil || isAccepted && !progress.hasWrittenBack {
             var next = progress
-            (next.stop, next.hasWrittenBack) = (stop, isAccepted || progress.hasWrittenBack)
+            next.stop = stop
+            next.hasWrittenBack = isAccepted || progress.hasWrittenBack
             next.divergedAt = stop == nil ? nil : writtenEnd ?? progress.promotionOffset
             if flights == 0 { partition.save(next) }
             return
@@ -54,7 +55,11 @@ final class WriteBack {
 
     func reset() {
         partition.host.countBuffered(-batches.reduce(0) { $0 + $1.header.sizeInBytes })
-        (attempt, cursor, batches, isWaiting, isAccepted) = (partition.attempt, nil, [], false, false)
+        attempt = partition.attempt
+        cursor = nil
+        batches = []
+        isWaiting = false
+        isAccepted = false
     }
 
     /// Looks at the source's end again, if there is nothing to write.
@@ -93,7 +98,8 @@ final class WriteBack {
     }
 
     private func send(_ batch: RecordBatch, _ progress: MirrorProgress, by producer: SourceProducer) {
-        let (header, host) = (batch.header, partition.host)
+        let header = batch.header
+        let host = partition.host
         host.countBuffered(-header.sizeInBytes)
         // The source may be ahead only by a first batch whose response was lost.
         guard let offset = cursor, header.baseOffset >= offset, sourceEnd <= offset || sourceEnd == header.nextOffset else {
@@ -119,7 +125,8 @@ final class WriteBack {
     /// Reads them again when the batches in flight have their responses.
     private func dropBatches() {
         partition.host.countBuffered(-batches.reduce(0) { $0 + $1.header.sizeInBytes })
-        (batches, isAccepted) = ([], false)
+        batches = []
+        isAccepted = false
     }
 
     private func receive(_ outcome: SourceProducer.Outcome, for header: RecordBatchHeader) {
@@ -129,7 +136,8 @@ final class WriteBack {
         switch outcome {
         case .failure(let failure): partition.fail(failure.description)
         case .success(let response) where response.errorCode.isNone && response.baseOffset == header.baseOffset:
-            (writtenEnd, isAccepted) = (header.nextOffset, true)
+            writtenEnd = header.nextOffset
+            isAccepted = true
             partition.succeed()
         case .success(let response) where response.errorCode.isNone || response.errorCode == .outOfOrderSequenceNumber:
             endForOtherProducer()

@@ -55,7 +55,8 @@ final class WriteForwarder {
     private var promoteCommand: String { "`martlet mirror promote \(partition.order.link) \(TopicsOption.naming([partition.key.topic]))`" }
 
     func holds(_ batch: AppendBatch) -> Bool {
-        let (now, holdMax) = (partition.now, partition.host.pacing.holdMax)
+        let now = partition.now
+        let holdMax = partition.host.pacing.holdMax
         guard !batch.isTransactional, !isReadOnly, now >= rejectsUntil else { return false }
         if canSend(batch), isTrusted(at: now) { return false }
         let since = held.flatMap { now - $0.last < holdMax * 2 ? $0.since : nil } ?? now
@@ -110,7 +111,9 @@ final class WriteForwarder {
         flightCount += 1
         partition.directWrites.expect(batch.recordCount, of: batch.producerID, at: partition.now)
         flights.append(Flight(number: flightCount, batch: batch, done: done))
-        (attempt, held, self.producer) = (partition.attempt, nil, producer)
+        attempt = partition.attempt
+        held = nil
+        self.producer = producer
         let sender: SourceProducer.Sender = batch.producerID >= 0 ? .producer(batch.producerID) : .client(batch.connection)
         let number = flightCount
         producer.add(batch.bytes, to: partition.key, from: sender) { [weak self, unowned host = partition.host] outcome in
@@ -122,7 +125,8 @@ final class WriteForwarder {
 
     /// Gives up the batches in flight, because the source's acknowledgement would no longer mean that this cluster gets them.
     func abandon() {
-        (isOpen, forwardedEnd) = (false, 0)
+        isOpen = false
+        forwardedEnd = 0
         guard !flights.isEmpty else { return }
         for flight in flights { fail(flight.number, .outcomeUnknown) }
         producer?.failWaiting(of: [partition.key])
@@ -154,7 +158,8 @@ final class WriteForwarder {
         let end = response.baseOffset &+ Int64(batch.recordCount)
         partition.noteSourceEnd(end)
         forwardedEnd = max(forwardedEnd, end)
-        (forwardedRecords, denial) = (forwardedRecords + Int64(batch.recordCount), nil)
+        forwardedRecords = forwardedRecords + Int64(batch.recordCount)
+        denial = nil
         let outcome = AppendOutcome(
             baseOffset: response.baseOffset, logStart: response.logStartOffset, originalTimestamp: response.logAppendTimeMs)
         confirmLeadership { forwarder, isConfirmed in

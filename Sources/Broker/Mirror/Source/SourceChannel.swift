@@ -53,7 +53,10 @@ package final class SourceChannel {
     private var correlationID: Int32 = 0
 
     package init(to address: SourceAddress, options: SourceOptions, connector: any SourceConnector, runtime: any SourceRuntime) {
-        (self.address, self.options, self.connector, self.runtime) = (address, options, connector, runtime)
+        self.address = address
+        self.options = options
+        self.connector = connector
+        self.runtime = runtime
         pause = RetryPause(options.backOff)
     }
 
@@ -141,7 +144,8 @@ package final class SourceChannel {
 
     private func negotiate(on connection: any SourceConnection) {
         // Kafka has had this version since 2.4.
-        let (id, version) = (nextCorrelationID(), Int16(3))
+        let id = nextCorrelationID()
+        let version = Int16(3)
         let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("martlet-mirror", "1") }
         let bytes: ByteBuffer
         do throws(SourceFailure) {
@@ -198,7 +202,9 @@ package final class SourceChannel {
         }
         stopWatching?()
         let open = requests
-        (state, stopWatching, requests) = (next, nil, [])
+        state = next
+        stopWatching = nil
+        requests = []
         disconnects += 1
         for request in open {
             runtime.cancelTimer(request.deadline)
@@ -227,7 +233,8 @@ package final class SourceChannel {
     }
 
     private func transmit(_ index: Int, on connection: any SourceConnection) {
-        let (id, encode) = (nextCorrelationID(), requests[index].encode)
+        let id = nextCorrelationID()
+        let encode = requests[index].encode
         do throws(SourceFailure) {
             let cancel = exchange(try encode(self, id), on: connection) { [self] in receive($0) }
             requests[index].progress = .sent(correlationID: id, cancel: cancel)

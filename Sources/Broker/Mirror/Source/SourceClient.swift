@@ -29,7 +29,9 @@ package final class SourceClient {
     private var isClosed = false
 
     package init(_ options: SourceOptions, connector: any SourceConnector, runtime: any SourceRuntime) {
-        (self.options, self.connector, self.runtime) = (options, connector, runtime)
+        self.options = options
+        self.connector = connector
+        self.runtime = runtime
         bootstrap = options.bootstrap.map { SourceChannel(to: $0, options: options, connector: connector, runtime: runtime) }
     }
 

@@ -32,6 +32,9 @@ package struct SourceOptions: Equatable, Sendable {
     package var responseBytesMax = 128 << 20
 
     package init(bootstrap: [SourceAddress], security: SourceSecurity, clientID: String, clusterID: String? = nil) {
-        (self.bootstrap, self.security, self.clientID, self.clusterID) = (bootstrap, security, clientID, clusterID)
+        self.bootstrap = bootstrap
+        self.security = security
+        self.clientID = clientID
+        self.clusterID = clusterID
     }
 }

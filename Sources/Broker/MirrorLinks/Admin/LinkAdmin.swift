@@ -14,7 +14,9 @@ struct LinkAdmin {
     private var wasPostponed = false
 
     init(host: LinkHost, principal: String, respond: @escaping (MirrorReply) -> Void) {
-        (self.host, self.principal, self.respond) = (host, principal, respond)
+        self.host = host
+        self.principal = principal
+        self.respond = respond
         deadline = host.context.now + host.context.limits.operationWaitMax
     }
 
@@ -89,7 +91,8 @@ struct LinkAdmin {
                 .resourceNotFound, "there is no link '\(name)'" + (names.isEmpty ? "" : "; the links are \(Phrase.list(names))"))
         }
         let deleted: [String] = orDeleted ? context.image.mirrors.ledger(of: name).deletedTopics.keys.sorted() : []
-        let (all, filter) = (session.source.topics.map(\.name) + deleted, try Self.filter(patterns))
+        let all = session.source.topics.map(\.name) + deleted
+        let filter = try Self.filter(patterns)
         for pattern in patterns where try Self.filter([pattern]).select(all).isEmpty {
             throw MirrorReply(.unknownTopicOrPartition, "'\(pattern)' matches no topic of the link \(name)")
         }

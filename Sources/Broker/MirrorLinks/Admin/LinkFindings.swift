@@ -204,7 +204,8 @@ struct LinkFindings {
     /// The producers whose records would stay on the source after a promotion.
     /// - Parameter quiet: a producer that has not written for this long counts as stopped, and gets only a note.
     func directProducers(_ severity: MirrorFinding.Severity, quiet: Duration) -> [MirrorFinding] {
-        var (running, silent) = ([String](), [String]())
+        var running: [String] = []
+        var silent: [String] = []
         for topic in following {
             var ages: [Int64: Int64] = [:]
             for case let report? in progress.of(topic) {

@@ -33,7 +33,8 @@ struct LinkPromotion {
 
     /// A repeated request waits for the first. It copies the transactional ids again unless this controller knows that they are here.
     private func resume() {
-        let (topics, transactions) = (target.topics, target.session.transactions)
+        let topics = target.topics
+        let transactions = target.session.transactions
         let hasEnded = topics.allSatisfy { $0.state.phase == .promoted && $0.state.groupRule != .all && !$0.state.isReversed }
         guard hasEnded, !transactions.isCopied else { return awaitEnd(of: topics, []) }
         transactions.copy { isSettled in
@@ -138,7 +139,8 @@ struct LinkPromotion {
     }
 
     private func respond(about topics: [LinkedTopic], _ findings: [MirrorFinding]) {
-        let (done, failed) = (topics.filter(\.state.phase.acceptsWrites), topics.filter { !$0.state.phase.acceptsWrites })
+        let done = topics.filter(\.state.phase.acceptsWrites)
+        let failed = topics.filter { !$0.state.phase.acceptsWrites }
         let rest = failed.isEmpty ? "" : ", but not \(Phrase.list(failed.map(\.name))), which lost no record"
         let uncopied: [MirrorFinding] = done.contains { $0.state.phase == .forced } ? [] : target.session.transactions.findings
         let others: [MirrorFinding] = uncopied + findings

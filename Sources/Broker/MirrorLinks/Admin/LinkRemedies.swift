@@ -19,7 +19,8 @@ struct LinkRemedies {
     // MARK: - Going back
 
     func revert(cancels: Bool, isDryRun: Bool) {
-        let (name, topics) = (name, target.topics.filter { !$0.state.isReversed })
+        let name = name
+        let topics = target.topics.filter { !$0.state.isReversed }
         let promoted = topics.filter { $0.state.phase == .promoted || $0.state.phase == .writingBack }
         context.progress(of: promoted) { progress in
             let findings = cancels ? [] : obstacles(toReverting: topics, promoted: promoted, progress)
@@ -36,7 +37,8 @@ struct LinkRemedies {
                         }
                         guard !cancels, state.phase.followsSource else { return }
                         if state.phase == .draining { state = state.entering(.copying, because: "the link went back") }
-                        (state.attemptsLeft, state.isReversed) = (0, false)
+                        state.attemptsLeft = 0
+                        state.isReversed = false
                     }
                 }
                 return (TopicTransition.changes(transitions, in: image) + [.setLink(link)]).map(MetadataCommand.mirror)
@@ -94,9 +96,12 @@ struct LinkRemedies {
         var request = CreateAclsRequest()
         request.creations = names.map(AccessPlan.fence).map { rule in
             .with {
-                ($0.resourceType, $0.resourceName) = (rule.resource.type.rawValue, rule.resource.name.text)
-                ($0.principal, $0.host) = (rule.principal.text, rule.host.text)
-                ($0.operation, $0.permissionType) = (rule.operation.rawValue, rule.permission.rawValue)
+                $0.resourceType = rule.resource.type.rawValue
+                $0.resourceName = rule.resource.name.text
+                $0.principal = rule.principal.text
+                $0.host = rule.host.text
+                $0.operation = rule.operation.rawValue
+                $0.permissionType = rule.permission.rawValue
             }
         }
         let client = target.source.client
@@ -121,9 +126,12 @@ struct LinkRemedies {
         var request = DeleteAclsRequest()
         request.filters = topics.map { AccessPlan.fence(of: $0.name) }.map { rule in
             .with {
-                ($0.resourceTypeFilter, $0.resourceNameFilter) = (rule.resource.type.rawValue, rule.resource.name.text)
-                ($0.principalFilter, $0.hostFilter) = (rule.principal.text, rule.host.text)
-                ($0.operation, $0.permissionType) = (rule.operation.rawValue, rule.permission.rawValue)
+                $0.resourceTypeFilter = rule.resource.type.rawValue
+                $0.resourceNameFilter = rule.resource.name.text
+                $0.principalFilter = rule.principal.text
+                $0.hostFilter = rule.host.text
+                $0.operation = rule.operation.rawValue
+                $0.permissionType = rule.permission.rawValue
             }
         }
         target.source.client.sendToAny(request) { _ in then() }
@@ -159,7 +167,10 @@ struct LinkRemedies {
     }
 
     func recopy(isDryRun: Bool) {
-        let (name, image, filter, topics) = (name, context.image, target.filter, target.topics)
+        let name = name
+        let image = context.image
+        let filter = target.filter
+        let topics = target.topics
         let deleted = filter.select(image.mirrors.ledger(of: name).deletedTopics.keys.filter { image.topics[$0] == nil }.sorted())
         context.progress(of: topics) { progress in
             if let unknown = LinkFindings(link: name, topics: topics, progress: progress).leaderless.first {

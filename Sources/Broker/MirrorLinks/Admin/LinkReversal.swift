@@ -18,7 +18,10 @@ struct LinkReversal {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         var settings = target.link.settings
         // Two links that copy ACLs in opposite directions would bring deleted ones back.
-        (settings.bootstrap, settings.security, settings.copiesAcls, settings.copiesQuotas) = (bootstrap, security, false, false)
+        settings.bootstrap = bootstrap
+        settings.security = security
+        settings.copiesAcls = false
+        settings.copiesQuotas = false
         LinkPromotion(admin: admin, target: target).check(clients: .note) { topics, findings in
             func send(isDryRun: Bool, then: @escaping () -> Void) {
                 let operation = MirrorOperation.yield(
@@ -142,7 +145,10 @@ struct LinkReversal {
             guard state.link.isEmpty || state.link == link else { throw refusal("belongs to the link \(state.link); delete that first") }
             guard state.phase.acceptsWrites else { continue }
             if state.link.isEmpty { state.groupRule = .none }
-            (state.link, state.sourceID, state.mirrorSerial, state.attemptsLeft) = (link, mirror.id, mirror.serial, 1)
+            state.link = link
+            state.sourceID = mirror.id
+            state.mirrorSerial = mirror.serial
+            state.attemptsLeft = 1
             states.append((topic.id, state))
         }
         return states

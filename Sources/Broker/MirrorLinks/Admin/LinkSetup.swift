@@ -82,8 +82,10 @@ struct LinkSetup {
     }
 
     private func add(_ link: MirrorLink, matching: [SourceTopic], denials: [MirrorFinding], isDryRun: Bool) {
-        let (plan, limits) = (TopicPlan(link: link.name, context), context.limits)
-        var (topics, findings) = ([SourceTopic](), [MirrorFinding]())
+        let plan = TopicPlan(link: link.name, context)
+        let limits = context.limits
+        var topics: [SourceTopic] = []
+        var findings: [MirrorFinding] = []
         var linked = context.image
         if linked.mirrors.link(link.name) == nil { linked.replay(.mirror(.setLink(link))) }
         for topic in matching {
@@ -101,7 +103,8 @@ struct LinkSetup {
             if known.settings == link.settings { return [] }
             throw MirrorReply(.duplicateResource, "the link \(link.name) exists: change it with `martlet mirror update \(link.name)`")
         } then: {
-            let (message, names) = ("\(isDryRun ? "would mirror" : "mirroring") \(size)", topics.map(\.name))
+            let message = "\(isDryRun ? "would mirror" : "mirroring") \(size)"
+            let names = topics.map(\.name)
             guard !isDryRun, let session = admin.host.session(link.name) else {
                 return respond(message, topics: names, findings + others)
             }
@@ -181,7 +184,8 @@ struct LinkSetup {
     }
 
     private func delete(_ target: LinkTarget, _ progress: LinkProgress, deletesTopics: Bool, isDryRun: Bool) {
-        let (name, topics) = (target.link.name, target.topics)
+        let name = target.link.name
+        let topics = target.topics
         let mirrors = topics.filter(\.state.phase.followsSource)
         var findings = LinkFindings(link: name, topics: topics, progress: progress).lateWrites
         func add(_ code: FindingCode, _ text: String, _ names: [String], _ remedy: String, as severity: MirrorFinding.Severity? = nil) {
@@ -202,7 +206,8 @@ struct LinkSetup {
         let returning = topics.filter { $0.state.phase == .writingBack }
         add(.writeBackEnds, "new records are no longer copied to the source", returning.map(\.name), "")
         let places = context.image.mirrors.ledger(of: name).groups.sorted { $0.key < $1.key }
-        let (remaining, moved) = (places.filter { $0.value == .remaining }, mirrors.isEmpty ? [] : places.filter { $0.value != .remaining })
+        let remaining = places.filter { $0.value == .remaining }
+        let moved = mirrors.isEmpty ? [] : places.filter { $0.value != .remaining }
         add(.groupOnSource, "the offsets of some groups are no longer copied", remaining.map(\.key.text), "", as: .warning)
         let revert = "To copy them to the source, first run `martlet mirror revert \(name)`"
         add(
@@ -227,11 +232,16 @@ struct LinkSetup {
 extension LinkUpdate {
     fileprivate func applied(to old: LinkSettings) -> LinkSettings {
         var new = old
-        (new.bootstrap, new.security) = (bootstrap ?? old.bootstrap, security ?? old.security)
-        (new.topics, new.excludedTopics) = (topics ?? old.topics, excludedTopics ?? old.excludedTopics)
-        (new.groups, new.excludedGroups) = (groups ?? old.groups, excludedGroups ?? old.excludedGroups)
-        (new.copiesAcls, new.copiesQuotas) = (copiesAcls ?? old.copiesAcls, copiesQuotas ?? old.copiesQuotas)
-        (new.forwardsWrites, new.bytesPerSecond) = (forwardsWrites ?? old.forwardsWrites, bytesPerSecond ?? old.bytesPerSecond)
+        new.bootstrap = bootstrap ?? old.bootstrap
+        new.security = security ?? old.security
+        new.topics = topics ?? old.topics
+        new.excludedTopics = excludedTopics ?? old.excludedTopics
+        new.groups = groups ?? old.groups
+        new.excludedGroups = excludedGroups ?? old.excludedGroups
+        new.copiesAcls = copiesAcls ?? old.copiesAcls
+        new.copiesQuotas = copiesQuotas ?? old.copiesQuotas
+        new.forwardsWrites = forwardsWrites ?? old.forwardsWrites
+        new.bytesPerSecond = bytesPerSecond ?? old.bytesPerSecond
         return new
     }
 }

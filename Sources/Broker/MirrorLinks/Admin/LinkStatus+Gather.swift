@@ -6,13 +6,15 @@ package import PeerCalls
 extension LinkStatus {
     /// Gathers the status from all nodes. It sends nothing to the source, so it is quick when that is down.
     static func gather(_ session: LinkSession, _ link: MirrorLink, withPartitions: Bool, done: @escaping (LinkStatus) -> Void) {
-        let (source, topics) = (session.source, session.source.topics)
+        let source = session.source
+        let topics = session.source.topics
         source.context.progress(of: topics) { progress in
             source.surveyGroups(refreshes: false) { groups in
                 var status = LinkStatus(link, topics: topics)
                 let words = LinkFindings(link: link.name, topics: topics, progress: progress, settings: link.settings)
                 status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
-                (status.groups, status.sourceError) = (groups.groups, session.topics.outage?.reason ?? "")
+                status.groups = groups.groups
+                status.sourceError = session.topics.outage?.reason ?? ""
                 if !status.sourceError.isEmpty {
                     status.findings = [words.unreachable(status.sourceError)]
                 } else if let failure = groups.failure {
@@ -38,12 +40,18 @@ extension LinkStatus {
     init(_ link: MirrorLink, topics: [LinkedTopic]) {
         self.init()
         let settings = link.settings
-        (name, bootstrap) = (link.name, settings.bootstrap.map(\.description))
-        (sourceClusterID, isSourceMartlet) = (link.sourceClusterID, link.isSourceMartlet)
-        (topicPatterns, excludedTopics) = (settings.topics, settings.excludedTopics)
-        (groupPatterns, excludedGroups) = (settings.groups, settings.excludedGroups)
-        (copiesAcls, copiesQuotas) = (settings.copiesAcls, settings.copiesQuotas)
-        (forwardsWrites, bytesPerSecond) = (settings.forwardsWrites, settings.bytesPerSecond)
+        name = link.name
+        bootstrap = settings.bootstrap.map(\.description)
+        sourceClusterID = link.sourceClusterID
+        isSourceMartlet = link.isSourceMartlet
+        topicPatterns = settings.topics
+        excludedTopics = settings.excludedTopics
+        groupPatterns = settings.groups
+        excludedGroups = settings.excludedGroups
+        copiesAcls = settings.copiesAcls
+        copiesQuotas = settings.copiesQuotas
+        forwardsWrites = settings.forwardsWrites
+        bytesPerSecond = settings.bytesPerSecond
         switch topics.count(where: \.state.phase.acceptsWrites) {
         case _ where link.isReverting: state = "reverting"
         case 0: state = "mirroring"
@@ -56,12 +64,15 @@ extension LinkStatus {
 extension LinkTopicStatus {
     init(_ topic: LinkedTopic, _ progress: LinkProgress, withPartitions: Bool) {
         self.init()
-        let (reports, phase) = (progress.of(topic), topic.state.phase)
-        (name, partitionCount) = (topic.name, Int32(reports.count))
+        let reports = progress.of(topic)
+        let phase = topic.state.phase
+        name = topic.name
+        partitionCount = Int32(reports.count)
         state = phase == .copying && reports.contains { $0?.stage == .stopped } ? "stopped" : phase.title
         let all = reports.enumerated().map { LinkPartitionStatus(Int32($0), $1, phase) }
         if all.allSatisfy({ $0.lagRecords >= 0 }) {
-            (lagRecords, lagMilliseconds) = (all.reduce(0) { $0 &+ $1.lagRecords }, all.map(\.lagMilliseconds).max() ?? 0)
+            lagRecords = all.reduce(0) { $0 &+ $1.lagRecords }
+            lagMilliseconds = all.map(\.lagMilliseconds).max() ?? 0
         }
         if withPartitions { partitions = all }
     }
@@ -73,10 +84,13 @@ extension LinkPartitionStatus {
         partition = index
         if !phase.followsSource, phase != .writingBack { (lagRecords, lagMilliseconds) = (0, 0) }
         guard let report else { return }
-        (endOffset, sourceEndOffset, promotionOffset) = (report.end, report.sourceEnd, report.promotionOffset ?? -1)
+        endOffset = report.end
+        sourceEndOffset = report.sourceEnd
+        promotionOffset = report.promotionOffset ?? -1
         problem = report.hasGoneBack ? "" : report.trouble ?? ""
         if phase.followsSource, report.sourceEnd >= 0, report.stage != .starting {
-            (lagRecords, lagMilliseconds) = (report.lag, report.lagMilliseconds)
+            lagRecords = report.lag
+            lagMilliseconds = report.lagMilliseconds
         } else if phase == .writingBack, let written = report.writtenBackOffset {
             lagRecords = max(0, report.end - written)
         }
@@ -98,21 +112,30 @@ extension PartitionProgress {
             case .promoted: .promoted
             case .stopped: .stopped
             }
-        (group, leaderEpoch, serial) = (report.group, report.leaderEpoch, report.version)
-        (end, sourceEnd, lag, lagMilliseconds) = (report.endOffset, report.sourceEndOffset, report.lag, report.lagTime.milliseconds)
-        (trouble, troubleMilliseconds) = (report.trouble, report.troubleAge.milliseconds)
-        (openTransactions, transactionalProducers) = (
-            Int32(clamping: report.openTransactions), Int32(clamping: report.transactionalProducers)
-        )
-        (divergedAt, savedFile, promotionOffset) = (report.divergedAt, report.savedFile, report.promotionOffset)
-        (lateRecords, writtenBackOffset) = (report.lateRecords, report.writtenBackOffset)
+        group = report.group
+        leaderEpoch = report.leaderEpoch
+        serial = report.version
+        end = report.endOffset
+        sourceEnd = report.sourceEndOffset
+        lag = report.lag
+        lagMilliseconds = report.lagTime.milliseconds
+        trouble = report.trouble
+        troubleMilliseconds = report.troubleAge.milliseconds
+        openTransactions = Int32(clamping: report.openTransactions)
+        transactionalProducers = Int32(clamping: report.transactionalProducers)
+        divergedAt = report.divergedAt
+        savedFile = report.savedFile
+        promotionOffset = report.promotionOffset
+        lateRecords = report.lateRecords
+        writtenBackOffset = report.writtenBackOffset
         func trace(_ item: MirroredPartitionReport.Transaction) -> TransactionTrace {
             TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         (aborted, lastCommits) = (report.aborted.map(trace), report.lastCommits.map(trace))
         for (id, age) in report.directProducers.sorted(by: { $0.key < $1.key }) {
             var write = DirectWrite()
-            (write.producerID, write.ageMilliseconds) = (id, age.milliseconds)
+            write.producerID = id
+            write.ageMilliseconds = age.milliseconds
             directWrites.append(write)
         }
     }
@@ -129,7 +152,8 @@ extension PartitionProgress {
             .init(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         var report = MirroredPartitionReport(link: "", topic: topic, partition: partition, group: group, leaderEpoch: leaderEpoch)
-        (report.aborted, report.lastCommits) = (aborted.map(original), lastCommits.map(original))
+        report.aborted = aborted.map(original)
+        report.lastCommits = lastCommits.map(original)
         return report
     }
 }

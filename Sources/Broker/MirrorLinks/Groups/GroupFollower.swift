@@ -88,7 +88,8 @@ final class GroupFollower {
     }
 
     private func note(_ outcome: GroupPass.Outcome) {
-        var (entry, outcome) = (known[outcome.status.name] ?? Known(since: context.now), outcome)
+        var entry = known[outcome.status.name] ?? Known(since: context.now)
+        var outcome = outcome
         let old = entry.outcome?.status
         if outcome.status.hasFailed {
             if outcome.status.topics.isEmpty { outcome.status.topics = old?.topics ?? [] }
@@ -190,7 +191,8 @@ final class GroupFollower {
             // A group that has just moved has no members here yet, so it takes two rounds to lose it to the source.
             let leaving = outcomes.filter { $0.losesPlace && (pass.link.isReverting || known[$0.status.name]?.outcome?.losesPlace == true) }
             for outcome in outcomes where pass.owns(outcome.status.name) || known[outcome.status.name]?.outcome == nil { note(outcome) }
-            let (link, places) = (source.name, pass.image.mirrors.ledger(of: source.name).groups)
+            let link = source.name
+            let places = pass.image.mirrors.ledger(of: source.name).groups
             let lost = leaving.map(\.status.name).filter { pass.owns($0) && places[Name($0)] != nil }
             let next = { [self] in run(pass, over: groups.dropFirst(Self.batchSize), done: done) }
             guard !lost.isEmpty else { return next() }

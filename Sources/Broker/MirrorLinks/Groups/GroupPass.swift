@@ -19,8 +19,11 @@ struct GroupPass {
         init(_ plan: GroupPlan) { (status, obstacle, losesPlace) = (plan.status, plan.obstacle, plan.returns) }
 
         init(_ name: String, failure: String) {
-            (status, obstacle) = (LinkGroupStatus(), failure)
-            (status.name, status.detail, status.hasFailed) = (name, failure, true)
+            status = LinkGroupStatus()
+            obstacle = failure
+            status.name = name
+            status.detail = failure
+            status.hasFailed = true
         }
     }
 
@@ -103,7 +106,8 @@ struct GroupPass {
         for topic in local.offsets.topics where facts.topic(topic.name) != nil {
             let isHeld = facts.isHeld(topic.name)
             for entry in topic.partitions {
-                let (key, time) = (GroupPartition(topic: topic.name, partition: entry.partition), entry.offset.committedAt.milliseconds)
+                let key = GroupPartition(topic: topic.name, partition: entry.partition)
+                let time = entry.offset.committedAt.milliseconds
                 facts.local[key] = CopiedOffset(entry.offset.offset, metadata: entry.offset.metadata)
                 if time < renewal { facts.renewed.insert(key) }
                 if time > recent, !isHeld { facts.commitsLocally = true }
@@ -135,7 +139,8 @@ struct GroupPass {
     }
 
     private func carryOut(_ facts: GroupFacts, _ progress: LinkProgress, done: @escaping (Outcome) -> Void) {
-        let (name, local) = (facts.name, store.groups[facts.name])
+        let name = facts.name
+        let local = store.groups[facts.name]
         guard owns(name) else { return done(Outcome(name, failure: "it is moving")) }
         let plan = GroupPlan(facts, progress: progress, isArrival: isArrival)
         var outcome = Outcome(plan)

@@ -22,7 +22,10 @@ struct CommitWatch {
     private var longestPause = Duration.zero
 
     init(_ group: SourceGroup, at now: Instant) {
-        (last, since, subscription, hidesTopics) = (group, now, group.subscription, group.hidesTopics)
+        last = group
+        since = now
+        subscription = group.subscription
+        hidesTopics = group.hidesTopics
     }
 
     mutating func observe(_ group: SourceGroup, at now: Instant) {
@@ -127,7 +130,8 @@ struct GroupPlan {
         self.facts = facts
         let source = facts.source
         let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic))
-        (status.name, status.sourceMembers) = (facts.name, Array(source.members.prefix(20)))
+        status.name = facts.name
+        status.sourceMembers = Array(source.members.prefix(20))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
         if !status.topics.isEmpty { status.unmirroredTopics = Array(facts.unmirroredTopics.prefix(20)) }
         if facts.watch.hidesTopics { status.unmirroredTopics = Array(facts.shadowedTopics.prefix(20)) }
@@ -145,7 +149,8 @@ struct GroupPlan {
         if hasMoved {
             judgeMoved()
         } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
-            (status.state, status.detail) = (source.isRunning ? .onBothSides : .moved, "")
+            status.state = source.isRunning ? .onBothSides : .moved
+            status.detail = ""
         } else if mayCommitAgain {
             let patience = facts.watch.patience(quiet: facts.quiet).milliseconds / 1000
             status.state = .onSource
@@ -163,7 +168,8 @@ struct GroupPlan {
 
     /// Whether a consumer that commits rarely may still run on the source. It does not keep the group from moving, which ends the doubt.
     private var mayCommitAgain: Bool {
-        let (source, watch) = (facts.source, facts.watch)
+        let source = facts.source
+        let watch = facts.watch
         guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
         return facts.now - watch.since < watch.patience(quiet: facts.quiet)
             && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
@@ -199,7 +205,8 @@ struct GroupPlan {
 
     private mutating func planImport(_ value: CopiedOffset, to key: GroupPartition, _ report: PartitionProgress?) {
         guard let state = facts.topic(key.topic)?.state else { return }
-        let (place, current) = ("\(key.topic)-\(key.partition)", facts.local[key])
+        let place = "\(key.topic)-\(key.partition)"
+        let current = facts.local[key]
         var value = value
         if state.phase.followsSource {
             guard let report, report.stage != .starting, report.stage != .stopped, report.serial >= state.mirroredSince else {
@@ -233,7 +240,8 @@ struct GroupPlan {
         // A link in the other direction, or going back, writes this cluster's offsets to the source. Those are never ahead.
         let isEchoed = facts.link.isReverting || topics.contains { $0.state.mirroredSince > 1 || $0.state.isReversed }
         let isAhead = facts.source.offsets.contains { key, value in facts.local[key].map { value.offset > $0.offset } ?? false }
-        (status.state, status.detail) = (.moved, "")
+        status.state = .moved
+        status.detail = ""
         guard facts.source.isRunning || (isCommitting && (isAhead || !isEchoed)) else { return }
         let runsHere = facts.hasLocalMembers || facts.commitsLocally
         status.state = runsHere ? .onBothSides : .onSource

@@ -43,7 +43,9 @@ struct SourceEnds {
                     $0.name = name
                     $0.partitions = led.map { partition in
                         .with {
-                            ($0.partitionIndex, $0.currentLeaderEpoch, $0.timestamp) = (partition.partitionIndex, partition.leaderEpoch, -1)
+                            $0.partitionIndex = partition.partitionIndex
+                            $0.currentLeaderEpoch = partition.leaderEpoch
+                            $0.timestamp = -1
                         }
                     }
                 })

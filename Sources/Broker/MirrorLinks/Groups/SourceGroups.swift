@@ -41,7 +41,8 @@ struct SourceGroups {
         client.metadata(topics: []) { result in
             if case .failure(let failure) = result { return done(NameTable(), failure) }
             let parts = Collector<Result<ListGroupsResponse, SourceFailure>>(count: client.brokerIDs.count) { parts in
-                var (kinds, failure) = (NameTable<SourceGroup.Kind>(), SourceFailure?.none)
+                var kinds = NameTable<SourceGroup.Kind>()
+                var failure = SourceFailure?.none
                 for part in parts {
                     switch part {
                     case .failure(let error): failure = error

@@ -13,7 +13,8 @@ struct PauseClock {
     mutating func observe(_ paused: [LinkedTopic], at now: Instant, drainMax: Duration) {
         let known = exchange(&pauses, with: [:])
         for topic in paused {
-            let (id, serial) = (topic.record.id, topic.state.serial)
+            let id = topic.record.id
+            let serial = topic.state.serial
             // A node that starts during a drain does not know its age, and leaves it just the time for one poll of the leaders.
             let earlier: Duration = !hasObserved && topic.state.phase == .draining ? drainMax - drainMax / 4 : .zero
             if let pause = known[id], pause.serial == serial { pauses[id] = pause } else { pauses[id] = (serial, now, earlier) }

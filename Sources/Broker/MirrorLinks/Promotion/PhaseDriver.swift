@@ -73,9 +73,8 @@ final class PhaseDriver {
         for (position, (step, topics)) in requests.enumerated() {
             let asked = topics.map { topic in
                 var handover = TopicHandover(topic)
-                (handover.serial, handover.failure) = (
-                    topic.state.mirrorSerial, step == .cancel ? PhaseRules.delay(of: topic, progress) : ""
-                )
+                handover.serial = topic.state.mirrorSerial
+                handover.failure = step == .cancel ? PhaseRules.delay(of: topic, progress) : ""
                 return handover
             }
             source.handOver(asked, step) { [self] reply in

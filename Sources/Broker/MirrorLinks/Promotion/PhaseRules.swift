@@ -56,7 +56,8 @@ enum PhaseRules {
     static func endDrain(_ topic: LinkedTopic, _ progress: LinkProgress, isOverdue: Bool) -> TopicTransition? {
         if progress.isDrained(topic) {
             var next = topic.state.entering(.promoted)
-            (next.attemptsLeft, next.isFailingBack) = (0, false)
+            next.attemptsLeft = 0
+            next.isFailingBack = false
             return TopicTransition(topic, to: next)
         }
         guard isOverdue else { return nil }
@@ -80,7 +81,9 @@ enum PhaseRules {
     static func force(_ topic: LinkedTopic) -> TopicTransition {
         var next = topic.state
         if !next.phase.acceptsWrites { next = next.entering(next.phase == .yielding ? .local : .forced) }
-        (next.groupRule, next.attemptsLeft, next.isFailingBack) = (.none, 0, false)
+        next.groupRule = .none
+        next.attemptsLeft = 0
+        next.isFailingBack = false
         return TopicTransition(topic, to: next)
     }
 
@@ -120,9 +123,11 @@ enum PhaseRules {
         case .promoted, .forced, .writingBack, .local:
             guard isDrained, !mirror.isBusy else { return nil }
             var next = topic.state.entering(.copying)
-            (next.mirroredSince, next.groupRule, next.isFailingBack, next.isReversed, next.savedRecords) = (
-                next.serial, .pending, true, false, []
-            )
+            next.mirroredSince = next.serial
+            next.groupRule = .pending
+            next.isFailingBack = true
+            next.isReversed = false
+            next.savedRecords = []
             return TopicTransition(topic, to: next)
         }
     }
@@ -130,7 +135,8 @@ enum PhaseRules {
     /// Discards the stopped partitions of a topic, except those whose own records are not saved yet.
     static func recopy(_ topic: LinkedTopic, _ reports: [PartitionProgress?], in image: MetadataImage) -> [MirrorChange] {
         guard topic.state.phase == .copying, TopicTransition(topic, to: topic.state).applies(to: image) else { return [] }
-        var (state, replacements) = (topic.state, [MirrorChange]())
+        var state = topic.state
+        var replacements: [MirrorChange] = []
         for case (let index, let report?) in reports.enumerated() where report.mayBeDiscarded {
             var partition = topic.record.partitions[index]
             partition.group = RaftGroupID(image.nextGroup.rawValue + UInt64(replacements.count))
@@ -150,8 +156,14 @@ extension TopicHandover {
     init(_ topic: LinkedTopic) {
         self.init()
         let state = topic.state
-        (name, id, sourceID, partitionCount) = (topic.name, topic.record.id, state.sourceID, Int32(topic.record.partitions.count))
-        (phase, serial, failure, savedRecords) = (state.phase, state.serial, state.failure, state.savedRecords)
+        name = topic.name
+        id = topic.record.id
+        sourceID = state.sourceID
+        partitionCount = Int32(topic.record.partitions.count)
+        phase = state.phase
+        serial = state.serial
+        failure = state.failure
+        savedRecords = state.savedRecords
         isBusy = state.attemptsLeft > 0 || state.isFailingBack || state.groupRule == .pending
         hasFinalOffsets = state.groupRule == .remaining || state.groupRule == .none
     }

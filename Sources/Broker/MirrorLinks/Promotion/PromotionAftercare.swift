@@ -29,7 +29,8 @@ struct PromotionAftercare {
     /// Copies all offsets a last time. After that only the groups that are still on the source depend on it.
     private func releaseGroups(of topics: [LinkedTopic], done: @escaping () -> Void) {
         guard !topics.isEmpty else { return done() }
-        let (link, names) = (source.name, Set(topics.map(\.name)))
+        let link = source.name
+        let names = Set(topics.map(\.name))
         context.progress(of: topics) { progress in
             let writable = topics.filter { progress.isWritable($0) || !$0.state.phase.isPromoted }
             guard !writable.isEmpty else { return done() }
@@ -96,7 +97,8 @@ extension LinkSource {
     func recopy(_ topics: [LinkedTopic], _ progress: LinkProgress, done: @escaping (Result<[String], MirrorReply>) -> Void) {
         guard !topics.isEmpty else { return done(.success([])) }
         context.decide { image -> MetadataDecision<[String]> in
-            var (image, decision) = (image, MetadataDecision([], [String]()))
+            var image = image
+            var decision = MetadataDecision([], [String]())
             for topic in topics {
                 let commands = PhaseRules.recopy(topic, progress.of(topic), in: image).map(MetadataCommand.mirror)
                 for command in commands { image.replay(command) }

@@ -31,7 +31,8 @@ struct AccessPlan: Sendable {
         var blank = MetadataImage()
         blank.replay(.raiseFeatureLevel(image.featureLevel))
         let parsed = blank.createRules(wanted)
-        var (valid, reasons) = (Set<AccessRule>(), parsed.value.compactMap { $0?.message })
+        var valid = Set<AccessRule>()
+        var reasons = parsed.value.compactMap { $0?.message }
         for case .addRules(let rules) in parsed.commands { valid.formUnion(rules) }
         // The source's operator fences a topic that has moved, or deletes its ACLs. Neither may stop its clients here.
         let fences = valid.filter { Self.namesMovedTopic($0, in: image) && $0 == Self.fence(of: $0.resource.name.text) }
@@ -51,7 +52,8 @@ struct AccessPlan: Sendable {
     func decide(quotas wanted: [QuotaEntity: [String: Double]], in image: MetadataImage) -> MetadataDecision<[String]> {
         guard image.mirrors.link(link) != nil else { return MetadataDecision([], []) }
         let owned = Set(image.mirrors.ledger(of: link).quotas)
-        var (changes, reasons) = ([QuotaChange](), [String]())
+        var changes: [QuotaChange] = []
+        var reasons: [String] = []
         for entity in owned.union(wanted.keys).sorted() {
             let current = Dictionary(uniqueKeysWithValues: image.quotas[entity].map { ($0.key.rawValue, $0.value) })
             guard current != wanted[entity] ?? [:] else { continue }
@@ -104,8 +106,13 @@ final class AccessFollower {
     private func copyAcls(done: @escaping Done) {
         let request = DescribeAclsRequest.with {
             // 1 stands for any.
-            ($0.resourceTypeFilter, $0.patternTypeFilter, $0.operation, $0.permissionType) = (1, 1, 1, 1)
-            ($0.resourceNameFilter, $0.principalFilter, $0.hostFilter) = (nil, nil, nil)
+            $0.resourceTypeFilter = 1
+            $0.patternTypeFilter = 1
+            $0.operation = 1
+            $0.permissionType = 1
+            $0.resourceNameFilter = nil
+            $0.principalFilter = nil
+            $0.hostFilter = nil
         }
         let text = "this cluster does not enforce the copied ACLs"
         let unenforced = MirrorFinding(.aclsNotEnforced, text, remedy: "Enable the authorizer on all nodes")
@@ -125,7 +132,8 @@ final class AccessFollower {
     private func copyQuotas(done: @escaping Done) {
         let request = DescribeClientQuotasRequest()
         copy("quotas", .quotasNotCopied, request, \.errorCode, needs: "DescribeConfigs", done: done) { plan, response, image in
-            var (quotas, unknown) = ([QuotaEntity: [String: Double]](), [String]())
+            var quotas = [QuotaEntity: [String: Double]]()
+            var unknown: [String] = []
             for entry in response.entries ?? [] where !entry.entity.isEmpty {
                 var entity = QuotaEntity()
                 for part in entry.entity {

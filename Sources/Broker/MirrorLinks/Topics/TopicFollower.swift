@@ -35,7 +35,8 @@ struct SourceTopics {
             done(
                 result.map { response in
                     let results = Dictionary(response.results.map { ($0.resourceName, $0) }) { first, _ in first }
-                    var (topics, findings) = (topics, [String: [MirrorFinding]]())
+                    var topics = topics
+                    var findings = [String: [MirrorFinding]]()
                     for (index, topic) in topics.enumerated() {
                         guard let found = results[topic.name], found.errorCode != .unknownTopicOrPartition else { continue }
                         guard found.errorCode.isNone else {
@@ -93,7 +94,10 @@ final class TopicFollower {
 
     func round(done: @escaping (Duration) -> Void) {
         guard context.isController, let link = source.link else {
-            (outage, skipped, decided, backlog) = (nil, [:], [:], [])
+            outage = nil
+            skipped = [:]
+            decided = [:]
+            backlog = []
             return done(context.limits.topicInterval)
         }
         let finish = { [self] (failure: String?) in
@@ -116,10 +120,12 @@ final class TopicFollower {
     }
 
     private func classify(_ all: [SourceTopic], _ link: MirrorLink) -> (new: [SourceTopic], changed: [SourceTopic]) {
-        let (image, plan) = (context.image, TopicPlan(link: source.name, context))
+        let image = context.image
+        let plan = TopicPlan(link: source.name, context)
         let mirrored = Set(source.topics.filter(\.state.phase.followsSource).map(\.name))
         let matching = Set(LinkFilter(topicsOf: link).select(all.map(\.name).filter { !mirrored.contains($0) }))
-        var (new, followed) = ([SourceTopic](), [SourceTopic]())
+        var new: [SourceTopic] = []
+        var followed: [SourceTopic] = []
         skipped = [:]
         for topic in all where topic.partitionCount > 0 && (mirrored.contains(topic.name) || matching.contains(topic.name)) {
             switch plan.verdict(on: topic, in: image) {
@@ -187,7 +193,8 @@ final class TopicFollower {
             switch result {
             case .failure(let failure): done("\(failure)")
             case .success(let (described, withheld)):
-                let (plan, cluster) = (TopicPlan(link: source.name, context), source.client.options.clusterID)
+                let plan = TopicPlan(link: source.name, context)
+                let cluster = source.client.options.clusterID
                 context.decide { image in
                     plan.decide(image.mirrors.link(plan.link)?.sourceClusterID == cluster ? described : [], in: image)
                 } done: { [self] result in
@@ -218,7 +225,8 @@ final class TopicFollower {
 extension Collection {
     /// The first elements whose weights add up to at most `limit`, but at least one.
     func batch(of limit: Int, weight: (Element) -> Int) -> [Element] {
-        var (taken, total) = ([Element](), 0)
+        var taken: [Element] = []
+        var total = 0
         for element in self {
             total += weight(element)
             if total > limit, !taken.isEmpty { break }

@@ -74,7 +74,9 @@ struct TopicPlan: Sendable {
 
     /// - Returns: the findings of each topic whose settings were read.
     func decide(_ topics: [SourceTopic], in image: MetadataImage) -> MetadataDecision<[String: [MirrorFinding]]> {
-        var (image, commands, findings) = (image, [MetadataCommand](), [String: [MirrorFinding]]())
+        var image = image
+        var commands: [MetadataCommand] = []
+        var findings = [String: [MirrorFinding]]()
         for topic in topics {
             var found: [MirrorFinding] = []
             let decided: [MetadataCommand] =
@@ -141,7 +143,8 @@ struct TopicPlan: Sendable {
         from settings: [SourceTopic.Setting], of topic: String, in image: MetadataImage, _ findings: inout [MirrorFinding]
     ) -> [String: String] {
         let broker = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
-        var (configs, omitted) = ([String: String](), [String]())
+        var configs = [String: String]()
+        var omitted: [String] = []
         for setting in settings where setting.origin != .builtIn || MirroredSettings.essential.contains(setting.name) {
             if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
             {

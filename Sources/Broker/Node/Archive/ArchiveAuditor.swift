@@ -26,7 +26,9 @@ final class ArchiveAuditor: CoreService {
     private var reported: String?
 
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
-        (self.context, self.status, self.features) = (context, status, features)
+        self.context = context
+        self.status = status
+        self.features = features
     }
 
     private var auditInterval: Duration { context.limits.archive.auditInterval }
@@ -58,7 +60,9 @@ final class ArchiveAuditor: CoreService {
         let now = context.environment.clock.now
         let rest = partitions.drop { !isDue($0, at: now) }
         guard !isRunning, let partition = rest.first, let audit = partition.leadingArchiver?.audit else { return }
-        let (group, place, objects) = (partition.group, partition.settings.place, audit.objects)
+        let group = partition.group
+        let place = partition.settings.place
+        let objects = audit.objects
         let suspects = audit.takeSuspects()
         let later = rest.dropFirst().prefix(Self.lookAhead).map(\.group)
         isRunning = true
@@ -77,7 +81,8 @@ final class ArchiveAuditor: CoreService {
     }
 
     private func note(_ result: Result<[ArchivedName], any Error>, of group: RaftGroupID, _ place: ArchivePlace) {
-        let (now, audit) = (context.environment.clock.now, context.engine.partition(group)?.leadingArchiver?.audit)
+        let now = context.environment.clock.now
+        let audit = context.engine.partition(group)?.leadingArchiver?.audit
         switch result {
         case .success(let missing): audit?.noteAudit(absent: missing, at: now)
         case .failure(let error):

@@ -43,7 +43,9 @@ final class ArchiveMarker: CoreService {
     private var publishedWrites = 0
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
-        (self.context, self.status, self.store) = (context, status, store)
+        self.context = context
+        self.status = status
+        self.store = store
         participant = status.flushes.addParticipant()
         random = context.environment.random(for: "archive marks")
     }
@@ -54,7 +56,8 @@ final class ArchiveMarker: CoreService {
         next = now + Self.interval
         let writes = status.clusterWrites
         if context.gateway.controller?.isLeading != true || store.scope == nil {
-            (committed, publishedWrites) = (Changes(writes: writes), writes)
+            committed = Changes(writes: writes)
+            publishedWrites = writes
         }
         // The store learns of a new mark a moment after the controller's image.
         if !isBusy, let controller = context.gateway.controller, store.expected.usesManifest,
@@ -69,7 +72,8 @@ final class ArchiveMarker: CoreService {
             }
         }
         if let serial {
-            let (open, isFailing) = (writes == publishedWrites ? 0 : 1, pause.failures > 0)
+            let open = writes == publishedWrites ? 0 : 1
+            let isFailing = pause.failures > 0
             status.flushes.note(isFailing ? .init(failing: open) : .init(waiting: open), serial: serial, from: participant)
         }
         return next
@@ -83,7 +87,8 @@ final class ArchiveMarker: CoreService {
     // MARK: - Deciding
 
     private func nextStep(for changes: Changes, _ controller: MetadataMachine) -> Step? {
-        let (standing, mark) = (store.standing, store.expected.mark)
+        let standing = store.standing
+        let mark = store.expected.mark
         let scope: OwnedArchive.Scope
         switch standing {
         case .owned(let epoch): scope = OwnedArchive.Scope(archiveID: store.expected.archiveID, ownerEpoch: epoch)
@@ -172,7 +177,8 @@ final class ArchiveMarker: CoreService {
     }
 
     private func finish() {
-        (isBusy, next) = (false, .origin)
+        isBusy = false
+        next = .origin
         context.wake()
     }
 }

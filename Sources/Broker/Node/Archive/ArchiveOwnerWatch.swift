@@ -51,7 +51,10 @@ final class ArchiveOwnerWatch: CoreService {
     private var flushSerial = 0
 
     init(_ context: CoreContext, status: ArchiveStanding, health: NodeHealth, store: OwnedArchive) {
-        (self.context, self.status, self.health, self.store) = (context, status, health, store)
+        self.context = context
+        self.status = status
+        self.health = health
+        self.store = store
         participant = status.flushes.addParticipant()
     }
 
@@ -106,7 +109,8 @@ final class ArchiveOwnerWatch: CoreService {
     private func adopt(_ image: MetadataImage, at now: Instant) {
         hasMetadataChanged = false
         var expected = OwnedArchive.Expectation()
-        (expected.clusterID, expected.mark) = ("\(image.clusterID)", ArchiveMark(in: image))
+        expected.clusterID = "\(image.clusterID)"
+        expected.mark = ArchiveMark(in: image)
         expected.archiveID = context.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
         expected.usesManifest = image.featureLevel >= FeatureLevel.archiveManifest
         if expected.usesManifest != store.expected.usesManifest { neededSince = nil }
@@ -139,7 +143,8 @@ final class ArchiveOwnerWatch: CoreService {
 
     private func report(_ standing: OwnedArchive.Standing, at now: Instant) {
         let usesManifest = store.expected.usesManifest
-        var (obstacle, current) = (standing.refusal, neededSince == nil ? nil : problem(with: standing))
+        var obstacle = standing.refusal
+        var current = neededSince == nil ? nil : problem(with: standing)
         switch standing {
         case .unknown:
             let isOverdue = neededSince.map { now - $0 >= Self.claimTimeMax } ?? false

@@ -23,7 +23,8 @@ final class ArchiveUploader: CoreService {
     let sweeper: SweeperWithoutManifest
 
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
-        (self.context, self.status) = (context, status)
+        self.context = context
+        self.status = status
         sweeper = SweeperWithoutManifest(context)
         self.features = features
         prerequisites = ReplicatedState.allCases.compactMap(\.topicName).map { UploadPrerequisite(topic: $0, context) }

@@ -53,7 +53,9 @@ final class ClusterArchiver: CoreService {
     private var flushing = (serial: 0, version: UInt64(0))
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
-        (self.context, self.status, self.store) = (context, status, store)
+        self.context = context
+        self.status = status
+        self.store = store
         participant = status.flushes.addParticipant()
         if let image = context.imageAtStart { noteTopics(of: image) }
     }
@@ -65,7 +67,8 @@ final class ClusterArchiver: CoreService {
             if topics.isEmpty { next = .origin }
             // A flush's recovery point may enable tiered storage for a dead-letter topic, which the manifest must then show.
             if topics[id] == nil, delta.topicsConfigured.contains(id) { flushing.version = max(flushing.version, image.version) }
-            (topics[id], topicsVersion) = (topic, nil)
+            topics[id] = topic
+            topicsVersion = nil
         }
     }
 
@@ -157,7 +160,8 @@ final class ClusterArchiver: CoreService {
 
     private func make(_ claim: ArchiveClaim, for clusterID: String, _ term: Term) {
         var random = context.environment.random(for: "archive id")
-        let (store, newID) = (store.base, "\(KafkaUUID.random(using: &random))")
+        let store = store.base
+        let newID = "\(KafkaUUID.random(using: &random))"
         isBusy = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Result<ArchiveOwner, ObjectStoreError> in
             do {
@@ -197,7 +201,10 @@ final class ClusterArchiver: CoreService {
     // MARK: - Writing the manifest
 
     private func write(_ image: MetadataImage, _ broker: BrokerSettings, _ ownerEpoch: UInt32, _ current: Leadership) {
-        let (store, deletions, swept, term) = (store, deletions, current.sweeper.swept, current.term)
+        let store = store
+        let deletions = deletions
+        let swept = current.sweeper.swept
+        let term = current.term
         let known = current.written?.ownerEpoch == ownerEpoch && deletions.isEmpty && swept.isEmpty ? current.written?.content : nil
         let stamp = ManifestFile.Stamp(rank: Int64(clamping: term.rawValue), sequence: current.attempts)
         leadership?.attempts += 1

@@ -36,7 +36,9 @@ final class DeletedTopicSweeper {
     private(set) var swept: Set<String> = []
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
-        (self.context, self.status, self.store) = (context, status, store)
+        self.context = context
+        self.status = status
+        self.store = store
     }
 
     /// Takes the deleted topics of a manifest that has just been written.
@@ -59,7 +61,10 @@ final class DeletedTopicSweeper {
             return
         }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
-        let (store, epoch, topic, partitions) = (store, ownerEpoch, next.topic, next.isSweptOnce ? 0 : next.topic.partitions)
+        let store = store
+        let epoch = ownerEpoch
+        let topic = next.topic
+        let partitions = next.isSweptOnce ? 0 : next.topic.partitions
         let keep = context.limits.archive.keepInherited
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Sweep in

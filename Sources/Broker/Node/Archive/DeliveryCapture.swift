@@ -14,7 +14,8 @@ enum DeliveryCapture {
     /// Encodes the states in the partitions that a node leads. It may take a while.
     static func snapshots(of states: [(start: ShareStart, state: DeliveryState)]) -> [ShareSnapshot] {
         let counts = states.map { SavedDeliveries.rangeCount(of: $0.state) }
-        var (allowed, left) = (counts, rangesMax)
+        var allowed = counts
+        var left = rangesMax
         for (served, index) in counts.indices.sorted(by: { (counts[$0], $0) < (counts[$1], $1) }).enumerated() {
             allowed[index] = min(counts[index], SavedDeliveries.rangesMax, left / (counts.count - served))
             left -= allowed[index]

@@ -73,7 +73,9 @@ final class OffsetExporter: CoreService {
     private var isLossReported = false
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
-        (self.context, self.status, archive) = (context, status, store)
+        self.context = context
+        self.status = status
+        archive = store
         nextAudit = context.environment.clock.now + context.limits.archive.auditInterval
         participant = status.flushes.addParticipant()
     }
@@ -196,11 +198,13 @@ final class OffsetExporter: CoreService {
             return succeed()
         }
         let indexes = due.map { (OffsetFileIndex(shard: $0.key.rawValue, ownerEpoch: ownerEpoch), $0.value.copies) }
-        let (ids, store) = (due.map(\.key), archive)
+        let ids = due.map(\.key)
+        let store = archive
         isWriting = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Result<[[String]], any Error> in
             Result {
-                let (listed, time) = (isAudit ? Set(try store.names(OffsetFile.prefix)) : nil, environment.clock.wallTime)
+                let listed = isAudit ? Set(try store.names(OffsetFile.prefix)) : nil
+                let time = environment.clock.wallTime
                 return try store.mapConcurrently(indexes) { index, copies in
                     try index.add(Set(copies.filter { $0.value != .unknown }.keys), checking: listed, at: time, in: store)
                 }

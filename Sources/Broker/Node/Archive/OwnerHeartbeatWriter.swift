@@ -20,7 +20,9 @@ final class OwnerHeartbeatWriter: CoreService {
     private var failures = 0
 
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
-        (self.context, self.status, self.store) = (context, status, store)
+        self.context = context
+        self.status = status
+        self.store = store
         interval = context.limits.archive.heartbeatInterval
         // A cluster that was started from a backup needs a moment to find that out, and should write nothing until then.
         due = context.hadEarlierLife ? context.environment.clock.now + interval : .origin

@@ -49,7 +49,11 @@ final class RecoveryAttempt {
         _ number: UInt64, after published: RecoveryPoint?, _ context: CoreContext, store: OwnedArchive,
         done: @escaping (RecoveryPoint?) -> Void
     ) {
-        (self.number, self.published, self.context, self.store, self.done) = (number, published, context, store, done)
+        self.number = number
+        self.published = published
+        self.context = context
+        self.store = store
+        self.done = done
         controller = RecoveryMark(group: .metadata, term: context.gateway.controller?.replica.term.rawValue ?? 0)
         let image = context.gateway.metadata
         let all = image.topicNamesInOrder.compactMap { image.topics[$0] }
@@ -267,7 +271,8 @@ final class RecoveryAttempt {
         var byNode: [NodeID: [RecoveryMark]] = [:]
         for mark in wanted { if let node = leader(mark.group) { byNode[node, default: []].append(mark) } }
         guard !byNode.isEmpty else { return then(self, []) }
-        var (results, open) = ([RecoveryMark](), byNode.count)
+        var results: [RecoveryMark] = []
+        var open = byNode.count
         for (node, marks) in byNode.sorted(by: { $0.key < $1.key }) {
             send(RecoveryStepCall(attempt: number, step: step, marks: marks), to: node) { attempt, response in
                 results += response ?? []

@@ -48,7 +48,8 @@ final class RecoveryPointTaker: CoreService {
     private var loss: String?
 
     init(_ context: CoreContext, status: ArchiveStanding) {
-        (self.context, self.status) = (context, status)
+        self.context = context
+        self.status = status
         participant = status.flushes.addParticipant()
         random = context.environment.random(for: "recovery points")
     }
@@ -61,7 +62,8 @@ final class RecoveryPointTaker: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         let flush = status.flushes.serial(at: now)
-        var (progress, deadline) = (ArchiveFlushes.Progress(), Instant?.none)
+        var progress = ArchiveFlushes.Progress()
+        var deadline = Instant?.none
         if let store = status.store, context.replication.featureLevel >= .archiveManifest {
             (progress, deadline) = advance(store, flush: flush, at: now)
         }
@@ -111,7 +113,8 @@ final class RecoveryPointTaker: CoreService {
     private func begin(_ duty: Duty, _ store: OwnedArchive, flush: Int, at began: Instant) {
         // A flush writes the point even if nothing has changed, because the object may have been lost.
         if flush > duty.flushes.begun {
-            (duty.flushes.begun, duty.published) = (flush, nil)
+            duty.flushes.begun = flush
+            duty.published = nil
             duty.pause.reset()
         }
         duty.attempt = RecoveryAttempt(random.next(), after: duty.published, context, store: store) { [weak self, weak duty] point in
@@ -147,7 +150,8 @@ final class RecoveryPointTaker: CoreService {
             case .success(.intact(_, let isWhole)):
                 if !isWhole { (duty.published, duty.due) = (nil, now) }
             case .success:
-                (duty.published, duty.due) = (nil, now)
+                duty.published = nil
+                duty.due = now
                 report(loss: file.loss(of: "the archive's recovery point"))
             case .failure(let error):
                 context.environment.log(.warning, "cannot check that the archive has its recovery point: \(error)")

@@ -88,7 +88,8 @@ final class RecoverySteps: CoreService {
     }
 
     private func confirmLeadership(_ marks: [RecoveryMark], _ done: @escaping ([RecoveryMark]) -> Void) {
-        var (confirmed, open) = ([RecoveryMark](), marks.count + 1)
+        var confirmed: [RecoveryMark] = []
+        var open = marks.count + 1
         let finishOne = {
             open -= 1
             if open == 0 { done(confirmed) }

@@ -49,7 +49,8 @@ final class UploadPrerequisite {
 
     private func beginRound() {
         guard round == nil, !waiting.isEmpty else { return }
-        (round, waiting) = (Round(served: waiting, deadline: runtime.now + Self.patience), [])
+        round = Round(served: waiting, deadline: runtime.now + Self.patience)
+        waiting = []
         attempt()
     }
 

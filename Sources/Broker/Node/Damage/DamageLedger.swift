@@ -31,7 +31,9 @@ final class DamageLedger: CoreService {
 
     /// Blocks.
     init(_ context: CoreContext, repairs: SegmentRepairs, disputes: ReplicaDisputes) throws(StartError) {
-        (self.context, self.repairs, self.disputes) = (context, repairs, disputes)
+        self.context = context
+        self.repairs = repairs
+        self.disputes = disputes
         let disk = context.environment.disk
         let names: [String]
         do throws(DiskError) { names = try disk.exists(Self.directory) ? disk.list(Self.directory) : [] } catch { throw .disk(error) }
@@ -91,7 +93,8 @@ final class DamageLedger: CoreService {
         }
         wanted.formUnion(disputes.openOffsets.map { Entry(group: $0.key, offsets: $0.value, isDisputed: true) })
         guard wanted != stored else { return }
-        let (added, removed) = (wanted.subtracting(stored).map(\.path).sorted(), stored.subtracting(wanted).map(\.path).sorted())
+        let added = wanted.subtracting(stored).map(\.path).sorted()
+        let removed = stored.subtracting(wanted).map(\.path).sorted()
         next = nil
         context.gateway.runtime.runOnLane(context.environment.backgroundLane) { environment -> DiskError? in
             do throws(DiskError) {

@@ -100,7 +100,8 @@ final class LostManifests {
     }
 
     private func install(_ copy: ManifestCopy, _ group: RaftGroupID) {
-        let (environment, inbox) = (context.environment, context.inbox)
+        let environment = context.environment
+        let inbox = context.inbox
         environment.backgroundLane.run {
             let result = Result { () throws(DiskError) in
                 try copy.install(on: environment.disk, directory: PartitionHost.directory(of: group))

@@ -21,7 +21,9 @@ final class RepairLink: RepairPeers {
 
     func send(_ request: RepairRequest, of group: RaftGroupID, to peer: NodeID, done: @escaping (RepairResponse) -> Void) {
         nextID += 1
-        let (id, inbox, now) = (nextID, node.inboxes[core], node.environment.clock.now)
+        let id = nextID
+        let inbox = node.inboxes[core]
+        let now = node.environment.clock.now
         pending[id] = Pending(deadline: now, done: done)
         node.environment.cores.wake(core: core)
         guard node.nodes.living.contains(peer) else { return }

@@ -67,7 +67,8 @@ final class Scrubber {
             return step(scrub, of: group)
         }
         guard let replica = context.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0) }
-        let (disk, isTransactions) = (context.environment.disk, context.gateway.transactions[group] != nil)
+        let disk = context.environment.disk
+        let isTransactions = context.gateway.transactions[group] != nil
         replica.runOnWorker(on: context.environment.backgroundLane) {
             Self.checkpointFailure(of: group, isTransactions: isTransactions, on: disk)
         } done: { [weak self] failure in

@@ -19,7 +19,9 @@ struct ClusterEpoch {
     /// Before an unclean election: retires the earlier directories of this node, and of the Raft group's nodes that run with new ones.
     func begin(replacing configuration: Configuration) {
         guard node.history.ledger.current.isWitnessed else { return }
-        let (image, voters, own) = (node.gateway.metadata.current, configuration.voters + configuration.outgoing, node.identity.voter)
+        let image = node.gateway.metadata.current
+        let voters = configuration.voters + configuration.outgoing
+        let own = node.identity.voter
         let running = node.acquaintances.filter { peer in voters.contains { $0.node == peer.node } } + [own]
         retire(
             running.flatMap { current in

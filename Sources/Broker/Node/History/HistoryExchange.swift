@@ -32,7 +32,10 @@ final class HistoryExchange: CoreService {
     private var isSoleMetadataVoter: Bool { context.replication.replica(.metadata)?.configuration.voters == [own] }
 
     init(_ context: CoreContext, node: Node, heartbeats: PeerHeartbeats) {
-        (self.context, self.node, self.heartbeats, soleVotersMayLead) = (context, node, heartbeats, !node.gate.isEnabled)
+        self.context = context
+        self.node = node
+        self.heartbeats = heartbeats
+        soleVotersMayLead = !node.gate.isEnabled
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -79,7 +82,8 @@ final class HistoryExchange: CoreService {
             for peer in node.peerVoters.all.keys.sorted() where node.gate.expectsReport(from: peer) { report(to: peer) }
             return noteUnwitnessedActivity()
         }
-        let (progress, living) = (progress, node.nodes.living)
+        let progress = progress
+        let living = node.nodes.living
         for peer in node.peerVoters.all.keys.sorted() {
             let isCurrent = sent[peer].map { $0.own == progress && now < $0.at + Self.repeatInterval } ?? false
             if !isCurrent || !living.contains(peer) || !node.gate.hasCleared(peer) { report(to: peer) }
@@ -96,7 +100,8 @@ final class HistoryExchange: CoreService {
     }
 
     private func report(to peer: NodeID) {
-        let (known, hasChecked) = (ledger.current, checked.contains(peer))
+        let known = ledger.current
+        let hasChecked = checked.contains(peer)
         let report = HistoryReport(
             sender: own, own: hasChecked ? progress : nil, remembered: known.witness(of: peer), retired: known.retired,
             hasChecked: hasChecked, wantsReply: !node.gate.hasCleared(peer) || awaitedAtStop?.contains(peer) == true)

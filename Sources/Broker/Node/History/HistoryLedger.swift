@@ -44,7 +44,8 @@ package struct HistoryLedger: Equatable, Sendable {
     package mutating func begin(_ start: JournalWitness, after loss: HistoryLoss) {
         begin(start)
         starts.removeFirst(starts.count - 1)
-        (oldestRun, self.loss) = (starts[0].run, loss)
+        oldestRun = starts[0].run
+        self.loss = loss
     }
 
     /// Whether this data directory has everything that a peer saw as durable.
@@ -75,7 +76,8 @@ package struct HistoryLedger: Equatable, Sendable {
 
     static func read(from disk: any Disk) throws(ImageCheckpointError) -> HistoryLedger? {
         guard let file = try ImageCheckpoint.read(from: disk, directory: directory, magic: magic) else { return nil }
-        var (reader, ledger) = (EntryReader(file.image), HistoryLedger())
+        var reader = EntryReader(file.image)
+        var ledger = HistoryLedger()
         do throws(EntryCodingError) {
             ledger.isWitnessed = try reader.flag()
             ledger.starts = try .init(from: &reader)

@@ -30,7 +30,10 @@ final class HistoryRepair: CoreService {
     private var history: NodeHistory { node.history }
 
     init(_ context: CoreContext, node: Node, leftovers: LeftoverCleaner) {
-        (self.context, self.node, self.leftovers, quarantine) = (context, node, leftovers, context.replication.quarantine)
+        self.context = context
+        self.node = node
+        self.leftovers = leftovers
+        quarantine = context.replication.quarantine
         if node.gate.isEnabled { quarantine.holdSoleVoters() }
         quarantine.onLoss = { [node] in node.quarantineAll($0) }
     }
@@ -103,7 +106,8 @@ final class HistoryRepair: CoreService {
 
     private func describe(_ groups: ArraySlice<RaftGroupID>, namesAbsent: Bool) -> NodeProblem? {
         guard !groups.isEmpty else { return nil }
-        var (awaited, needsRecovery) = (Set<NodeID>(), false)
+        var awaited = Set<NodeID>()
+        var needsRecovery = false
         for group in groups {
             if namesAbsent, case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
             if quarantine.verdict(of: group) == .needsRecovery { needsRecovery = true }

@@ -10,7 +10,8 @@ package final class LedgerStore: Sendable {
     private let writer = Mutex((isDirectorySynced: false, hasFailed: false))
 
     init(_ ledger: HistoryLedger, of owner: VoterID, environment: any NodeEnvironment) {
-        (self.owner, self.environment) = (owner, environment)
+        self.owner = owner
+        self.environment = environment
         state = Mutex((ledger, ledger))
     }
 

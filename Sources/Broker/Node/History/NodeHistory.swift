@@ -28,7 +28,8 @@ package final class NodeHistory: Sendable {
     private let ledgerDamage: String?
 
     init(_ own: VoterID, _ configuration: NodeConfiguration, environment: any NodeEnvironment, hasPeers: Bool) throws(StartError) {
-        var (found, damage) = (HistoryLedger(), String?.none)
+        var found = HistoryLedger()
+        var damage = String?.none
         do throws(ImageCheckpointError) {
             found = try HistoryLedger.read(from: environment.disk) ?? found
         } catch {
@@ -36,8 +37,11 @@ package final class NodeHistory: Sendable {
             (found.isWitnessed, damage) = (hasPeers, error.description)
         }
         guard !found.retired.contains(own) || configuration.acceptsDataLoss else { throw .retiredDirectory }
-        (self.own, self.environment, ledgerDamage) = (own, environment, damage)
-        (self.hasPeers, acceptsDataLoss) = (hasPeers, configuration.acceptsDataLoss)
+        self.own = own
+        self.environment = environment
+        ledgerDamage = damage
+        self.hasPeers = hasPeers
+        acceptsDataLoss = configuration.acceptsDataLoss
         hasOneFounder = (configuration.firstVoters?.count ?? 1) == 1
         ledger = LedgerStore(found, of: own, environment: environment)
         ledger.update { $0.reinstate(own) }

@@ -17,9 +17,12 @@ struct QuarantinePoll {
     private let cancellations: [@Sendable () -> Void]
 
     init(of groups: [RaftGroupID], until deadline: Instant, gate: PeerGate, _ context: CoreContext) {
-        (self.groups, self.deadline) = (groups, deadline)
+        self.groups = groups
+        self.deadline = deadline
         let call = ReplicaHistoriesCall(sender: context.voter, groups: groups)
-        let (responses, cores, core) = (responses, context.environment.cores, context.index)
+        let responses = responses
+        let cores = context.environment.cores
+        let core = context.index
         // A peer that has not been checked may have lost history without knowing it.
         let peers = context.liveCluster.living.filter { !gate.expectsReports || gate.hasCleared($0) }
         cancellations = peers.map { node in
@@ -36,7 +39,8 @@ struct QuarantinePoll {
     func finish(_ quarantine: Quarantine) {
         for cancel in cancellations { cancel() }
         let received = responses.byNode.withLock { $0 }.filter { $0.histories != nil }
-        let (histories, responded) = (Dictionary(grouping: received.flatMap { $0.histories ?? [] }, by: \.group), Set(received.map(\.node)))
+        let histories = Dictionary(grouping: received.flatMap { $0.histories ?? [] }, by: \.group)
+        let responded = Set(received.map(\.node))
         for group in groups { quarantine.decide(group, others: histories[group] ?? [], responded: responded) }
     }
 }

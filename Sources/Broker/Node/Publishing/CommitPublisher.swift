@@ -74,7 +74,8 @@ final class CommitPublisher: CoreService {
                     guard let target = targets[topic.name], !isMirror(topic.name) else { continue }
                     for entry in topic.partitions where entry.offset.offset >= 0 {
                         var commit = PublishedCommit(group: name, topic: target, partition: entry.partition, offset: entry.offset.offset)
-                        (commit.metadata, commit.committedAt) = (entry.offset.metadata, entry.offset.committedAt.milliseconds)
+                        commit.metadata = entry.offset.metadata
+                        commit.committedAt = entry.offset.committedAt.milliseconds
                         commits.append(commit)
                     }
                 }
@@ -84,7 +85,8 @@ final class CommitPublisher: CoreService {
     }
 
     private func endRound(failure: String?) {
-        let (now, key) = (context.environment.clock.now, "published commits on core \(context.index)")
+        let now = context.environment.clock.now
+        let key = "published commits on core \(context.index)"
         nextRound = now + Self.interval
         guard let failure else {
             if failingSince != nil { context.problems.set(key, nil) }

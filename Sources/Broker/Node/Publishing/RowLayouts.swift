@@ -30,13 +30,16 @@ struct RowLayouts {
 
     /// - Parameter done: called on this core, possibly before the function returns.
     func prepare(_ partition: Partition, done: @escaping (Result<Prepared, PublishingFailure>) -> Void) {
-        let (format, topic, index) = (partition.settings.publishingFormat, partition.settings.topicName, partition.settings.place.partition)
+        let format = partition.settings.publishingFormat
+        let topic = partition.settings.topicName
+        let index = partition.settings.place.partition
         guard format == .columns else {
             return done(.success(Prepared(layout: layout(of: partition), rows: format == .raw ? nil : PublishedRows(partition: index))))
         }
         awaitRegistry { failure in
             if let failure { return done(.failure(failure)) }
-            let (image, parser) = (registry.image, registry.parser)
+            let image = registry.image
+            let parser = registry.parser
             let layout = Self.layout(ofTopic: topic, in: image)
             context.gateway.runtime.runOnLane(
                 work: { _ in

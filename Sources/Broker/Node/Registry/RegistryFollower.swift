@@ -76,7 +76,8 @@ final class RegistryFollower {
 
     private func readNext() {
         guard !isReading, wantsRead || !waiters.isEmpty else { return }
-        (isReading, wantsRead) = (true, false)
+        isReading = true
+        wantsRead = false
         let partition = log.partition
         if progress.group != partition?.group {
             progress = Progress(group: partition?.group)
@@ -84,7 +85,8 @@ final class RegistryFollower {
         }
         guard let partition else { return confirmAbsence() }
         // After a restart without a majority, a read-only replica still has the schemas that consumers need.
-        let (leader, standIn) = (log.leader, epoch ?? -1 < 0 ? partition.replicas[failures % partition.replicas.count] : nil)
+        let leader = log.leader
+        let standIn = epoch ?? -1 < 0 ? partition.replicas[failures % partition.replicas.count] : nil
         guard let node = leader ?? standIn, !context.liveCluster.isLost(node) else { return fail("its topic has no leader") }
         let call = RegistryFetchCall(group: partition.group, offset: progress.offset, confirms: leader != nil && !waiters.isEmpty)
         let served = call.confirms ? lastWaiter : 0
@@ -124,7 +126,8 @@ final class RegistryFollower {
             let isOtherHistory = goesBack || source.epoch < 0 && piece.epoch >= 0 || source.mayHaveLostRecords(before: piece.epoch)
             if isOtherHistory || now.milliseconds - source.time.milliseconds > Self.absenceMillisecondsMax {
                 // The published copy serves look-ups until the new one is complete.
-                (progress, isReading) = (Progress(group: group), false)
+                progress = Progress(group: group)
+                isReading = false
                 return refresh()
             }
         }
@@ -151,7 +154,8 @@ final class RegistryFollower {
         }
         gate.publish(progress.image)
         guard piece.epoch >= 0 else { return fail("its topic has no majority") }
-        (trouble, failures) = (nil, 0)
+        trouble = nil
+        failures = 0
         finish(.current(group: group, epoch: piece.epoch), for: served)
     }
 

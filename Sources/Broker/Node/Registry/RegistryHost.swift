@@ -27,7 +27,9 @@ final class RegistryHost {
     private let gate: RegistryGate
 
     init(_ context: CoreContext) {
-        (self.context, log, gate) = (context, RegistryLog(context), context.gateway.shared.registry)
+        self.context = context
+        log = RegistryLog(context)
+        gate = context.gateway.shared.registry
         follower = RegistryFollower(context, gate: gate)
         writer = RegistryWriter(context, gate: gate, follower: follower)
         upkeep = RegistryUpkeep(context, gate: gate, follower: follower, writer: writer)
@@ -56,7 +58,8 @@ final class RegistryHost {
     func catchUp(done: @escaping (Bool) -> Void) {
         // The full wait is meant for an election. In a longer outage it would delay each reference of a schema, and each Produce request
         // with an unknown id, together with the later requests of its connection.
-        let (now, waitMax) = (runtime.now, context.limits.schemaRegistry.waitMax)
+        let now = runtime.now
+        let waitMax = context.limits.schemaRegistry.waitMax
         let outage: Duration = follower.trouble.map { now - $0.since } ?? .zero
         let wait: Duration = outage > waitMax ? waitMax / 10 : waitMax
         follower.catchUp(until: now + wait) { [weak self] outcome in
@@ -83,7 +86,8 @@ final class RegistryHost {
 
     private func forward(_ call: Call) {
         guard upkeep.prepareTopic(), let leader = log.leader, !context.liveCluster.isLost(leader) else { return retry(call) }
-        let (request, caller) = (call.request, call.caller)
+        let request = call.request
+        let caller = call.caller
         let write = RegistryWriteCall(
             method: request.method, target: request.target, body: request.body, principal: "\(caller.principal)", address: caller.address)
         let timeoutMax = RegistryWriter.queueTimeMax + context.limits.schemaRegistry.checkMax + context.limits.schemaRegistry.waitMax
@@ -112,7 +116,8 @@ final class RegistryHost {
     private func serveWithoutLeader(_ call: Call) {
         let cause = upkeep.obstacle ?? follower.trouble?.cause ?? "its leader is changing, or its schemas are being loaded"
         let refusal = RegistryResponse(.noLeader, "The schema registry is unavailable: \(cause). Retry, or run `martlet doctor`")
-        let (operation, respond) = (gate.operation(call.request, of: call.caller), call.respond)
+        let operation = gate.operation(call.request, of: call.caller)
+        let respond = call.respond
         log.lane.run { respond(operation.responseWithoutLeader() ?? refusal) }
     }
 }

@@ -24,7 +24,8 @@ struct RegistryLog {
 
     /// Whether the cluster has taken over records from an earlier one, or has lost its metadata.
     var isClusterRestored: Bool {
-        let (now, term) = (context.environment.clock.wallTime, context.liveCluster.lastTerm(of: .metadata) ?? .zero)
+        let now = context.environment.clock.wallTime
+        let term = context.liveCluster.lastTerm(of: .metadata) ?? .zero
         // Only an unclean election raises a term to anywhere near the minutes since 1970.
         return term.rawValue > Term(afterLossAt: now).rawValue / 2
             || context.gateway.metadata.topics.values.contains { $0.configs[TopicConfigs.archiveOrigin.name] != nil }
@@ -48,7 +49,8 @@ struct RegistryLog {
         guard let partition = context.engine.partition(call.group) else { return respond(nil) }
         let offset = min(max(call.offset, partition.logStart), partition.highWatermark)
         let request = ReadRequest(offset: offset, bytesMax: Self.pieceBytesMax, atLeastOneBatch: true, currentLeaderEpoch: epoch)
-        let (environment, limit) = (context.environment, context.limits.recordLog.searchBytesMax)
+        let environment = context.environment
+        let limit = context.limits.recordLog.searchBytesMax
         context.engine.read(request, from: call.group) { result in
             guard case .success(let read) = result else { return respond(nil) }
             let end = read.highWatermark

@@ -20,7 +20,11 @@ final class RegistryUpkeep {
     private var creationFailure: String?
 
     init(_ context: CoreContext, gate: RegistryGate, follower: RegistryFollower, writer: RegistryWriter) {
-        (self.context, self.gate, self.follower, self.writer, log) = (context, gate, follower, writer, RegistryLog(context))
+        self.context = context
+        self.gate = gate
+        self.follower = follower
+        self.writer = writer
+        log = RegistryLog(context)
         poll(after: .zero)
     }
 
@@ -53,7 +57,8 @@ final class RegistryUpkeep {
     private func checkArchive() {
         isChangingTopic = true
         guard let store = context.environment.archive else { return createTopic() }
-        let (own, isRestored) = ("\(metadata.clusterID)", log.isClusterRestored)
+        let own = "\(metadata.clusterID)"
+        let isRestored = log.isClusterRestored
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> String? in
             do {
                 guard let owner = try ArchiveOwner.read(in: store) else { return nil }
@@ -78,7 +83,8 @@ final class RegistryUpkeep {
         creator.createTopics([RegistryTopic.creation(id: creator.newTopicID(), in: metadata, defaults: creator.topicDefaults)]) {
             [weak self] result in
             guard let self else { return }
-            (isChangingTopic, creationFailure) = (false, nil)
+            isChangingTopic = false
+            creationFailure = nil
             do {
                 for outcome in try result.get() { _ = try outcome.get() }
             } catch {
@@ -123,7 +129,8 @@ final class RegistryUpkeep {
                     .registryUnavailable, "the schema registry serves only the schemas that it knows, because \($0)",
                     remedy: "run `martlet topics describe \(RegistryTopic.name)`, and start the nodes of its replicas")
             })
-        let (bytes, limit) = (gate.image.byteCount, context.limits.schemaRegistry.bytesMax)
+        let bytes = gate.image.byteCount
+        let limit = context.limits.schemaRegistry.bytesMax
         let full = NodeProblem(
             .limitReached, "the schema registry uses \(bytes) of its \(limit) bytes, and rejects new schemas when it is full",
             remedy: "delete schemas permanently, or raise limits.schema-registry.bytes-max")

@@ -30,7 +30,10 @@ final class RegistryWriter {
     private var isWriting = false
 
     init(_ context: CoreContext, gate: RegistryGate, follower: RegistryFollower) {
-        (self.context, self.gate, self.follower, log) = (context, gate, follower, RegistryLog(context))
+        self.context = context
+        self.gate = gate
+        self.follower = follower
+        log = RegistryLog(context)
     }
 
     private var runtime: CoreRuntime { context.gateway.runtime }
@@ -43,9 +46,11 @@ final class RegistryWriter {
     /// With no write waiting, it commits only the leader's marker.
     func writeBatch() {
         guard !isWriting else { return }
-        let (now, waiting) = (runtime.now, queue)
+        let now = runtime.now
+        let waiting = queue
         let writes = waiting.filter { $0.deadline > now }
-        (queue, isWriting) = ([], true)
+        queue = []
+        isWriting = true
         for write in waiting where write.deadline <= now {
             write.respond(RegistryResponse(.timeout, "Too many writes are waiting for the registry's leader. Nothing was changed: retry"))
         }
@@ -58,7 +63,8 @@ final class RegistryWriter {
     }
 
     private func decide(_ writes: [Write], for group: RaftGroupID, in epoch: Int32) {
-        let (image, parser) = (gate.image, gate.parser)
+        let image = gate.image
+        let parser = gate.parser
         let isRestored = image.marker == nil && log.isClusterRestored
         let level = context.gateway.metadata.featureLevel
         runtime.runOnLane(log.lane) { environment in

@@ -15,8 +15,10 @@ struct MovedPartitionFiles {
         if let due, now < due { return due }
         due = now + LogRetention.roundInterval
         guard context.hasCaughtUp else { return due }
-        let (image, replication) = (context.gateway.metadata, context.replication)
-        let (kept, existing) = (Set(image.groupsKept(by: context.nodeID)), Set(image.topics.values.flatMap { $0.partitions.map(\.group) }))
+        let image = context.gateway.metadata
+        let replication = context.replication
+        let kept = Set(image.groupsKept(by: context.nodeID))
+        let existing = Set(image.topics.values.flatMap { $0.partitions.map(\.group) })
         var undecided: [RaftGroupID] = []
         for group in suspects where existing.contains(group) && replication.replica(group) == nil && !replication.leaving.contains(group) {
             // Another node must lead the partition, so that the only copy is never removed.

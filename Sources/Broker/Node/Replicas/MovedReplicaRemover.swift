@@ -24,7 +24,8 @@ final class MovedReplicaRemover {
         var suspects: [MemberReport] = []
         let surplus = surplus(keeping: image.groupsKept(by: id))
         for group in surplus {
-            let (isDispensable, isIgnored) = (context.replication.isDispensable(group), context.replication.isIgnoredByLeader(group))
+            let isDispensable = context.replication.isDispensable(group)
+            let isIgnored = context.replication.isIgnoredByLeader(group)
             guard isDispensable || isIgnored || isAheadOfLeader(group), let replica = context.replication.memberReport(of: group) else {
                 continue
             }

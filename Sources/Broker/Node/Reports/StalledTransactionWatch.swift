@@ -44,7 +44,8 @@ final class StalledTransactionWatch {
 
     func finishRound() {
         inspectShards()
-        let (now, before) = (context.environment.clock.now, waits)
+        let now = context.environment.clock.now
+        let before = waits
         let settings = context.configuration.brokerSettings(in: context.gateway.metadata)
         let longest = Duration.milliseconds(settings[BrokerConfigs.transactionMaxTimeoutMilliseconds])
         waits = [:]

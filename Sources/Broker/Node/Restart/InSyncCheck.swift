@@ -46,7 +46,8 @@ package final class InSyncCheck: Sendable {
 
     /// Why no other node should stop now; nil if one may. Until the node has caught up, a call also polls the leaders for the next call.
     package func obstacle() -> String? {
-        let (image, now) = (node.gateway.metadata.current, node.environment.clock.now)
+        let image = node.gateway.metadata.current
+        let now = node.environment.clock.now
         guard image.nodes.count > 1 || node.founders.count > 1 else { return nil }
         let assignments = assignments(in: image)
         let presence = node.nodes.presence(seenBy: node.configuration.id)
@@ -95,7 +96,8 @@ package final class InSyncCheck: Sendable {
         let nodes = Set(slice.compactMap(\.leader)).union([own])
         let earlier: [@Sendable () -> Void]? = state.withLock { state in
             if let last = state.polledAt, now - last < (state.awaited.isEmpty ? Self.interval : Self.pollTimeMax) { return nil }
-            (state.polledAt, state.awaited) = (now, nodes)
+            state.polledAt = now
+            state.awaited = nodes
             return exchange(&state.cancellations, with: [])
         }
         guard let earlier else { return }

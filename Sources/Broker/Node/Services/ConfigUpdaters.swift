@@ -61,7 +61,8 @@ extension PartitionSettings {
                 PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
             },
             place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
-        (publishingFormat, publishingReset) = (settings.publishingFormat, settings.publishingReset)
+        publishingFormat = settings.publishingFormat
+        publishingReset = settings.publishingReset
         published?.mapsOffsets = TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs)
         if let mirror = image.mirrors[topic.id] { (isLinked, copyEpochMin) = (true, mirror.epochMin) }
         if let mirror = image.mirrors[topic.id], mirror.phase.followsSource || mirror.phase.isPromoted {

@@ -43,7 +43,8 @@ final class CoordinatorHost: CoreService {
             }
         }
         if delta.brokersConfigured {
-            let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
+            let groupSettings = groupSettings(image)
+            let transactionSettings = transactionSettings(image)
             for shard in gateway.coordinators.all { shard.logic.settings = groupSettings }
             for shard in gateway.transactions.all { shard.logic.settings = transactionSettings }
         }
@@ -59,7 +60,8 @@ final class CoordinatorHost: CoreService {
     /// Opens the shards that belong on this core and are not open yet.
     /// - Parameter former: the previous replicas of shards that have just moved, by the first Raft group of their placement.
     func openShards(of image: MetadataImage, after former: [RaftGroupID: [NodeID]] = [:]) throws(StartError) {
-        let (groupSettings, transactionSettings) = (groupSettings(image), transactionSettings(image))
+        let groupSettings = groupSettings(image)
+        let transactionSettings = transactionSettings(image)
         for placement in image.coordinators {
             let founders = placement.founders.isEmpty ? node.founders : placement.founders
             let hasLeft = image.coordinatorsLeft[placement.first]?.contains(node.configuration.id) ?? false

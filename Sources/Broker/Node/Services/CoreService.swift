@@ -57,7 +57,8 @@ struct CoreContext {
 
     /// Creates the parts of a core, with no Raft groups and no connections.
     init(_ index: Int, of node: Node) {
-        (self.node, self.index) = (node, index)
+        self.node = node
+        self.index = index
         engine = EmbeddedEngine(archiver: PartitionArchiver.self)
         replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],

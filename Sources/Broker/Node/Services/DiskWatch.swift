@@ -25,7 +25,8 @@ final class DiskWatch: CoreService {
     private var problem: NodeProblem?
 
     init(_ context: CoreContext, node: Node) {
-        (self.node, replication) = (node, context.replication)
+        self.node = node
+        replication = context.replication
         detector = SlowDiskDetector(node.configuration.limits.disk)
         files = FileShortageWatch(context)
     }

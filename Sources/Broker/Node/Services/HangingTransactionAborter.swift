@@ -98,7 +98,8 @@ final class HangingTransactionAborter {
 
     /// Does nothing if the transaction has ended since it was found, as most have.
     private func abort(_ found: Found, in place: Place, isFenced: Bool) {
-        let (participant, producer) = (place.participant, place.producerID)
+        let participant = place.participant
+        let producer = place.producerID
         switch found {
         case .records(let epoch, _, let offsets):
             stalls.noteHanging(in: participant, firstOffset: offsets.lowerBound)

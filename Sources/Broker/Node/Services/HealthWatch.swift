@@ -24,7 +24,8 @@ final class HealthWatch: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         guard now >= next else { return next + Self.idleMax }
-        let (replication, gateway) = (context.replication, context.gateway)
+        let replication = context.replication
+        let gateway = context.gateway
         next = now + Self.interval
         let groupsMax = context.limits.groups.groupsMax
         let findings = CoreHealth.Findings(

@@ -51,7 +51,8 @@ final class JournalEraser: CoreService {
     init(_ node: Node, at now: Instant) {
         self.node = node
         times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
-        (next, lookedAt) = (now + times.interval, now)
+        next = now + times.interval
+        lookedAt = now
         // The age of what a previous process wrote is unknown, so the first check begins a round.
         if node.journal.erasure.hasRecords { recordsSince = now + (.zero - times.delay) }
     }
@@ -68,7 +69,8 @@ final class JournalEraser: CoreService {
             requested = Set(groups)
             release(groups)
         } else if let since = recordsSince, now - since >= times.delay {
-            (round, recordsSince) = ((status.rounds, now, since + times.limit), nil)
+            round = (status.rounds, now, since + times.limit)
+            recordsSince = nil
             node.journal.beginErasure()
         } else if !status.moved.isEmpty {
             for inbox in node.replicationInboxes { inbox.post { $0.checkpoint(status.moved) } }

@@ -76,7 +76,8 @@ final class LeftoverCleaner: CoreService {
 
     /// Moves away the partitions that the metadata has forgotten in a loss of history. New topics get their Raft group ids.
     func setAsidePartitions(from next: RaftGroupID) {
-        let (disk, target) = (context.environment.disk, "forgotten/\(context.environment.clock.wallTime.milliseconds)")
+        let disk = context.environment.disk
+        let target = "forgotten/\(context.environment.clock.wallTime.milliseconds)"
         for group in Set(unopened.ids + groupsOnDisk()).sorted()
         where group.isPartition && group >= next && context.owns(group) && context.replication.replica(group) == nil {
             _ = unopened.take(group)

@@ -54,7 +54,8 @@ final class LogCompactor: CoreService {
         }
         guard let partition = mostUrgent(by: { $0.compactor.urgency(at: wall) }) else { return }
         state = .compacting
-        let (compactor, group) = (partition.compactor, partition.group)
+        let compactor = partition.compactor
+        let group = partition.group
         compactor.compact(at: wall, budget) { [weak self] in
             guard let self else { return }
             // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.

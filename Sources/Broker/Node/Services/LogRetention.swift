@@ -47,14 +47,16 @@ final class LogRetention: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        let (isRound, isRetention) = (now >= nextRound, now >= nextRetention)
+        let isRound = now >= nextRound
+        let isRetention = now >= nextRetention
         if pass == nil, isRound || isRetention {
             if isRound { nextRound = now + Self.roundInterval * roundStretch }
             if isRetention { nextRetention = now + retentionInterval }
             pass = Pass(isRound: isRound, isRetention: isRetention, slices: SlicedPass(context, at: now))
         }
         if var current = pass {
-            let (isRound, isRetention) = (current.isRound, current.isRetention)
+            let isRound = current.isRound
+            let isRetention = current.isRetention
             let hasEnded = current.slices.step(at: now) { visit($0, isRound: isRound, isRetention: isRetention) }
             if hasEnded { endPass() } else { pass = current }
         }

@@ -38,7 +38,8 @@ final class NodeRegistration: CoreService {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         let value = image.brokerConfigs[context.nodeID]?[BrokerConfigs.advertisedListeners.name]
         guard value != advertised else { return }
-        (advertised, hasNewAddresses) = (value, true)
+        advertised = value
+        hasNewAddresses = true
         context.wake()
     }
 

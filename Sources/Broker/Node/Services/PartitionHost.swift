@@ -98,7 +98,8 @@ final class PartitionHost: CoreService {
     /// - Returns: whether there are any.
     func openMissing(of image: MetadataImage) -> Bool {
         var missing: [(record: PartitionRecord, topic: String)] = []
-        let (own, replication) = (context.nodeID, context.replication)
+        let own = context.nodeID
+        let replication = context.replication
         for topic in image.topics.values {
             for partition in topic.partitions
             where context.owns(partition.group) && replication.replica(partition.group) == nil && partition.replicas.contains(own) {

@@ -33,7 +33,8 @@ final class PeerHeartbeats: CoreService {
         }
         // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
         if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
-        (lastSent, didBeat) = (now, true)
+        lastSent = now
+        didBeat = true
         for peer in peers { node.peers.send(PeerFrame(), to: peer) }
         let silence = Self.silenceMax * max(1, context.gateway.metadata.partitionCount / Self.partitionsPerSilence)
         for silent in node.nodes.loseSilent(since: now + (.zero - silence)) { node.lost(silent) }

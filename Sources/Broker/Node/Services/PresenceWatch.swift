@@ -45,7 +45,8 @@ final class PresenceWatch: CoreService {
     private func noteAbsentNodes(_ presence: Presence, at now: Instant) {
         let silent = nodes.silent().filter(leaders.isReplaced)
         let absent = absences.look(for: context.gateway.metadata.nodes.keys, presence, silent: silent, at: now)
-        let (wereAbsent, wereLongAbsent) = (nodes.absent, nodes.longAbsent)
+        let wereAbsent = nodes.absent
+        let wereLongAbsent = nodes.longAbsent
         nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
         // A consumer may send its first refresh over a connection that has never fetched, where the node is listed for longer.
         let newlyAbsent = absent.subtracting(wereAbsent).union(nodes.longAbsent.subtracting(wereLongAbsent))

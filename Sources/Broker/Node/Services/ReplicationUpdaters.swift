@@ -26,7 +26,8 @@ final class ThrottleUpdater: CoreService {
     private let throttled: (sent: ByteDebt, fetched: ByteDebt)
 
     init(_ context: CoreContext, throttled: (sent: ByteDebt, fetched: ByteDebt)) {
-        (self.context, self.throttled) = (context, throttled)
+        self.context = context
+        self.throttled = throttled
         apply(context.imageAtStart ?? MetadataImage())
     }
 
@@ -54,7 +55,8 @@ final class ThrottleUpdater: CoreService {
 
     /// The partitions that a list of `PARTITION:NODE` or `*` names for this node, and for any node.
     private func groups(listedIn key: TopicKey<[String]>, _ image: MetadataImage) -> (here: Set<RaftGroupID>, anywhere: Set<RaftGroupID>) {
-        var (here, anywhere): (Set<RaftGroupID>, Set<RaftGroupID>) = ([], [])
+        var here: Set<RaftGroupID> = []
+        var anywhere: Set<RaftGroupID> = []
         for topic in image.topics.values {
             for replica in key.value(in: topic.configs) {
                 if replica == "*" { here.formUnion(topic.partitions.map(\.group)) }

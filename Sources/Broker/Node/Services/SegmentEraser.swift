@@ -37,9 +37,11 @@ final class SegmentEraser: CoreService {
 
     init(_ context: CoreContext, at now: Instant) {
         self.context = context
-        (replication, engine) = (context.replication, context.engine)
+        replication = context.replication
+        engine = context.engine
         times = ErasureTimes(limit: context.limits.disk.erasureMax)
-        (next, lookedAt) = (now + times.interval, now)
+        next = now + times.interval
+        lookedAt = now
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -102,7 +104,8 @@ final class SegmentEraser: CoreService {
         isRewriting = false
         switch result {
         case .success(let prefix):
-            (erased[group], waiting[group]) = (prefix, nil)
+            erased[group] = prefix
+            waiting[group] = nil
             if engine.partition(group)?.hasFilesToRemove == true { replication.checkpoint([group], always: true) }
         case .failure(let error):
             guard reported.insert(group).inserted else { break }

@@ -61,7 +61,8 @@ final class TopicPublisher: CoreService {
     }
 
     private func updatePosition(of partition: Partition) {
-        let (group, publishing) = (partition.group, partition.publishing)
+        let group = partition.group
+        let publishing = partition.publishing
         if let stream = streams[group], stream.target.partitionCount != partition.target?.partitionCount {
             // Partition 0 may be about to replace the target's partitions. The streams of all nodes must end before that.
             ledSince[group] = nil
@@ -82,7 +83,8 @@ final class TopicPublisher: CoreService {
     private func reportSkipped() {
         let affected = partitions.filter { $0.publishing.isActive && ($0.publishing.position?.skipped ?? 0) > 0 }
         let problem = affected.first.map { first in
-            let (topic, others) = (first.settings.topicName, affected.count == 1 ? "" : ", as were records of \(affected.count - 1) more")
+            let topic = first.settings.topicName
+            let others = affected.count == 1 ? "" : ", as were records of \(affected.count - 1) more"
             return NodeProblem(
                 .publishingSkipped,
                 "up to \(first.publishing.position?.skipped ?? 0) records of \(first.name) were deleted before SeaweedMQ had stored them"
@@ -163,7 +165,8 @@ final class TopicPublisher: CoreService {
                 published.generation = position?.generation
                 published.columns = format.rows?.columns
                 published.hasNewColumns = format.layout != position?.layout
-                let (inbox, number) = (context.inbox, stream.number)
+                let inbox = context.inbox
+                let number = stream.number
                 stream.format = format
                 stream.stream = publisher.open(published) { event in inbox.post { $0.publisher.handle(event, of: group, number) } }
             }
@@ -177,7 +180,8 @@ final class TopicPublisher: CoreService {
         case .success(let read): outcome = read
         case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
         }
-        let (limit, rows) = (context.limits.recordLog.searchBytesMax, streams[group]?.format?.rows)
+        let limit = context.limits.recordLog.searchBytesMax
+        let rows = streams[group]?.format?.rows
         context.gateway.runtime.runOnLane { _ in
             Result { try CommittedRecords(outcome, from: offset, limit: limit, rows: rows) }.mapError { PublishingFailure(cause: "\($0)") }
         } done: { [weak self] records in
@@ -264,7 +268,9 @@ private final class PublishedStream {
     var isDraining = false
 
     init(number: Int, target: PublishedPartition, formerGeneration: Int64?) {
-        (self.number, self.target, self.formerGeneration) = (number, target, formerGeneration)
+        self.number = number
+        self.target = target
+        self.formerGeneration = formerGeneration
     }
 }
 

@@ -13,7 +13,9 @@ final class PartitionRestorer {
     /// Scans the next objects. After the last ones, it proposes that the partition begins with what it has found.
     /// - Parameter done: gets the error, if any. Call this again for as long as the partition is to be restored.
     func run(from store: any ObjectStore, epoch: Int32, done: @escaping (StorageError?) -> Void) {
-        let (place, rules, before) = (partition.settings.place, rules, scan.take())
+        let place = partition.settings.place
+        let rules = rules
+        let before = scan.take()
         partition.replica.runOnWorker(on: partition.environment.retrievalLane) { () -> (RestoreScan?, StorageError?) in
             var scan = before
             do {
@@ -34,7 +36,8 @@ final class PartitionRestorer {
     }
 
     private var rules: RestoreScan.Rules {
-        let (settings, index) = (partition.settings.archive ?? ArchiveSettings(), Int(partition.settings.place.partition))
+        let settings = partition.settings.archive ?? ArchiveSettings()
+        let index = Int(partition.settings.place.partition)
         return RestoreScan.Rules(
             recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
             ownerEpoch: settings.restoredOwnerEpoch,

@@ -45,7 +45,9 @@ struct RestoreScan: Sendable {
         } else if let needed = rules.recoveryEnd, source.endOffset < needed {
             throw StorageError.corrupt("\(place.prefix) ends at offset \(source.endOffset), but the recovery point is at \(needed)")
         }
-        (self.source, self.rules, rest) = (source, rules, source.objects[...])
+        self.source = source
+        self.rules = rules
+        rest = source.objects[...]
         builder = RestoredPartitionBuilder(startOffset: source.startOffset, abortedMax: rules.abortedMax)
     }
 

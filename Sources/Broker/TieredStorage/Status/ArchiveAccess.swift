@@ -12,7 +12,9 @@ package struct ArchiveAccess: Sendable {
 
     package init(_ store: OwnedArchive, obstacle: String?) {
         let scope = store.scope
-        (self.store, self.scope, self.obstacle) = (store, scope, obstacle)
+        self.store = store
+        self.scope = scope
+        self.obstacle = obstacle
         isBarred = scope == nil && store.standing.isBarred
     }
 }

@@ -57,7 +57,8 @@ package final class ArchiveCompactor {
     }
 
     private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
-        let (youngest, archive) = (compaction.youngest(at: now), partition.archive)
+        let youngest = compaction.youngest(at: now)
+        let archive = partition.archive
         let limit = min(stableOffset, recoveryLimit)
         return archive.segments.prefix { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.arrivalTime(below: segment.endOffset) ?? -1
@@ -78,7 +79,9 @@ package final class ArchiveCompactor {
     /// Abandons a running compaction, and forgets all progress.
     func cancel() {
         if isRunning { end() }
-        (backoff, stableOffset, pending) = (StoreBackoff(), 0, (0, 0))
+        backoff = StoreBackoff()
+        stableOffset = 0
+        pending = (0, 0)
     }
 
     /// The next step of a running compaction, unless it has to pause.
@@ -90,7 +93,8 @@ package final class ArchiveCompactor {
     /// Runs the next step of the compaction on a worker thread, and logs its result.
     func runStep(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
         guard let cleaning else { return done() }
-        let (topic, logStart) = (partition.settings.archive?.topic ?? ArchivedTopic(), partition.logStart)
+        let topic = partition.settings.archive?.topic ?? ArchivedTopic()
+        let logStart = partition.logStart
         partition.replica.runOnWorker(on: partition.environment.archivingLane) {
             Result { try cleaning.step(in: store, topic, logStart: logStart, generation: generation) }.mapError(
                 StorageError.init(ofArchive:))
@@ -122,7 +126,8 @@ package final class ArchiveCompactor {
     }
 
     private func noteFailure(_ error: StorageError) {
-        let (why, environment) = ("cannot compact the archived segments: \(error.cause)", partition.environment)
+        let why = "cannot compact the archived segments: \(error.cause)"
+        let environment = partition.environment
         if backoff.trouble != why { environment.log(.warning, "Raft group \(partition.group): \(why)") }
         backoff.failed(why, at: environment.clock.now)
         if case .archiveUnavailable = error, !backoff.isAtLongest { return }

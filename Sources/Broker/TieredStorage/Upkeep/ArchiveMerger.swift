@@ -26,7 +26,9 @@ final class ArchiveMerger {
         func firstRun(in segments: ArraySlice<ArchivedSegment>) -> ArraySlice<ArchivedSegment>? {
             let least = max(2, countMin)
             for first in segments.indices.dropLast(least - 1) {
-                var (bytes, oldest, newest) = (Int64(0), Int64.max, Int64.min)
+                var bytes = Int64(0)
+                var oldest = Int64.max
+                var newest = Int64.min
                 let base = segments[first].baseOffset
                 let run = segments[first...].prefix(least * Self.countFactor).prefix { segment in
                     bytes += segment.size
@@ -52,7 +54,8 @@ final class ArchiveMerger {
     init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
 
     private var rules: Rules {
-        let (settings, limits) = (partition.settings, partition.limits.archive)
+        let settings = partition.settings
+        let limits = partition.limits.archive
         // A merge may delay retention by a tenth of its limit.
         return Rules(
             countMin: limits.mergeObjectsMin, bytesMax: min(Int64(limits.objectBytesMax), (settings.retentionBytes ?? .max) / 10),
@@ -82,7 +85,8 @@ final class ArchiveMerger {
         guard let sources = nextRun.map({ Array($0) }), let base = sources.first?.baseOffset, let end = sources.last?.endOffset else {
             return done()
         }
-        let (place, topic) = (partition.settings.place, partition.settings.archive?.topic ?? ArchivedTopic())
+        let place = partition.settings.place
+        let topic = partition.settings.archive?.topic ?? ArchivedTopic()
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<ArchivedSegment?, StorageError> in
             do {
                 return .success(try Self.merge(sources, of: place, topic, epoch: epoch, generation: generation, in: store))

@@ -41,7 +41,9 @@ final class ArchiveTidier {
     private(set) var backoff = StoreBackoff()
 
     init(_ partition: ArchiveSource, ledger: ObjectLedger, manifest: ManifestUpdater) {
-        (self.partition, self.ledger, self.manifest) = (partition, ledger, manifest)
+        self.partition = partition
+        self.ledger = ledger
+        self.manifest = manifest
     }
 
     /// The topic has disabled tiered storage, and its objects have left the replicated list.
@@ -66,7 +68,8 @@ final class ArchiveTidier {
     func reenterIfEnabled() -> Bool {
         guard ledger.hasLeftArchive, partition.settings.archive != nil else { return true }
         guard !isRunning else { return false }
-        (obsolete, replaced) = ([], ReplacedObjects())
+        obsolete = []
+        replaced = ReplacedObjects()
         ledger.reenterArchive()
         manifest.forget()
         return true
@@ -78,14 +81,14 @@ final class ArchiveTidier {
         let place = partition.settings.place
         var names = release(ledger.takeObsolete()).map { place.name(of: $0) }
         if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
-            let (writer, used) = (
-                PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1), written.outcome.files
-            )
+            let writer = PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1)
+            let used = written.outcome.files
             let unused = manifestFiles.filter {
                 !used.contains($0) && writer.isOutdated($0, forLeader: epoch, keepsEarlierOwners: keepsInherited)
             }
             if !unused.isEmpty { ledger.noteObsoleteManifestFiles() }
-            (names, manifestFiles) = (names + unused, [])
+            names = names + unused
+            manifestFiles = []
         }
         obsolete += (names + manifest.takeReplacedPages()).map { Obsolete(name: $0, removal: ledger.removals) }
         // A deposed leader's upload can arrive after the listing, so list again now and then while the partition is in use.
@@ -99,10 +102,13 @@ final class ArchiveTidier {
         if written.scope != scope {
             guard !isRunning else { return false }
             if scope != nil {
-                (obsolete, replaced, manifestFiles) = ([], ReplacedObjects(), [])
+                obsolete = []
+                replaced = ReplacedObjects()
+                manifestFiles = []
                 ledger.requestListing()
             }
-            (scope, backoff) = (written.scope, StoreBackoff())
+            scope = written.scope
+            backoff = StoreBackoff()
         }
         let left = written.outcome.ages.inheritanceLeft(
             of: partition.limits.archive.keepInherited, at: partition.environment.clock.wallTime)
@@ -116,7 +122,9 @@ final class ArchiveTidier {
     /// - Returns: those of them, and of the earlier ones, that need not be kept any longer.
     private func release(_ objects: [ArchivedName]) -> [ArchivedName] {
         guard let outcome = manifest.written?.outcome else { return objects }
-        let (now, archive, logStart) = (partition.environment.clock.now, partition.archive, hasLeft ? .max : partition.logStart)
+        let now = partition.environment.clock.now
+        let archive = partition.archive
+        let logStart = hasLeft ? .max : partition.logStart
         var released: [ArchivedName] = []
         for object in objects where !keepsInherited || object.epoch > outcome.ages.inheritedEpoch {
             let isAged = archive.segment(holding: object.baseOffset).map { $0.epoch < outcome.agedEpoch } ?? false
@@ -184,7 +192,9 @@ final class ArchiveTidier {
     }
 
     private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void) {
-        let (place, archive, hasManifest) = (partition.settings.place, partition.archive, manifest.written != nil)
+        let place = partition.settings.place
+        let archive = partition.archive
+        let hasManifest = manifest.written != nil
         ledger.beginListing()
         listedAt = partition.environment.clock.now
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
@@ -227,7 +237,8 @@ final class ArchiveTidier {
     private func removeEverything(
         from store: any ObjectStore, _ fence: RemovalFence, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void
     ) {
-        let (place, files) = (partition.settings.place, (manifest.written?.outcome.files ?? []).sorted())
+        let place = partition.settings.place
+        let files = (manifest.written?.outcome.files ?? []).sorted()
         ledger.leaveArchive()
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> ObjectStoreError? in
             do throws(ObjectStoreError) {

@@ -30,7 +30,9 @@ final class ArchiveRefiller {
     private(set) var backoff = StoreBackoff()
 
     init(_ partition: ArchiveSource, ledger: ObjectLedger, audit: ObjectAudit) {
-        (self.partition, self.ledger, self.audit) = (partition, ledger, audit)
+        self.partition = partition
+        self.ledger = ledger
+        self.audit = audit
     }
 
     var isIdle: Bool { gaps.isEmpty }
@@ -117,7 +119,8 @@ final class ArchiveRefiller {
         _ absent: ArchivedSegment, from: Int64, to store: any ObjectStore, _ epoch: Int32, _ generation: UInt32,
         _ done: @escaping () -> Void
     ) {
-        let (place, topic) = (partition.settings.place, partition.settings.archive?.topic ?? ArchivedTopic())
+        let place = partition.settings.place
+        let topic = partition.settings.archive?.topic ?? ArchivedTopic()
         // The archive may have been compacted further than the local log.
         let spare = partition.settings.compaction == nil && absent.generation == 0 ? 0 : partition.limits.archive.objectBytesMax
         let copy = partition.log.copy(from: from, bytesMax: Int(absent.size) + spare)

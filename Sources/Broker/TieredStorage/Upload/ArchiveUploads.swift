@@ -37,7 +37,9 @@ final class ArchiveUploads {
     private(set) var backoff = StoreBackoff()
 
     init(_ partition: ArchiveSource, ledger: ObjectLedger, generations: ObjectGenerations) {
-        (self.partition, self.ledger, self.generations) = (partition, ledger, generations)
+        self.partition = partition
+        self.ledger = ledger
+        self.generations = generations
     }
 
     var isIdle: Bool { running.isEmpty }
@@ -58,7 +60,8 @@ final class ArchiveUploads {
             return nil
         }
         guard now >= backoff.pausedUntil, mayStartAnother, partition.log.endOffset > nextOffset else { return nil }
-        let (waiting, objectBytes) = (partition.log.byteCount(from: nextOffset), Int64(partition.limits.archive.objectBytesMax))
+        let waiting = partition.log.byteCount(from: nextOffset)
+        let objectBytes = Int64(partition.limits.archive.objectBytesMax)
         let isOverdue = isOverdue(at: now)
         guard isOverdue || waiting >= objectBytes else { return nil }
         // A small partition that has waited too long goes before a large backlog, and the longest wait goes first.
@@ -89,9 +92,9 @@ final class ArchiveUploads {
         progress: @escaping () -> Void, done: @escaping () -> Void
     ) {
         let settings = partition.settings
-        let (place, topic, isCompacted) = (
-            settings.place, settings.archive?.topic ?? ArchivedTopic(), settings.compaction != nil || avoidsNames
-        )
+        let place = settings.place
+        let topic = settings.archive?.topic ?? ArchivedTopic()
+        let isCompacted = settings.compaction != nil || avoidsNames
         let copy = partition.log.copy(from: nextOffset, bytesMax: partition.limits.archive.objectBytesMax)
         let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? generations.next() : nil
         let upload = Upload(copy, done: done)

@@ -60,7 +60,9 @@ final class ManifestUpdater {
     private static let lateWriteMax: Duration = .seconds(60)
 
     init(_ partition: ArchiveSource, ledger: ObjectLedger, refiller: ArchiveRefiller) {
-        (self.partition, self.ledger, self.refiller) = (partition, ledger, refiller)
+        self.partition = partition
+        self.ledger = ledger
+        self.refiller = refiller
     }
 
     private var extent: Extent {
@@ -97,7 +99,11 @@ final class ManifestUpdater {
 
     /// The manifest has been deleted, or is about to be.
     func forget() {
-        (written, isUncertain, backoff, nextPageCheck, replacedPages) = (nil, true, StoreBackoff(), .origin, [])
+        written = nil
+        isUncertain = true
+        backoff = StoreBackoff()
+        nextPageCheck = .origin
+        replacedPages = []
         refiller.forget()
     }
 
@@ -120,10 +126,12 @@ final class ManifestUpdater {
 
     func write(epoch: Int32, done: @escaping () -> Void) {
         guard let (store, scope) = target else { return done() }
-        let (now, extent) = (partition.environment.clock.now, extent)
+        let now = partition.environment.clock.now
+        let extent = extent
         let checksPages = now >= nextPageCheck
         let job = makeJob(store, scope, epoch: epoch, checksPages: checksPages)
-        (isRunning, lastStart) = (true, now)
+        isRunning = true
+        lastStart = now
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> JobResult in
             do {
                 guard try store.confirm() == scope.ownerEpoch else { throw ObjectStoreError.notOwner("the archive has changed its owner") }
@@ -150,7 +158,9 @@ final class ManifestUpdater {
     private func makeJob(
         _ store: OwnedArchive, _ scope: OwnedArchive.Scope, epoch: Int32, checksPages: Bool
     ) -> @Sendable () throws -> JobResult {
-        let (settings, limits, fences) = (partition.settings, partition.limits.archive, extent.removals > 0)
+        let settings = partition.settings
+        let limits = partition.limits.archive
+        let fences = extent.removals > 0
         let manifest = PartitionManifest(
             startOffset: partition.logStart, segments: partition.archive.segments, leaderEpoch: epoch,
             writtenAt: partition.environment.clock.wallTime)
@@ -163,9 +173,12 @@ final class ManifestUpdater {
         if !isUncertain, !checksPages, let change = written?.outcome.change(to: manifest, rewritten: rewritten) {
             return { try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced }
         }
-        let (logEnd, hasSurveyed, place, isCompacted) =
-            (partition.highWatermark, refiller.hasSurveyed, settings.place, settings.compaction != nil)
-        let (epochs, copyEpochMin) = (partition.log.epochs, settings.copyEpochMin)
+        let logEnd = partition.highWatermark
+        let hasSurveyed = refiller.hasSurveyed
+        let place = settings.place
+        let isCompacted = settings.compaction != nil
+        let epochs = partition.log.epochs
+        let copyEpochMin = settings.copyEpochMin
         return {
             let stored = try writer.read(from: store)
             if !stored.isWritten(beforeEpoch: copyEpochMin),
@@ -184,14 +197,16 @@ final class ManifestUpdater {
     }
 
     private func note(_ result: Written, hasCheckedPages: Bool) {
-        let (now, interval) = (partition.environment.clock.now, partition.limits.archive.auditInterval)
+        let now = partition.environment.clock.now
+        let interval = partition.limits.archive.auditInterval
         // A failed attempt may have left pages.
         if backoff.trouble != nil { ledger.requestListing() }
         backoff.succeeded()
         if hasCheckedPages { nextPageCheck = now + interval }
         let precedesDeletions = result.extent.removals != written?.extent.removals ?? 0 || !result.outcome.replaced.isEmpty
         if precedesDeletions || now >= nextCheck { nextCheck = now + (precedesDeletions ? Self.lateWriteMax : interval) }
-        (written, isUncertain) = (result, false)
+        written = result
+        isUncertain = false
         replacedPages += result.outcome.replaced
     }
 

@@ -56,7 +56,9 @@ package struct CommitBench: Sendable {
         let meter = try UseMeter(server: options.serverPID)
         var results: [EventLoopFuture<CommitResult>] = []
         for (index, (loop, pipe)) in pipes.enumerated() where shares[index] > 0 {
-            let (options, name, share) = (options, groups[index], shares[index])
+            let options = options
+            let name = groups[index]
+            let share = shares[index]
             let result: EventLoopFuture<CommitResult> = loop.startWorker { done in
                 try CommitWorker(options, group: name, share: share, pipe: pipe.value, loop: loop, done: done).start()
             }

@@ -151,7 +151,9 @@ package struct GroupsBench: Sendable {
         let pipes = try await PipeConnector.connect(to: addresses, on: group, options: options.client)
         var results: [EventLoopFuture<Void>] = []
         for (address, (loop, pipe)) in zip(addresses, pipes) {
-            let (groups, topic, perGroup) = (byAddress[address] ?? [], options.topic, options.offsetsPerGroup)
+            let groups = byAddress[address] ?? []
+            let topic = options.topic
+            let perGroup = options.offsetsPerGroup
             let result: EventLoopFuture<Void> = loop.startWorker { done in
                 try OffsetFiller(groups: groups, topic: topic, perGroup: perGroup, pipe: pipe.value, loop: loop, done: done).pump()
             }

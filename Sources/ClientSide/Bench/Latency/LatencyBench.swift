@@ -63,9 +63,14 @@ package struct LatencyBench: Sendable {
         guard (0...86_400).contains(options.warmUpSeconds) else { throw .invalid("--warm-up must be between 0 and 86400") }
         guard (0...10_000).contains(options.lingerMs) else { throw .invalid("--linger must be between 0 and 10000") }
         var produce = ProduceOptions()
-        (produce.topic, produce.partitions, produce.client) = (options.topic, options.partitions, options.client)
-        (produce.rate, produce.recordBytes, produce.linger) = (options.rate, options.recordBytes, .milliseconds(options.lingerMs))
-        (produce.records, produce.depth) = (Int((options.rate * (options.warmUpSeconds + options.seconds)).rounded(.up)), Self.depth)
+        produce.topic = options.topic
+        produce.partitions = options.partitions
+        produce.client = options.client
+        produce.rate = options.rate
+        produce.recordBytes = options.recordBytes
+        produce.linger = .milliseconds(options.lingerMs)
+        produce.records = Int((options.rate * (options.warmUpSeconds + options.seconds)).rounded(.up))
+        produce.depth = Self.depth
         try produce.validate()
         return produce
     }
@@ -107,7 +112,8 @@ package struct LatencyBench: Sendable {
         func now() -> Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }
         var times = DeliveryTimes(rate: options.rate, measuredFrom: now() + Int64(options.warmUpSeconds * 1e9))
         let reader = TailReader(topic: options.topic, offsets: ends, links: links()) { times.noteRead(upTo: $1, in: $0, at: now()) }
-        let (produced, done) = (loop.makePromise(of: ProduceResult.self), loop.makePromise(of: Outcome.self))
+        let produced = loop.makePromise(of: ProduceResult.self)
+        let done = loop.makePromise(of: Outcome.self)
         let producer = ProduceWorker(
             produce, share: produce.records, rate: options.rate, partitions: ends.keys.sorted(), links: links(), factory: factory,
             producer: nil, transactions: nil, probe: nil, done: produced)

@@ -26,7 +26,10 @@ final class TailReader {
     private(set) var firstError: String?
 
     init(topic: String, offsets: [Int32: Int64], links: Links, read: @escaping (_ partition: Int32, _ end: Int64) -> Void) {
-        (self.topic, self.offsets, self.links, self.read) = (topic, offsets, links, read)
+        self.topic = topic
+        self.offsets = offsets
+        self.links = links
+        self.read = read
         links.changed = { [weak self] in self?.follow() }
     }
 
@@ -41,7 +44,8 @@ final class TailReader {
     }
 
     func stop() {
-        (sessions, offsets) = ([:], [:])
+        sessions = [:]
+        offsets = [:]
         links.stop()
     }
 
@@ -49,13 +53,19 @@ final class TailReader {
         guard let session = sessions[leader], !session.isBusy, let pipe = links.pipe(for: session.partitions[0]) else { return }
         guard let version = pipe.versions?.highest(FetchRequest.self) else { return restart(leader, "the server does not support Fetch") }
         var request = FetchRequest()
-        (request.maxWaitMs, request.minBytes, request.maxBytes) = (500, 1, 50 << 20)
-        (request.sessionId, request.sessionEpoch) = (session.id, session.epoch)
+        request.maxWaitMs = 500
+        request.minBytes = 1
+        request.maxBytes = 50 << 20
+        request.sessionId = session.id
+        request.sessionEpoch = session.epoch
         var wanted = FetchRequest.FetchTopic()
-        (wanted.topic, wanted.topicId) = (topic, links.topicID)
+        wanted.topic = topic
+        wanted.topicId = links.topicID
         wanted.partitions = session.changed.map { index in
             var partition = FetchRequest.FetchPartition()
-            (partition.partition, partition.fetchOffset, partition.partitionMaxBytes) = (index, offsets[index] ?? 0, 1 << 20)
+            partition.partition = index
+            partition.fetchOffset = offsets[index] ?? 0
+            partition.partitionMaxBytes = 1 << 20
             return partition
         }
         request.topics = session.changed.isEmpty ? [] : [wanted]
@@ -90,7 +100,8 @@ final class TailReader {
 
     /// The offset after the last complete batch.
     private static func endOffset(of bytes: ByteBuffer) throws(RecordsError) -> Int64? {
-        var (position, end) = (bytes.readerIndex, Int64?.none)
+        var position = bytes.readerIndex
+        var end = Int64?.none
         while bytes.writerIndex - position >= RecordBatchHeader.byteCount {
             let header = try RecordBatchHeader(parsing: bytes, at: position)
             position += header.sizeInBytes

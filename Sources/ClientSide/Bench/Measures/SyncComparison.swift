@@ -6,7 +6,8 @@ package struct SyncComparison: Sendable, Codable {
     package var ratioP99: Double
 
     init(_ probe: LatencyHistogram, below server: LatencyHistogram) {
-        let (bare, latency) = (LatencySummary(probe), LatencySummary(server))
+        let bare = LatencySummary(probe)
+        let latency = LatencySummary(server)
         latencyMs = bare
         ratioP50 = bare.p50 > 0 ? rounded(latency.p50 / bare.p50, 2) : 0
         ratioP99 = bare.p99 > 0 ? rounded(latency.p99 / bare.p99, 2) : 0

@@ -60,7 +60,8 @@ final class Fleet {
         if let failure { return loop.makeFailedFuture(failure) }
         guard let group = groups.first, let member = group.members.last else { return loop.makeSucceededVoidFuture() }
         let promise = loop.makePromise(of: Void.self)
-        (waiting, unstable) = (promise, 1)
+        waiting = promise
+        unstable = 1
         awaitStable(group)
         member.join(changed: true)
         return promise.futureResult

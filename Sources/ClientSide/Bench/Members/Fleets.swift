@@ -24,7 +24,8 @@ struct Fleets: Sendable {
         }
         for (index, group) in groups.enumerated() {
             guard let address = coordinators[group.name]?.address else { continue }
-            let (loop, fleet) = (loops[index % loops.count], fleets[index % loops.count])
+            let loop = loops[index % loops.count]
+            let fleet = fleets[index % loops.count]
             let opening = (0..<group.members).map { _ in PipeConnector.connect(to: address, on: loop, options: options) }
             let pipes = try await EventLoopFuture.whenAllSucceed(opening, on: loop).get()
             try await loop.submit { try fleet.value.add(group.name, settings, pipes) }.get()
@@ -53,7 +54,8 @@ struct Fleets: Sendable {
     ///
     /// - Throws: the first error of any member.
     func take() async throws -> (heartbeats: LatencyHistogram, lag: LatencyHistogram) {
-        var (heartbeats, lag) = (LatencyHistogram(), LatencyHistogram())
+        var heartbeats = LatencyHistogram()
+        var lag = LatencyHistogram()
         for fleet in fleets {
             let (some, late) = try await fleet.eventLoop.submit {
                 if let failure = fleet.value.failure { throw failure }

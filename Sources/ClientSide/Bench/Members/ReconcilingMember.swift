@@ -25,7 +25,10 @@ final class ReconcilingMember: BenchMember {
 
     /// - Throws: if the server does not offer the protocol.
     init(of group: MemberGroup, phase: Double, pipe: RequestPipe, loop: any EventLoop) throws(KafkaClientError) {
-        (self.group, self.phase, self.pipe, self.loop) = (group, phase, pipe, loop)
+        self.group = group
+        self.phase = phase
+        self.pipe = pipe
+        self.loop = loop
         version = try pipe.version(for: ConsumerGroupHeartbeatRequest.self)
     }
 
@@ -33,7 +36,9 @@ final class ReconcilingMember: BenchMember {
     func join(changed: Bool) {
         if changed { return leave { self.join(changed: false) } }
         // The phase tells members apart, and the time tells this member's joins apart.
-        (id, epoch, hasWaited) = ("bench-\(phase)-\(NIODeadline.now().uptimeNanoseconds)", 0, false)
+        id = "bench-\(phase)-\(NIODeadline.now().uptimeNanoseconds)"
+        epoch = 0
+        hasWaited = false
         send(acknowledging: [])
     }
 

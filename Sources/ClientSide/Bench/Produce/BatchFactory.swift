@@ -41,7 +41,8 @@ struct BatchFactory {
     mutating func batch(records: Int, firstKey: Int = 0) throws(RecordsError) -> ByteBuffer {
         if let made = kept[records] { return ByteBuffer(bytes: made.readableBytesView) }
         var options = RecordBatchBuilder.Options()
-        (options.codec, options.isTransactional) = (codec, isTransactional)
+        options.codec = codec
+        options.isTransactional = isTransactional
         var builder = RecordBatchBuilder(options)
         for index in 0..<records {
             try Self.append(values[index % values.count], key: keys == 0 ? nil : (firstKey + index) % keys, to: &builder)

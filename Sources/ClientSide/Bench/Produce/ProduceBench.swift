@@ -64,7 +64,9 @@ package struct ProduceBench: Sendable {
         var results: [EventLoopFuture<ProduceResult>] = []
         for worker in 0..<options.connections where shares[worker] > 0 {
             let loop = group.next()
-            let (share, place, producer) = (shares[worker], places[worker], producers[worker])
+            let share = shares[worker]
+            let place = places[worker]
+            let producer = producers[worker]
             let result: EventLoopFuture<ProduceResult> = loop.startWorker { done in
                 let probe = try options.probeDirectory.map { path throws(SyncProbe.Failure) in
                     try SyncProbe(directory: path, byteCount: probeBytes)

@@ -288,7 +288,8 @@ final class ProduceWorker {
     }
 
     private func committed(_ outcome: Result<ProducerNumber, any Error>) {
-        (isCommitting, transactionEnd) = (false, nil)
+        isCommitting = false
+        transactionEnd = nil
         switch outcome {
         case .success(let next):
             result.transactions += 1

@@ -37,7 +37,9 @@ package struct QueueBench: Sendable {
     private let group: String
 
     package init(_ options: QueueBenchOptions, bootstrap: [BrokerAddress]) {
-        (self.options, self.bootstrap, group) = (options, bootstrap, "\(options.topic)-\(WallClock.milliseconds())")
+        self.options = options
+        self.bootstrap = bootstrap
+        group = "\(options.topic)-\(WallClock.milliseconds())"
     }
 
     /// Runs the benchmark to completion, and deletes its group.
@@ -48,7 +50,8 @@ package struct QueueBench: Sendable {
         return try await BenchRun.on(threads: options.threads) { loops in
             let client = KafkaClient(bootstrap: bootstrap, options: options.client, group: loops)
             var settings = ShareConsumerOptions()
-            (settings.recordsMax, settings.retryTimeout) = (options.batchRecords, options.client.retryTimeout)
+            settings.recordsMax = options.batchRecords
+            settings.retryTimeout = options.client.retryTimeout
             let workers = try (0..<options.workers).map { _ in
                 try KafkaShareConsumer(client, group: group, topics: [options.topic], options: settings)
             }
@@ -74,7 +77,8 @@ package struct QueueBench: Sendable {
         let starts = try await client.offsets(of: .latest, in: topic.partitions.map { TopicPartition(topic.name, $0.index) })
         if !groupSettings.isEmpty { try await GroupConfigAdmin(client, group: group).alter(groupSettings) }
         try await ShareGroupAdmin(client, group: group).reset(to: starts)
-        let (plain, queue) = (DeliveryTally(options, from: starts), DeliveryTally(options, from: starts))
+        let plain = DeliveryTally(options, from: starts)
+        let queue = DeliveryTally(options, from: starts)
         if options.rate == nil {
             try await fill()
             try await consume(from: starts, into: plain, client)
@@ -88,7 +92,8 @@ package struct QueueBench: Sendable {
             tasks.addTask { try await consume(from: starts, into: plain, client) }
             tasks.addTask { try await trickle(rate, client) }
         }
-        let (ours, theirs) = (queue.summary, plain.summary)
+        let ours = queue.summary
+        let theirs = plain.summary
         let ratio = (ours.latencyMs?.p99 ?? ours.recordsPerSecond) / max(0.001, theirs.latencyMs?.p99 ?? theirs.recordsPerSecond)
         return Report(
             workers: options.workers, records: options.records, keys: options.keys, queue: ours, plain: theirs, ratio: rounded(ratio, 3),
@@ -97,11 +102,14 @@ package struct QueueBench: Sendable {
 
     private func fill() async throws {
         var produce = ProduceOptions()
-        (produce.topic, produce.partitions, produce.records, produce.keys) = (
-            options.topic, options.partitions, options.records, options.keys
-        )
-        (produce.recordBytes, produce.batchRecords) = (options.recordBytes, Int(options.batchRecords))
-        (produce.isIdempotent, produce.client) = (true, options.client)
+        produce.topic = options.topic
+        produce.partitions = options.partitions
+        produce.records = options.records
+        produce.keys = options.keys
+        produce.recordBytes = options.recordBytes
+        produce.batchRecords = Int(options.batchRecords)
+        produce.isIdempotent = true
+        produce.client = options.client
         let report = try await ProduceBench(produce, bootstrap: bootstrap).run()
         if report.failedRecords > 0 { throw KafkaClientError.invalid("producing the records failed: \(report.firstError ?? "")") }
     }
@@ -123,7 +131,8 @@ package struct QueueBench: Sendable {
 
     private func consume(from starts: [TopicPartition: Int64], into tally: DeliveryTally, _ client: KafkaClient) async throws {
         var settings = ConsumerOptions()
-        (settings.recordsMax, settings.readsCommitted) = (.max, false)
+        settings.recordsMax = .max
+        settings.readsCommitted = false
         let consumer = try KafkaConsumer(client, partitions: Array(starts.keys), options: settings)
         for (place, offset) in starts { try await consumer.seek(place, to: offset) }
         tally.begin()

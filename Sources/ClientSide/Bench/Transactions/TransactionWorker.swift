@@ -58,7 +58,10 @@ struct TransactionWorker: Sendable {
     private func write(_ producer: ProducerNumber, _ partitions: Int, _ sequence: inout Int32) async throws -> Int {
         let each = max(1, options.records / partitions)
         var batch = RecordBatchBuilder.Options()
-        (batch.producerID, batch.producerEpoch, batch.baseSequence, batch.isTransactional) = (producer.id, producer.epoch, sequence, true)
+        batch.producerID = producer.id
+        batch.producerEpoch = producer.epoch
+        batch.baseSequence = sequence
+        batch.isTransactional = true
         var builder = RecordBatchBuilder(batch, capacity: each * (options.recordBytes + 16))
         for _ in 0..<each { try builder.append(key: nil, value: value, timestamp: WallClock.milliseconds()) }
         let records = try builder.finish()
@@ -66,7 +69,9 @@ struct TransactionWorker: Sendable {
         return try await withThrowingTaskGroup(of: Int.self) { tasks in
             for (connection, partitions) in leaders {
                 let request = ProduceRequest.with {
-                    ($0.transactionalId, $0.acks, $0.timeoutMs) = (transactions.name, -1, 30_000)
+                    $0.transactionalId = transactions.name
+                    $0.acks = -1
+                    $0.timeoutMs = 30_000
                     $0.topicData = [
                         .with { topic in
                             topic.name = options.topic
@@ -92,9 +97,10 @@ struct TransactionWorker: Sendable {
     /// - Returns: the number of retried requests.
     private func commitOffset(_ offset: Int64, _ producer: ProducerNumber) async throws -> Int {
         let request = TxnOffsetCommitRequest.with {
-            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (
-                transactions.name, transactions.name, producer.id, producer.epoch
-            )
+            $0.transactionalId = transactions.name
+            $0.groupId = transactions.name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
             $0.topics = [
                 .with {
                     $0.name = options.topic

@@ -19,7 +19,8 @@ struct TransactionalID: Sendable {
     private static let pause: Duration = .milliseconds(5)
 
     init(_ name: String, _ client: KafkaClient) async throws(KafkaClientError) {
-        (self.name, patience) = (name, TimeAmount(client.options.retryTimeout))
+        self.name = name
+        patience = TimeAmount(client.options.retryTimeout)
         coordinator = try await client.retrying { () async throws(KafkaClientError) in
             try await client.connection(to: .transactionCoordinator(name))
         }
@@ -27,7 +28,10 @@ struct TransactionalID: Sendable {
 
     func begin() async throws -> ProducerNumber {
         let request = InitProducerIdRequest.with {
-            ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (name, 60_000, -1, -1)
+            $0.transactionalId = name
+            $0.transactionTimeoutMs = 60_000
+            $0.producerId = -1
+            $0.producerEpoch = -1
         }
         let (response, _) = try await insist {
             try await coordinator.send(request)
@@ -42,7 +46,10 @@ struct TransactionalID: Sendable {
     ///   transaction, and sequence numbers restart.
     func commit(_ producer: ProducerNumber) async throws -> (next: ProducerNumber, retries: Int) {
         let request = EndTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (name, producer.id, producer.epoch, true)
+            $0.transactionalId = name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
+            $0.committed = true
         }
         let (response, retries) = try await insist {
             try await coordinator.send(request)

@@ -16,7 +16,8 @@ package struct LineSplitter {
     /// The limit for one record, far above what a server accepts. A longer line is an error.
     package static let recordBytesMax = 256 << 20
 
-    private static let (newline, carriageReturn) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"))
+    private static let newline = UInt8(ascii: "\n")
+    private static let carriageReturn = UInt8(ascii: "\r")
 
     private var encoding: Encoding
     private let delimiter: [UInt8]
@@ -76,7 +77,8 @@ package struct LineSplitter {
     /// A line without its byte-order mark and its carriage return. Concatenated files have marks on later lines too.
     private func content(_ line: Range<Int>, of all: UnsafeRawBufferPointer) -> Range<Int> {
         guard encoding != .binary else { return line }
-        var (start, end) = (line.lowerBound, line.upperBound)
+        var start = line.lowerBound
+        var end = line.upperBound
         if end - start >= 3, all[start] == 0xEF, all[start + 1] == 0xBB, all[start + 2] == 0xBF { start += 3 }
         if start < end, end < all.count, all[end] == Self.newline, all[end - 1] == Self.carriageReturn { end -= 1 }
         return start..<end

@@ -18,8 +18,12 @@ public struct AccessRefusal: Hashable, Sendable {
         guard let operation = AccessOperation(rawValue: reported.operation), let type = ResourceType(rawValue: reported.resourceType) else {
             return nil
         }
-        (principal, address, self.operation) = (reported.principal, reported.address, operation)
+        principal = reported.principal
+        address = reported.address
+        self.operation = operation
         resource = ResourcePattern(type, reported.resourceName)
-        (times, last, isTrial) = (Int(reported.times), WallTime(milliseconds: reported.lastMs), reported.isTrial)
+        times = Int(reported.times)
+        last = WallTime(milliseconds: reported.lastMs)
+        isTrial = reported.isTrial
     }
 }

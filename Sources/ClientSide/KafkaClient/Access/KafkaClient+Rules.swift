@@ -11,8 +11,10 @@ extension KafkaClient {
                     $0.resourceTypeFilter = filter.type?.rawValue ?? 1
                     $0.resourceNameFilter = filter.name?.text
                     $0.patternTypeFilter = filter.names.rawValue
-                    ($0.principalFilter, $0.hostFilter) = (filter.principal?.text, filter.host?.text)
-                    ($0.operation, $0.permissionType) = (filter.operation?.rawValue ?? 1, filter.permission?.rawValue ?? 1)
+                    $0.principalFilter = filter.principal?.text
+                    $0.hostFilter = filter.host?.text
+                    $0.operation = filter.operation?.rawValue ?? 1
+                    $0.permissionType = filter.permission?.rawValue ?? 1
                 }, to: .any)
             try Self.check(response.errorCode, "ACLs", response.errorMessage)
             return response
@@ -30,10 +32,13 @@ extension KafkaClient {
         let request = CreateAclsRequest.with {
             $0.creations = rules.map { rule in
                 .with {
-                    ($0.resourceType, $0.resourceName) = (rule.resource.type.rawValue, rule.resource.name.text)
+                    $0.resourceType = rule.resource.type.rawValue
+                    $0.resourceName = rule.resource.name.text
                     $0.resourcePatternType = rule.resource.names.rawValue
-                    ($0.principal, $0.host) = (rule.principal.text, rule.host.text)
-                    ($0.operation, $0.permissionType) = (rule.operation.rawValue, rule.permission.rawValue)
+                    $0.principal = rule.principal.text
+                    $0.host = rule.host.text
+                    $0.operation = rule.operation.rawValue
+                    $0.permissionType = rule.permission.rawValue
                 }
             }
         }
@@ -51,8 +56,10 @@ extension KafkaClient {
                     $0.resourceTypeFilter = filter.type?.rawValue ?? 1
                     $0.resourceNameFilter = filter.name?.text
                     $0.patternTypeFilter = filter.names.rawValue
-                    ($0.principalFilter, $0.hostFilter) = (filter.principal?.text, filter.host?.text)
-                    ($0.operation, $0.permissionType) = (filter.operation?.rawValue ?? 1, filter.permission?.rawValue ?? 1)
+                    $0.principalFilter = filter.principal?.text
+                    $0.hostFilter = filter.host?.text
+                    $0.operation = filter.operation?.rawValue ?? 1
+                    $0.permissionType = filter.permission?.rawValue ?? 1
                 }
             }
         }

@@ -44,7 +44,8 @@ package struct AvailableOffsets: Sendable {
                 unavailable.merge(failures) { $1 }
                 break
             }
-            (open, failingSince) = (failures.keys.sorted(), since)
+            open = failures.keys.sorted()
+            failingSince = since
             try await client.pause(client.options.retryBackoff)
         }
         return offsets
@@ -52,7 +53,9 @@ package struct AvailableOffsets: Sendable {
 
     /// The partitions that exist, by their current leader, which is -1 for none.
     private func byLeader(_ partitions: [TopicPartition]) async throws(KafkaClientError) -> [(Int32, [TopicPartition])] {
-        let (client, names, wanted) = (client, Set(partitions.map(\.topic)).sorted(), Set(partitions))
+        let client = client
+        let names = Set(partitions.map(\.topic)).sorted()
+        let wanted = Set(partitions)
         return try await client.retrying { () async throws(KafkaClientError) in
             var byLeader: [Int32: [TopicPartition]] = [:]
             for topic in try await client.cluster(topics: names).topics where topic.error != .unknownTopicOrPartition {

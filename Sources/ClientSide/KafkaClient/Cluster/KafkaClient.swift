@@ -63,7 +63,8 @@ public actor KafkaClient {
     nonisolated func sibling(retryTimeout: Duration, requestTimeout: Duration? = nil) -> KafkaClient {
         var options = options
         (options.retryTimeout, options.requestTimeout) = (retryTimeout, requestTimeout ?? options.requestTimeout)
-        let (sibling, known) = (KafkaClient(bootstrap: bootstrap, options: options, group: group), suspects.withLock { $0 })
+        let sibling = KafkaClient(bootstrap: bootstrap, options: options, group: group)
+        let known = suspects.withLock { $0 }
         sibling.suspects.withLock { $0 = known }
         return sibling
     }

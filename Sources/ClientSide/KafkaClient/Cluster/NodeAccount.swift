@@ -120,7 +120,8 @@ extension KafkaConnection {
     public func account() async throws(KafkaClientError) -> NodeAccount {
         var account = NodeAccount()
         if let certificate { account.certificates = [.init(end: certificate.notAfter)] }
-        let (began, clock) = (Date(), ContinuousClock.now)
+        let began = Date()
+        let clock = ContinuousClock.now
         guard versions[.describeCluster] != nil else {
             account.clusterID = try await send(MetadataRequest.with { $0.topics = [] }).clusterId
             account.took = ContinuousClock.now - clock

@@ -104,7 +104,9 @@ actor GroupMember {
 
     private func joinOnce() async throws(KafkaClientError) -> [TopicPartition] {
         var request = JoinGroupRequest()
-        (request.groupId, request.memberId, request.protocolType) = (membership.group, membership.id, "consumer")
+        request.groupId = membership.group
+        request.memberId = membership.id
+        request.protocolType = "consumer"
         request.sessionTimeoutMs = Int32(clamping: options.sessionTimeout.wholeMilliseconds)
         request.rebalanceTimeoutMs = Int32(clamping: options.pollIntervalMax.wholeMilliseconds)
         do throws(ProtocolError) {
@@ -122,8 +124,11 @@ actor GroupMember {
         try KafkaClient.check(joined.errorCode, about, nil)
         (membership.id, membership.generation) = (joined.memberId, joined.generationId)
         var sync = SyncGroupRequest()
-        (sync.groupId, sync.memberId, sync.generationId) = (membership.group, membership.id, membership.generation)
-        (sync.protocolType, sync.protocolName) = (request.protocolType, joined.protocolName)
+        sync.groupId = membership.group
+        sync.memberId = membership.id
+        sync.generationId = membership.generation
+        sync.protocolType = request.protocolType
+        sync.protocolName = joined.protocolName
         shared = nil
         if joined.leader == joined.memberId { sync.assignments = try await assignments(for: joined) }
         let synced = try await client.sendUntilCancelled(sync, to: coordinator)
@@ -174,7 +179,9 @@ actor GroupMember {
                 return false
             }
             var request = HeartbeatRequest()
-            (request.groupId, request.memberId, request.generationId) = (membership.group, membership.id, membership.generation)
+            request.groupId = membership.group
+            request.memberId = membership.id
+            request.generationId = membership.generation
             // If the coordinator is unresponsive, time out early enough to find the new one before the session expires.
             let timeout = min(client.options.requestTimeout, options.sessionTimeout / 3)
             try KafkaClient.check(try await client.send(request, to: coordinator, timeout: timeout).errorCode, about, nil)
@@ -198,7 +205,9 @@ actor GroupMember {
         if id.isEmpty { return }
         membership.id = ""
         var request = LeaveGroupRequest()
-        (request.groupId, request.memberId, request.members) = (membership.group, id, [.with { $0.memberId = id }])
+        request.groupId = membership.group
+        request.memberId = id
+        request.members = [.with { $0.memberId = id }]
         // Try twice, because the coordinator may have moved. If both attempts fail, the session timeout removes the member.
         for _ in 0..<2 {
             do throws(KafkaClientError) {

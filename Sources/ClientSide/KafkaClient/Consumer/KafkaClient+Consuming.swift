@@ -61,7 +61,9 @@ extension KafkaClient {
         _ offsets: [TopicPartition: Int64], at leader: BrokerAddress, _ consumer: ConsumerOptions
     ) async throws(KafkaClientError) -> [TopicPartition: FetchResponse.PartitionData] {
         var request = FetchRequest()
-        (request.maxWaitMs, request.minBytes, request.maxBytes) = (Int32(Self.fetchWait.wholeMilliseconds), 1, consumer.fetchBytesMax)
+        request.maxWaitMs = Int32(Self.fetchWait.wholeMilliseconds)
+        request.minBytes = 1
+        request.maxBytes = consumer.fetchBytesMax
         request.isolationLevel = consumer.readsCommitted ? 1 : 0
         // The node fills the response in request order. Shuffle, because a fixed order could starve the last partitions.
         request.topics = offsets.keys.byTopic().shuffled().map { topic, indexes in

@@ -180,10 +180,12 @@ public actor KafkaConsumer {
     private func stayInGroup() async throws(KafkaClientError) {
         guard let member else { return }
         if try await member.isStable(), membership != nil { return }
-        (membership, assignment) = (nil, [])
+        membership = nil
+        assignment = []
         rewind()
         let (joined, partitions) = try await member.join()
-        (membership, assignment) = (joined, partitions)
+        membership = joined
+        assignment = partitions
     }
 
     private func findPositions() async throws(KafkaClientError) {

@@ -117,9 +117,9 @@ public struct GroupDescription: Sendable {
             var member = Member(
                 id: described.memberId, instanceID: described.instanceId, clientID: described.clientId, host: described.clientHost,
                 topics: described.subscribedTopicNames.sorted(), assigned: partitions(of: described.assignment))
-            (member.target, member.epoch, member.rack) = (
-                partitions(of: described.targetAssignment), described.memberEpoch, described.rackId
-            )
+            member.target = partitions(of: described.targetAssignment)
+            member.epoch = described.memberEpoch
+            member.rack = described.rackId
             member.expression = described.subscribedTopicRegex.flatMap { $0.isEmpty ? nil : $0 }
             member.type = [0: "classic", 1: "consumer"][described.memberType]
             return member
@@ -128,15 +128,20 @@ public struct GroupDescription: Sendable {
 
     init(_ group: ShareGroupDescribeResponse.Group, coordinator: Int32) {
         self.init(missing: group.groupId, coordinator: coordinator)
-        (state, type, protocolType, assignor) = (group.groupState, "share", "share", group.assignor)
-        (generation, assignmentEpoch) = (group.groupEpoch, group.assignmentEpoch)
+        state = group.groupState
+        type = "share"
+        protocolType = "share"
+        assignor = group.assignor
+        generation = group.groupEpoch
+        assignmentEpoch = group.assignmentEpoch
         members = group.members.map { described in
             let assigned = described.assignment.topicPartitions.flatMap { topic in topic.partitions.map { TopicPartition(topic.topic, $0) }
             }
             var member = Member(
                 id: described.memberId, clientID: described.clientId, host: described.clientHost,
                 topics: described.subscribedTopicNames.sorted(), assigned: assigned.sorted())
-            (member.epoch, member.rack) = (described.memberEpoch, described.rackId)
+            member.epoch = described.memberEpoch
+            member.rack = described.rackId
             return member
         }.sorted { $0.id < $1.id }
     }

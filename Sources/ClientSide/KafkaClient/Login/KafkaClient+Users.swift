@@ -42,7 +42,8 @@ extension KafkaClient {
                             $0.name = user
                             $0.mechanism = Int8(mechanism.rawValue)
                             $0.iterations = iterations
-                            ($0.salt, $0.saltedPassword) = (ByteBuffer(bytes: salt), ByteBuffer(bytes: salted))
+                            $0.salt = ByteBuffer(bytes: salt)
+                            $0.saltedPassword = ByteBuffer(bytes: salted)
                         }
                     ]
                 })

@@ -96,15 +96,22 @@ extension KafkaClient {
     func add(_ consumed: ConsumedOffsets, to name: String, _ session: ProducerSession) async throws(KafkaClientError) {
         let member = consumed.member
         let announcement = AddOffsetsToTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.groupId) = (name, session.id, session.epoch, member.group)
+            $0.transactionalId = name
+            $0.producerId = session.id
+            $0.producerEpoch = session.epoch
+            $0.groupId = member.group
         }
         let about = "offsets of group \(member.group) in transaction \(name)"
         try await retrying { () async throws(KafkaClientError) in
             try Self.check(try await self.send(announcement, to: .transactionCoordinator(name)).errorCode, about, nil)
         }
         var request = TxnOffsetCommitRequest()
-        (request.transactionalId, request.producerId, request.producerEpoch) = (name, session.id, session.epoch)
-        (request.groupId, request.memberId, request.generationId) = (member.group, member.id, member.generation)
+        request.transactionalId = name
+        request.producerId = session.id
+        request.producerEpoch = session.epoch
+        request.groupId = member.group
+        request.memberId = member.id
+        request.generationId = member.generation
         request.topics = consumed.offsets.keys.byTopic().map { topic, indexes in
             .with { data in
                 data.name = topic
@@ -121,7 +128,10 @@ extension KafkaClient {
 
     func endTransaction(_ name: String, _ session: ProducerSession, commits: Bool) async throws(KafkaClientError) {
         let request = EndTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (name, session.id, session.epoch, commits)
+            $0.transactionalId = name
+            $0.producerId = session.id
+            $0.producerEpoch = session.epoch
+            $0.committed = commits
         }
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(request, to: .transactionCoordinator(name), newest: TransactionVersions.end)

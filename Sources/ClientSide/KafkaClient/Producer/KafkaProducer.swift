@@ -165,7 +165,8 @@ public actor KafkaProducer {
             batches.append((partition, try session.batches(of: records, for: partition, at: now, options)))
         }
         self.session = session
-        let (client, name) = (client, options.transactionalID)
+        let client = client
+        let name = options.transactionalID
         return await withTaskGroup(of: (TopicPartition, Delivery).self) { group in
             for (partition, batches) in batches {
                 group.addTask { (partition, await client.deliver(batches, to: partition, transactionalID: name)) }

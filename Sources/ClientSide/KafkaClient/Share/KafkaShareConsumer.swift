@@ -140,7 +140,8 @@ public actor KafkaShareConsumer {
             }
             await member.leave()
         }.value
-        (sessions, ready) = ([], [])
+        sessions = []
+        ready = []
         await fetcher.closeForGood(KafkaConsumer.closedError)
         await client.closeForGood(KafkaConsumer.closedError)
     }
@@ -167,7 +168,8 @@ public actor KafkaShareConsumer {
         let view: ClusterView
         do throws(KafkaClientError) { view = try await client.cluster(topics: member.topics) } catch { return note(error) }
         let wanted = Set(assigned)
-        (leaders, assignment) = ([:], [])
+        leaders = [:]
+        assignment = []
         for topic in view.topics {
             topicNames[topic.id] = topic.name
             for partition in topic.partitions {
@@ -188,7 +190,8 @@ public actor KafkaShareConsumer {
         doubtLeaders()
         let since = failingSince ?? .now
         if error.isRetriable, .now - since < options.retryTimeout { return failingSince = since }
-        (failure, failingSince) = (failure ?? error, nil)
+        failure = failure ?? error
+        failingSince = nil
     }
 
     private func partition(_ place: TopicIDPartition) -> TopicPartition {
@@ -202,13 +205,16 @@ public actor KafkaShareConsumer {
         for session in sessions.sorted(by: { $0.lastFetch < $1.lastFetch }) where session.inFlight == nil && session.pausedUntil <= .now {
             if limit != nil, sessions.contains(where: { $0.inFlight != nil && !$0.isOverdue }) { return }
             guard let wanted = leaders[session.address], !session.hasRenewals, wanted.isSuperset(of: session.unsent.keys) else { continue }
-            let (acknowledges, recordsMax) = (!session.unsent.isEmpty, min(options.recordsMax, Int32(clamping: limit ?? .max)))
+            let acknowledges = !session.unsent.isEmpty
+            let recordsMax = min(options.recordsMax, Int32(clamping: limit ?? .max))
             var request = session.fetchRequest(for: wanted)
-            (request.maxRecords, request.batchSize, request.shareAcquireMode) = (recordsMax, recordsMax, limit == nil ? 0 : 1)
+            request.maxRecords = recordsMax
+            request.batchSize = recordsMax
+            request.shareAcquireMode = limit == nil ? 0 : 1
             // Nodes that take turns must not keep each other waiting.
-            (request.maxWaitMs, request.minBytes, request.maxBytes) = (
-                limit != nil && leaders.count > 1 ? 50 : 500, 1, options.fetchBytesMax
-            )
+            request.maxWaitMs = limit != nil && leaders.count > 1 ? 50 : 500
+            request.minBytes = 1
+            request.maxBytes = options.fetchBytesMax
             let task = Task { [request] in
                 if let response = await send(request, in: session, error: { ($0.errorCode, $0.errorMessage) }) {
                     take(response, in: session)
@@ -270,7 +276,8 @@ public actor KafkaShareConsumer {
 
     private func take(_ response: ShareFetchResponse, in session: LeaderSession) {
         if response.acquisitionLockTimeoutMs > 0 { lockDuration = .milliseconds(response.acquisitionLockTimeoutMs) }
-        var (problem, hasRecords): (KafkaClientError?, Bool) = (nil, false)
+        var problem: KafkaClientError? = nil
+        var hasRecords: Bool = false
         for topic in response.topics {
             for data in topic.partitions {
                 let place = TopicIDPartition(topic: topic.topicId, index: data.partitionIndex)

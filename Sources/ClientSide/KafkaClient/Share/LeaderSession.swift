@@ -23,7 +23,10 @@ final class LeaderSession {
     private var partitions: Set<TopicIDPartition> = []
 
     init(_ number: Int, at address: BrokerAddress, of member: ShareGroupMember) {
-        (self.number, self.address, self.member, lastFetch) = (number, address, member, .now)
+        self.number = number
+        self.address = address
+        self.member = member
+        lastFetch = .now
     }
 
     var isOpen: Bool { epoch > 0 }
@@ -48,7 +51,8 @@ final class LeaderSession {
         request.forgottenTopicsData = Self.byTopic(partitions.subtracting(wanted)).map { topic, places in
             .with { ($0.topicId, $0.partitions) = (topic, places.map(\.index)) }
         }
-        (partitions, lastFetch) = (wanted, .now)
+        partitions = wanted
+        lastFetch = .now
         return request
     }
 

@@ -90,7 +90,10 @@ package struct ShareGroupAdmin: Sendable {
         _ places: [TopicPartition]? = nil, unfinishedMax: Int32 = 0, from: Int64 = 0
     ) async throws(KafkaClientError) -> [QueuePartition] {
         var asked = DescribeShareGroupOffsetsRequest.Group()
-        (asked.groupId, asked.includeDelivery, asked.unfinishedFrom, asked.unfinishedMax) = (group, true, from, unfinishedMax)
+        asked.groupId = group
+        asked.includeDelivery = true
+        asked.unfinishedFrom = from
+        asked.unfinishedMax = unfinishedMax
         asked.topics = places?.byTopic().map { topic, indexes in .with { ($0.topic, $0.partitions) = (topic, indexes) } }
         let response = try await send(DescribeShareGroupOffsetsRequest.with { $0.groups = [asked] }) {
             ($0.groups.first?.errorCode ?? .none, $0.groups.first?.errorMessage)
@@ -108,7 +111,8 @@ package struct ShareGroupAdmin: Sendable {
         request.topics = offsets.keys.byTopic().map { topic, indexes in
             let partitions = indexes.map { index in
                 AlterShareGroupOffsetsRequest.Partition.with {
-                    ($0.partitionIndex, $0.startOffset) = (index, offsets[TopicPartition(topic, index)] ?? -1)
+                    $0.partitionIndex = index
+                    $0.startOffset = offsets[TopicPartition(topic, index)] ?? -1
                 }
             }
             return .with { ($0.topic, $0.partitions) = (topic, partitions) }

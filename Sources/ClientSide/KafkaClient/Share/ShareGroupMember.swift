@@ -55,7 +55,8 @@ actor ShareGroupMember {
                 try await client.pause(partitions.isEmpty ? early : interval)
             }
         } catch {
-            (failure, heartbeats) = (error, nil)
+            failure = error
+            heartbeats = nil
         }
     }
 

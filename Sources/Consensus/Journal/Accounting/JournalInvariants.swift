@@ -22,11 +22,13 @@ package enum JournalInvariants {
             audit.check(exists, "the segment of a live journal record must exist")
             if exists { recounted[Int(segment - oldest)].lives(length) }
         }
-        var (entries, bytes) = (0, Int64(0))
+        var entries = 0
+        var bytes = Int64(0)
         for case let group? in index.places {
             if let state = group.hardState { count(JournalIndex.hardStateLength, in: state.segment) }
             if let mark = group.released { count(JournalIndex.markLength, in: mark.segment) }
-            var (last, segment) = (group.releasedIndex, oldest)
+            var last = group.releasedIndex
+            var segment = oldest
             for place in group.entries {
                 audit.check(place.first == last.next, "a group's journaled entries must follow its released ones without a gap")
                 audit.check(place.segment >= segment, "a group's later entries must not be in older journal segments")

@@ -92,7 +92,8 @@ struct JournalRecovery {
     /// - Returns: the first batch to write. It drops the entries that no longer continue their groups' logs.
     mutating func salvage() throws(JournalError) -> JournalBatch {
         do { try cutAtDamage() } catch { throw JournalError(error) }
-        (unused, spares) = ([], [])
+        unused = []
+        spares = []
         var batch = JournalBatch(core: 0, id: nil, priority: .control)
         for places in groupsWithGaps { batch.restart(places.group, after: places.released?.position ?? .zero) }
         return batch

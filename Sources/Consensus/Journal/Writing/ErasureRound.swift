@@ -48,7 +48,9 @@ struct ErasureRound: Sendable {
     mutating func begin(at segment: UInt64, in index: JournalIndex) {
         status.groups = index.places.count { $0?.entries.isEmpty == false }
         phase = .emptying(below: segment)
-        (status.hasRecords, status.moved, moved) = (false, [], [])
+        status.hasRecords = false
+        status.moved = []
+        moved = []
     }
 
     mutating func end() {

@@ -24,11 +24,13 @@ public struct LeaderChoice {
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
     /// - Parameter number: counts the calls.
     public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {
-        let (before, own) = (core.ranking.sick, core.voter.node)
+        let before = core.ranking.sick
+        let own = core.voter.node
         var sick: [NodeID: LeaderRank] = [:]
         for node in disks.slow { sick[node] = .slowDisk }
         for node in unwritable { sick[node] = .cannotWrite }
-        (core.slowDisks, core.ranking.sick) = (disks, sick)
+        core.slowDisks = disks
+        core.ranking.sick = sick
         let hasNewSickNode = sick.keys.contains { before[$0] == nil }
         guard hasNewSickNode || sick[own] != nil || before[own] != nil else { return }
         // A repeated call only retries transfers. The other partitions adapt whenever they have work.

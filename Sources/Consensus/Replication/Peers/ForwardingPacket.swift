@@ -34,8 +34,14 @@ public struct ForwardingPacket: Sendable {
         isFromEntry: Bool, core: Int, link: UInt64, token: UInt64, signal: Signal, acknowledged: UInt64, first: UInt64,
         messages: [ForwardingMessage]
     ) {
-        (self.isFromEntry, self.core, self.link, self.token) = (isFromEntry, core, link, token)
-        (self.signal, self.acknowledged, self.first, self.messages) = (signal, acknowledged, first, messages)
+        self.isFromEntry = isFromEntry
+        self.core = core
+        self.link = link
+        self.token = token
+        self.signal = signal
+        self.acknowledged = acknowledged
+        self.first = first
+        self.messages = messages
     }
 }
 
@@ -68,7 +74,11 @@ public struct ForwardedClient: Sendable {
     public init(
         remote: String, listener: String, principalType: String, principalName: String, softwareName: String, softwareVersion: String
     ) {
-        (self.remote, self.listener, self.principalType, self.principalName) = (remote, listener, principalType, principalName)
-        (self.softwareName, self.softwareVersion) = (softwareName, softwareVersion)
+        self.remote = remote
+        self.listener = listener
+        self.principalType = principalType
+        self.principalName = principalName
+        self.softwareName = softwareName
+        self.softwareVersion = softwareVersion
     }
 }

@@ -139,7 +139,8 @@ public final class Quarantine {
         guard let entry = entries[group] else { return }
         guard core.replica(group) === entry.replica else { return entries[group] = nil }
         guard let floor = entry.floor, entry.replica.peek({ $0.isDurable(through: floor) }) else { return }
-        (entries[group], entry.replica.raft.abstains) = (nil, false)
+        entries[group] = nil
+        entry.replica.raft.abstains = false
         if entry.replica.leader == nil { core.elect(entry.replica) }
     }
 
@@ -152,7 +153,8 @@ public final class Quarantine {
             return false
         }
         dropDetachedJournal(&entry)
-        (entries[group], entry.replica.raft.abstains) = (nil, false)
+        entries[group] = nil
+        entry.replica.raft.abstains = false
         return true
     }
 

@@ -28,8 +28,14 @@ public struct ReplicaHistory: Equatable, Sendable {
         group: RaftGroupID, member: VoterID, term: Term, last: LogPosition, voters: [VoterID], outgoing: [VoterID], isLeader: Bool,
         loss: HistoryLoss
     ) {
-        (self.group, self.member, self.term, self.last) = (group, member, term, last)
-        (self.voters, self.outgoing, self.isLeader, self.loss) = (voters, outgoing, isLeader, loss)
+        self.group = group
+        self.member = member
+        self.term = term
+        self.last = last
+        self.voters = voters
+        self.outgoing = outgoing
+        self.isLeader = isLeader
+        self.loss = loss
     }
 }
 
@@ -53,9 +59,8 @@ public enum QuarantineVerdict: Equatable, Sendable {
         func newest(_ reports: [ReplicaHistory]) -> ReplicaHistory { reports.max { !$0.last.isAtLeastAsUpToDate(as: $1.last) } ?? own }
         // A learner cannot be elected, so no candidate might ever reach its uncommitted entries.
         let voting = Set(all.flatMap { $0.voters + $0.outgoing })
-        let (floor, members) = (
-            newest(all.filter { voting.contains($0.member) || $0.voters.isEmpty }).last, newest(all.filter { !$0.voters.isEmpty })
-        )
+        let floor = newest(all.filter { voting.contains($0.member) || $0.voters.isEmpty }).last
+        let members = newest(all.filter { !$0.voters.isEmpty })
         // A voter without a report counts as having lost everything.
         func hasMajority(with loss: HistoryLoss) -> Bool {
             [members.voters, members.outgoing].contains { voters in

@@ -68,9 +68,12 @@ struct LogWait {
     init?(after wait: LogWait?, position: LogIndex, end: LogIndex) {
         guard position < end else { return nil }
         if let wait, position < wait.target {
-            (target, age, previousAge) = (wait.target, wait.age + ProgressWatch.interval, wait.previousAge)
+            target = wait.target
+            age = wait.age + ProgressWatch.interval
+            previousAge = wait.previousAge
         } else {
-            (target, previousAge) = (end, wait?.age ?? .zero)
+            target = end
+            previousAge = wait?.age ?? .zero
         }
     }
 }

@@ -34,7 +34,9 @@ public final class CatchUpThrottle {
     private(set) var nextRelease: Instant?
 
     init(_ limits: SnapshotLimits, cores: Int) {
-        (self.limits, self.cores, bytesPerSecond) = (limits, Int64(cores), Int64(limits.bytesPerSecond))
+        self.limits = limits
+        self.cores = Int64(cores)
+        bytesPerSecond = Int64(limits.bytesPerSecond)
     }
 
     private var coreRate: Int64 { max(1, bytesPerSecond / cores) }

@@ -43,7 +43,8 @@ final class AdminConnection: ChannelDuplexHandler {
     init(_ router: any HTTPRouter, from client: SocketAddress?, certificate: AdminRequest.Certificate) {
         self.router = router
         self.certificate = certificate
-        (address, isLocal) = (client?.ipAddress ?? "", client?.isLoopback ?? false)
+        address = client?.ipAddress ?? ""
+        isLocal = client?.isLoopback ?? false
     }
 
     func handlerAdded(context: ChannelHandlerContext) { close(context, in: router.limits.idleMax) }
@@ -63,7 +64,8 @@ final class AdminConnection: ChannelDuplexHandler {
         switch unwrapInboundIn(data) {
         case .head(let head):
             var request = AdminRequest(head.method, head.uri, isLocal: isLocal)
-            (request.address, request.certificate) = (address, certificate)
+            request.address = address
+            request.certificate = certificate
             request.authorization = head.headers.first(name: "Authorization")
             request.headers = head.headers
             // The console's short timeout is for idle connections. It must not cut off a slow request body.

@@ -26,7 +26,8 @@ package struct AdminHosts: Sendable {
         if !host.utf8.contains(UInt8(ascii: ".")) || names.contains(host) || Self.privateSuffixes.contains(where: { host.hasSuffix($0) }) {
             return true
         }
-        var (version4, version6) = (in_addr(), in6_addr())
+        var version4 = in_addr()
+        var version6 = in6_addr()
         return inet_pton(AF_INET, host, &version4) == 1 || inet_pton(AF_INET6, host, &version6) == 1
     }
 

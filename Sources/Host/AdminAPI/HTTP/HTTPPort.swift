@@ -63,7 +63,8 @@ final class HTTPPort: Sendable {
             try await threads.shutdownGracefully()
             throw ListenError(host: address.host, port: address.port, cause: error, option: address.option)
         }
-        (self.threads, self.listener) = (threads, listener)
+        self.threads = threads
+        self.listener = listener
     }
 
     private static func serve(_ channel: any Channel, _ router: any HTTPRouter, certificate: AdminRequest.Certificate) throws {
@@ -82,7 +83,8 @@ final class HTTPPort: Sendable {
     /// Stops listening, and closes the connections after their responses in progress.
     func drain() async throws {
         try await channel.close()
-        let (loop, listener) = (channel.eventLoop, listener)
+        let loop = channel.eventLoop
+        let listener = listener
         let closed = loop.makePromise(of: Void.self)
         let patience = loop.scheduleTask(in: TimeAmount(Self.farewellMax)) { closed.succeed() }
         loop.execute { listener.value.closeConnections(on: loop).whenComplete { _ in closed.succeed() } }

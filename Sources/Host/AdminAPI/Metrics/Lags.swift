@@ -61,7 +61,8 @@ struct Lags: Sendable {
                 let count = image.topics[topic]?.partitions.count ?? 0
                 let open = Set(assigned.filter { (0..<count).contains(Int($0)) && group.offsets[topic, $0] == nil }).sorted()
                 let numbers = Array(open.prefix(left))
-                (left, uncommittedOmitted) = (left - numbers.count, uncommittedOmitted + open.count - numbers.count)
+                left = left - numbers.count
+                uncommittedOmitted = uncommittedOmitted + open.count - numbers.count
                 guard !numbers.isEmpty else { continue }
                 uncommitted.append(Uncommitted(group: group.name, topic: topic, numbers: numbers, range: range(of: topic, image, &known)))
             }
@@ -90,7 +91,8 @@ struct Lags: Sendable {
     /// Computes ``records``, and fills in the times that `known` has.
     mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> Lookups {
         var lookups: Lookups = ([], [])
-        var (left, number) = (max, 0)
+        var left = max
+        var number = 0
         for group in groups {
             for topic in group.offsets.topics where left > 0 {
                 let range = topics[number]
@@ -113,7 +115,8 @@ struct Lags: Sendable {
         _ number: Int32, of range: Range<Int>, from offset: Int64, _ known: [PartitionOffset: Int64], _ lookups: inout Lookups
     ) {
         let partition = range.lowerBound + Int(number)
-        var (lag, time): (Int64, Int64) = (-1, -1)
+        var lag: Int64 = -1
+        var time: Int64 = -1
         if range.contains(partition), partitions[partition].end >= 0 {
             // Deleted records do not count as lag. An offset past the log end was committed manually, and has no lag.
             let place = PartitionOffset(group: partitions[partition].group, offset: Swift.max(offset, partitions[partition].start))

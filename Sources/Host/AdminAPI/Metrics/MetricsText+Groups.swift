@@ -86,7 +86,8 @@ extension MetricsText {
     }
 
     private mutating func writeRebalances(_ survey: Survey) {
-        var (joins, syncs) = (DurationHistogram(), DurationHistogram())
+        var joins = DurationHistogram()
+        var syncs = DurationHistogram()
         for core in survey.cores {
             joins += core.rebalanceJoins
             syncs += core.rebalanceSyncs

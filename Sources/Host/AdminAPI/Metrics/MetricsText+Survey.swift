@@ -40,7 +40,8 @@ extension MetricsText {
     }
 
     private mutating func writeNode(_ survey: Survey, omitted: Int) {
-        let (node, image) = (survey.node, survey.image)
+        let node = survey.node
+        let image = survey.image
         begin(.info)
         add(1, "\(node.configuration.id)", "\(image.clusterID)", survey.version)
         begin(.ready)

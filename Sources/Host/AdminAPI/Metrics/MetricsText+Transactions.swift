@@ -4,7 +4,9 @@ import TransactionCoordinator
 extension MetricsText {
     mutating func writeTransactions(_ survey: Survey) {
         let shards = survey.cores.flatMap(\.transactions)
-        var (ended, counts, oldest) = ((committed: UInt64(0), aborted: UInt64(0)), (open: 0, ending: 0, idle: 0), Int64.max)
+        var ended = (committed: UInt64(0), aborted: UInt64(0))
+        var counts = (open: 0, ending: 0, idle: 0)
+        var oldest = Int64.max
         for shard in shards {
             ended.committed += shard.tally.committed
             ended.aborted += shard.tally.aborted

@@ -40,7 +40,9 @@ enum ShareGroupMetrics {
                         continue
                     }
                     room -= 1
-                    let (group, topic, partition) = (report.group, report.topic, "\(report.partition)")
+                    let group = report.group
+                    let topic = report.topic
+                    let partition = "\(report.partition)"
                     if let label { text.add(value, group, topic, partition, label) } else { text.add(value, group, topic, partition) }
                 }
             }

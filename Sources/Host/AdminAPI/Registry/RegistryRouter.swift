@@ -26,8 +26,12 @@ final class RegistryRouter: HTTPRouter {
         limits.connectionsMax = min(1024, max(limits.connectionsMax, gateway.localNode.limits.recordLog.descriptorsMax / 8))
         limits.bodyBytesMax = gateway.localNode.limits.schemaRegistry.requestBytesMax
         // An OAuth token may have 64 KiB, as on a Kafka listener.
-        (limits.headerBytesMax, limits.headBytesMax) = (65 << 10, 80 << 10)
-        (self.limits, self.loop, self.gateway, hosts) = (limits, loop, gateway, configuration.hosts)
+        limits.headerBytesMax = 65 << 10
+        limits.headBytesMax = 80 << 10
+        self.limits = limits
+        self.loop = loop
+        self.gateway = gateway
+        hosts = configuration.hosts
         logins = RequestLogins(listener: configuration.listener, of: gateway)
         slots = NIOLoopBoundBox.makeBoxSendingValue(AdminSlots(), eventLoop: loop)
         streams = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
@@ -82,9 +86,8 @@ final class RegistryRouter: HTTPRouter {
     }
 
     private func serve(_ request: AdminRequest, as principal: Principal, _ served: EventLoopPromise<RegistryResponse>) {
-        let (target, caller) = (
-            request.query.map { "\(request.path)?\($0)" } ?? request.path, RegistryCaller(principal, at: request.address)
-        )
+        let target = request.query.map { "\(request.path)?\($0)" } ?? request.path
+        let caller = RegistryCaller(principal, at: request.address)
         gateway.registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
     }
 

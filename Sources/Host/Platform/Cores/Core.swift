@@ -65,7 +65,8 @@ final class Core: Sendable {
     /// Counts a socket read. Call it on the loop. A turn normally runs after all readable sockets have been read. If there are many, as
     /// when a thousand members join at once, extra turns run in between, so that the first clients need not wait for all the others.
     func hasRead() {
-        let (count, now) = (reads.wrappingAdd(1, ordering: .relaxed).newValue, clock.now.nanoseconds)
+        let count = reads.wrappingAdd(1, ordering: .relaxed).newValue
+        let now = clock.now.nanoseconds
         if count == 1 { firstRead.store(now, ordering: .relaxed) }
         if count >= Self.readsMax || now - firstRead.load(ordering: .relaxed) >= Self.readNanosecondsMax { turn() }
     }

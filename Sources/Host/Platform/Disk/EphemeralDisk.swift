@@ -95,7 +95,8 @@ package final class EphemeralDisk: Disk {
     }
 
     package func rename(_ from: String, to: String) throws(DiskError) {
-        let (source, target) = (Place(from), Place(to))
+        let source = Place(from)
+        let target = Place(to)
         _ = try tree.withLock { (tree: inout Tree) throws(DiskError) -> PosixDescriptor? in
             guard tree.directories[source.path] == nil, tree.directories[target.path] == nil else {
                 throw DiskError(errno: EISDIR, operation: "rename", path: from)

@@ -49,7 +49,9 @@ extension PosixDisk {
 
     /// Disables copy-on-write for new files in the directory, like `chattr +C`. Returns whether that succeeded.
     private static func writesInPlace(_ directory: PosixDescriptor) -> Bool {
-        let (getFlags, setFlags, noCopy): (UInt, UInt, Int) = (0x8008_6601, 0x4008_6602, 0x0080_0000)
+        let getFlags: UInt = 0x8008_6601
+        let setFlags: UInt = 0x4008_6602
+        let noCopy: Int = 0x0080_0000
         var flags = 0
         guard ioctl(directory.number, getFlags, &flags) == 0 else { return false }
         if flags & noCopy != 0 { return true }

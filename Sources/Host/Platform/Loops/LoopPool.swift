@@ -20,7 +20,10 @@ package final class LoopPool: Sendable {
         // Even if all cores are blocked, a thread remains for the peers.
         let scheduler = LoopScheduler(LoopSchedule(RunQueue(gathers: gathers), threads: count + 1), poller: Poller(urgentLoop: count))
         let loops = gathers.indices.map { PooledLoop($0, scheduler: scheduler) }
-        (self.scheduler, cores, peers, handOver) = (scheduler, Array(loops[..<count]), loops[count], loops[count + 1])
+        self.scheduler = scheduler
+        cores = Array(loops[..<count])
+        peers = loops[count]
+        handOver = loops[count + 1]
         threads = (0...count).map { number in
             let thread = ThreadLane(name: "loops-\(number)")
             thread.run { scheduler.work(as: number, on: loops) }

@@ -71,7 +71,8 @@ struct LoopSchedule {
     }
 
     mutating func polled(_ events: [(loop: Int, event: SocketEvent)], at now: NIODeadline) {
-        (polling, roundBegan) = (.none, now)
+        polling = .none
+        roundBegan = now
         if alarm <= now { alarm = .distantFuture }
         for (loop, event) in events { queue.add(event, to: loop) }
         while let timer = timers.take(dueAt: now) { queue.add(LoopWork.Job { timer.run(isDue: true) }, to: timer.loop) }

@@ -69,7 +69,9 @@ final class LoopScheduler: Sendable {
     func supervise(threadsMax: Int) {
         var demand = ThreadDemand(threadsMax: threadsMax)
         var last = (time: NIODeadline.now(), cpu: cpuNanoseconds, rests: 0)
-        var (interval, rests, isStopping) = (LoopSchedule.longRun, 0, false)
+        var interval = LoopSchedule.longRun
+        var rests = 0
+        var isStopping = false
         var hadLongRun = false
         while !isStopping {
             usleep(UInt32(interval.nanoseconds / 1000))

@@ -11,7 +11,9 @@ final class LoopTimer: Sendable {
     let isCancelled = Atomic(false)
 
     init(loop: Int, deadline: NIODeadline, _ task: @escaping @Sendable (_ isDue: Bool) -> Void) {
-        (self.loop, self.deadline, self.task) = (loop, deadline, task)
+        self.loop = loop
+        self.deadline = deadline
+        self.task = task
     }
 
     func run(isDue: Bool) { if !isCancelled.load(ordering: .acquiring) { task(isDue) } }
@@ -35,7 +37,8 @@ struct LoopTimers {
     mutating func take(dueAt now: NIODeadline) -> LoopTimer? { next <= now ? timers.popFirst() : nil }
 
     private func index(after deadline: NIODeadline) -> Int {
-        var (low, high) = (0, timers.count)
+        var low = 0
+        var high = timers.count
         while low < high {
             let middle = (low + high) / 2
             if timers[middle].deadline <= deadline { low = middle + 1 } else { high = middle }

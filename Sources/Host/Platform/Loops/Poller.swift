@@ -74,7 +74,8 @@ final class Poller: Sendable {
             let count = epoll_wait(epoll, base, Int32(Self.eventsMax), waits ? -1 : 0)
             invariant(count >= 0 || errno == EINTR, "waiting for sockets must not fail (errno \(errno))")
             for index in 0..<max(0, Int(count)) {
-                let (key, flags) = (base[index].data.u64, base[index].events)
+                let key = base[index].data.u64
+                let flags = base[index].events
                 guard key != Self.noSocket else { continue }
                 let event = SocketEvent(
                     socket: key & (1 << Self.socketBits - 1), isReadable: flags & EPOLLIN.rawValue != 0,

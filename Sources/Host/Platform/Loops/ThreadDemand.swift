@@ -18,7 +18,8 @@ struct ThreadDemand {
     ///   - hasBacklog: some loop has been waiting all that time. With little CPU time, the threads are blocked in system calls.
     mutating func sample(processors: Double, hasBacklog: Bool) {
         if hasBacklog || processors >= (threads == 1 ? Self.busyShare.alone : Double(threads) * Self.busyShare.together) {
-            (threads, calm) = (min(threadsMax, threads * 2), 0)
+            threads = min(threadsMax, threads * 2)
+            calm = 0
             return
         }
         let enough = max(1, Int((processors / Self.calmShare).rounded(.up)))

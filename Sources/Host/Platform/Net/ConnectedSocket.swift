@@ -18,7 +18,8 @@ package final class ConnectedSocket: Sendable {
         }
         guard let copy else { throw ChannelError.ioOnClosedChannel }
         number = Atomic(copy)
-        (localAddress, remoteAddress) = (channel.localAddress, channel.remoteAddress)
+        localAddress = channel.localAddress
+        remoteAddress = channel.remoteAddress
     }
 
     deinit { close() }
@@ -29,7 +30,8 @@ package final class ConnectedSocket: Sendable {
 
     /// Zero for a closed socket.
     package var timeSinceLastSend: Duration {
-        var (info, size) = (tcp_info(), socklen_t(MemoryLayout<tcp_info>.size))
+        var info = tcp_info()
+        var size = socklen_t(MemoryLayout<tcp_info>.size)
         return getsockopt(descriptor, Int32(IPPROTO_TCP), TCP_INFO, &info, &size) == 0 ? .milliseconds(info.tcpi_last_data_sent) : .zero
     }
 
@@ -41,7 +43,8 @@ package final class ConnectedSocket: Sendable {
 
     /// The error that has broken the connection. Nil if there is none, or if a read or a write has returned it already.
     func takeError() -> IOError? {
-        var (code, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        var code = Int32(0)
+        var size = socklen_t(MemoryLayout<Int32>.size)
         guard getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &code, &size) == 0, code != 0 else { return nil }
         return IOError(errnoCode: code, reason: "socket")
     }

@@ -66,7 +66,10 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     private var isKernelBufferFull = false
 
     init(_ socket: ConnectedSocket, buffers: Buffers, on loop: PooledLoop) {
-        (self.socket, self.loop, unsentBytesMax, closed) = (socket, loop, buffers.unsentBytesMax, loop.makePromise())
+        self.socket = socket
+        self.loop = loop
+        unsentBytesMax = buffers.unsentBytesMax
+        closed = loop.makePromise()
         let sizes = AdaptiveRecvByteBufferAllocator(minimum: buffers.readBytesMin, initial: buffers.readBytesMin, maximum: 256 << 10)
         self.buffers = NIOPooledRecvBufferAllocator(capacity: Self.readsMax, recvAllocator: sizes)
         ownPipeline = ChannelPipeline(channel: self)
@@ -186,12 +189,14 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         guard isActive else { return }
         guard !(error is IOError) else { return fail(error) }
         guard allowsHalfClosure else { return close0(error: error, mode: .all, promise: nil) }
-        (hasPeerEnded, isInputClosed) = (true, true)
+        hasPeerEnded = true
+        isInputClosed = true
         pipeline.syncOperations.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
     }
 
     private func readOnce() throws -> ByteBuffer? {
-        var (count, code) = (0, Int32(0))
+        var count = 0
+        var code = Int32(0)
         let (buffer, _) = buffers.buffer(allocator: allocator) { buffer in
             buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: 0) { memory in
                 (count, code) = (recv(socket.descriptor, memory.baseAddress, memory.count, 0), errno)
@@ -317,7 +322,8 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     package func allowHalfClosure(_ allows: Bool) {
         allowsHalfClosure = allows
         guard !allows, hasPeerEnded else { return }
-        (mayHaveBytes, isInputClosed) = (true, false)
+        mayHaveBytes = true
+        isInputClosed = false
         scheduleRead()
     }
 

@@ -66,7 +66,8 @@ struct SocketWrites {
                 count += 1
             }
             var message = msghdr()
-            (message.msg_iov, message.msg_iovlen) = (pieces.baseAddress, count)
+            message.msg_iov = pieces.baseAddress
+            message.msg_iovlen = count
             return (sendmsg(socket, &message, Int32(MSG_NOSIGNAL)), errno)
         }
     }
@@ -82,7 +83,8 @@ struct SocketWrites {
 
     private mutating func remove(_ count: Int) -> [EventLoopPromise<Void>] {
         bytes -= count
-        var (left, complete) = (count, [EventLoopPromise<Void>]())
+        var left = count
+        var complete = [EventLoopPromise<Void>]()
         while flushed > 0, writes[0].data.readableBytes <= left {
             let write = writes.removeFirst()
             left -= write.data.readableBytes

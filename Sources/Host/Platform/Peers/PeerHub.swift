@@ -46,7 +46,8 @@ final class PeerHub {
     ) {
         self.own = own
         self.events = events
-        (loop, connector) = (loops.peers, loops.connector)
+        loop = loops.peers
+        connector = loops.connector
         self.outbox = outbox
         self.clock = clock
         limits = configuration.limits

@@ -57,7 +57,8 @@ package final class PeerMesh: PeerLinks {
         self.configuration = configuration
         self.log = log
         outbox = PeerOutbox(configuration.limits)
-        (self.loops, loop) = (loops, loops.peers)
+        self.loops = loops
+        loop = loops.peers
         hub = NIOLoopBoundBox.makeBoxSendingValue(nil, eventLoop: loop)
     }
 
@@ -68,7 +69,11 @@ package final class PeerMesh: PeerLinks {
     ///
     /// - Throws: ``ListenError``. After that, only ``stop()`` may be called.
     package func start(as own: PeerIntroduction, events: any PeerEvents) async throws {
-        let (configuration, outbox, hub, loop, log) = (configuration, outbox, hub, loop, log)
+        let configuration = configuration
+        let outbox = outbox
+        let hub = hub
+        let loop = loop
+        let log = log
         try await loop.submit { [loops] in
             hub.value = PeerHub(
                 as: own, events: events, configuration: configuration, outbox: outbox, loops: loops, clock: MachineClock(), log: log)

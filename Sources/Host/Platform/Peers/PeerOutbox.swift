@@ -85,7 +85,8 @@ final class PeerOutbox: Sendable {
                 swap(&frames, &state.queues.values[index].frames)
                 return frames
             }
-            var (count, bytes) = (0, 0)
+            var count = 0
+            var bytes = 0
             for item in state.queues.values[index].frames {
                 if count > 0, bytes + item.bytes > bytesMax { break }
                 count += 1

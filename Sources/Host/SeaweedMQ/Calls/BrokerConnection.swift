@@ -41,7 +41,9 @@ final class BrokerConnection {
         _ address: ServerAddress, tls: ReloadingDialler?, _ meters: BrokerMeters, on loop: any EventLoop, _ patience: PublisherTimeouts,
         wasLost: Bool, retired: @escaping (BrokerConnection, _ isLost: Bool) -> Void
     ) {
-        (self.address, self.loop, self.patience) = (address, loop, patience)
+        self.address = address
+        self.loop = loop
+        self.patience = patience
         self.tls = tls
         self.meters = meters
         self.wasLost = wasLost

@@ -38,7 +38,8 @@ final class Call: ChannelInboundHandler {
         path = method.hasPrefix("/") ? method : "/messaging_pb.SeaweedMessaging/\(method)"
         self.scheme = scheme
         self.authority = authority
-        (self.notify, self.release) = (notify, release)
+        self.notify = notify
+        self.release = release
     }
 
     /// - Parameter messages: each with its gRPC prefix.
@@ -67,8 +68,12 @@ final class Call: ChannelInboundHandler {
 
     private func end(_ failure: CallFailure?) {
         // Clear the callbacks first: closing the stream raises an error that must not be reported.
-        let (former, notify, release) = (state, self.notify, self.release)
-        (state, self.notify, self.release) = (.ended, nil, nil)
+        let former = state
+        let notify = self.notify
+        let release = self.release
+        state = .ended
+        self.notify = nil
+        self.release = nil
         if case .open(let context) = former { context.close(promise: nil) }
         release?()
         notify?(.ended(failure))

@@ -22,7 +22,9 @@ final class FilerWriter {
     private let patience: PublisherTimeouts
 
     init(_ servers: SeaweedServers, clock: any Environment.Clock, on loop: any EventLoop, _ patience: PublisherTimeouts) {
-        (self.clock, self.loop, self.patience) = (clock, loop, patience)
+        self.clock = clock
+        self.loop = loop
+        self.patience = patience
         filers = servers.filers
         tls = servers.brokerTLS
         requests = ConcurrencyLimit(patience.filerRequestsMax, on: loop)

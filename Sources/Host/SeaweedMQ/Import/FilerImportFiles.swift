@@ -15,7 +15,8 @@ package final class FilerImportFiles: ImportFiles {
 
     package init(_ servers: SeaweedServers, environment: any NodeEnvironment, on loop: any EventLoop) {
         filers = FilerPool(servers, clock: environment.clock, on: loop, PublisherTimeouts())
-        (self.environment, self.loop) = (environment, loop)
+        self.environment = environment
+        self.loop = loop
     }
 
     package var now: Instant { environment.clock.now }

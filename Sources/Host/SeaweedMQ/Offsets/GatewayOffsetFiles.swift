@@ -21,7 +21,10 @@ final class GatewayOffsetFiles {
     private var offeredSince: Instant
 
     init(_ filer: FilerClient, _ writer: FilerWriter, clock: any Environment.Clock, on loop: any EventLoop) {
-        (self.filer, self.writer, self.clock, self.loop) = (filer, writer, clock, loop)
+        self.filer = filer
+        self.writer = writer
+        self.clock = clock
+        self.loop = loop
         offeredSince = clock.now
     }
 

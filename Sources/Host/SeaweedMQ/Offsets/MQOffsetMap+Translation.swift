@@ -27,7 +27,9 @@ extension MQOffsetMap {
             break
         }
         var run = Run()
-        (run.offset, run.number, run.count) = (offset, number, count)
+        run.offset = offset
+        run.number = number
+        run.count = count
         runs.append(run)
         guard runs.count > Self.runsMax else { return }
         runs = runs.enumerated().filter { $0.offset.isMultiple(of: 2) || $0.offset > Self.runsMax / 2 }.map(\.element)

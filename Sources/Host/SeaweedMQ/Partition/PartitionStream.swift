@@ -35,7 +35,9 @@ final class PartitionStream {
     private var progress: (taken: Instant, stored: Instant)
 
     init(_ partition: PublishedPartition, _ hub: PublisherHub, events: @escaping @Sendable (PublishingEvent) -> Void) {
-        (self.partition, self.hub, self.events) = (partition, hub, events)
+        self.partition = partition
+        self.hub = hub
+        self.events = events
         progress = (hub.clock.now, hub.clock.now)
     }
 

@@ -50,8 +50,12 @@ struct RecordTimes {
         let numbers = name.prefix(19).split(separator: "-").map { Int32($0) }
         guard numbers.count == 6, !numbers.contains(nil), let year = numbers[0], year >= 1970 else { return nil }
         var parts = tm()
-        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (year - 1900, numbers[1]! - 1, numbers[2]!)
-        (parts.tm_hour, parts.tm_min, parts.tm_sec) = (numbers[3]!, numbers[4]!, numbers[5]!)
+        parts.tm_year = year - 1900
+        parts.tm_mon = numbers[1]! - 1
+        parts.tm_mday = numbers[2]!
+        parts.tm_hour = numbers[3]!
+        parts.tm_min = numbers[4]!
+        parts.tm_sec = numbers[5]!
         let second = Int64(timegm(&parts))
         return (0..<secondMax).contains(second) ? second : nil
     }

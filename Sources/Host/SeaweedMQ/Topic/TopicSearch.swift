@@ -20,7 +20,8 @@ struct PublishTarget: Sendable {
 extension MQTopic {
     init(of partition: PublishedPartition) {
         self.init()
-        (namespace, name) = (partition.namespace, partition.topic)
+        namespace = partition.namespace
+        name = partition.topic
     }
 
     var directory: String { "/topics/\(namespace)/\(name)" }
@@ -113,7 +114,8 @@ struct TopicSearch {
     /// Partitions are added only to the generation that this topic has been published to. Another one has someone else's records.
     private func mustChange(_ found: MQAssignments) -> Bool {
         guard partition.partition == 0, let first = found.assignments.first else { return false }
-        let (count, isKnown) = (found.assignments.count, first.partition.unixTimeNs == partition.generation)
+        let count = found.assignments.count
+        let isKnown = first.partition.unixTimeNs == partition.generation
         guard count == Int(partition.partitionCount) else { return count < Int(partition.partitionCount) && isKnown }
         // With the same partition count, only the columns change.
         return partition.columns != nil && (partition.hasNewColumns || !isKnown)

@@ -14,7 +14,8 @@ enum DistinguishedName {
         var parts: [(number: Int32, text: String)] = []
         for index in 0..<X509_NAME_entry_count(name) {
             let entry = X509_NAME_get_entry(name, index)
-            let (number, text) = (X509_NAME_ENTRY_set(entry), try attribute(entry))
+            let number = X509_NAME_ENTRY_set(entry)
+            let text = try attribute(entry)
             if parts.last?.number == number { parts[parts.count - 1].text += "+" + text } else { parts.append((number, text)) }
         }
         // The encoding goes from the country down to the common name, and the text goes the other way.

@@ -55,7 +55,8 @@ package struct JavaKeyStore {
     /// Like Java, it checks the store's integrity only if there is a password.
     /// - Parameter setting: the password's setting, for error messages.
     package init(_ bytes: [UInt8], path: String, password: String?, setting: String) throws(TLSProblem) {
-        (self.path, self.password) = (path, password)
+        self.path = path
+        self.password = password
         let contents = bytes.dropLast(Self.digestBytes)
         if let password, Self.digest(password, Self.checksumSalt + Array(contents)) != Array(bytes.suffix(Self.digestBytes)) {
             throw TLSProblem("\(path) cannot be opened: \(setting) is wrong, or the store is damaged")

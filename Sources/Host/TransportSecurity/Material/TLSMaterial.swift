@@ -57,7 +57,8 @@ struct TLSMaterial: Sendable {
     static func identity(
         _ files: TLSFiles, texts: [String: [UInt8]] = [:]
     ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
-        let (path, bytes) = (files.certificate, try read(files.certificate, texts))
+        let path = files.certificate
+        let bytes = try read(files.certificate, texts)
         guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files, texts)) }
         let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword)
         let identity = try PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword)

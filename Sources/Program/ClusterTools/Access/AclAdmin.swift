@@ -27,9 +27,13 @@ package enum AclAdmin {
     package static func remove(_ acls: [AccessRule], _ client: KafkaClient) async throws(KafkaClientError) -> [AccessRule] {
         let filters = acls.map { rule in
             var filter = RuleFilter()
-            (filter.type, filter.name, filter.names) = (rule.resource.type, rule.resource.name, rule.resource.names)
-            (filter.principal, filter.host) = (rule.principal, rule.host)
-            (filter.operation, filter.permission) = (rule.operation, rule.permission)
+            filter.type = rule.resource.type
+            filter.name = rule.resource.name
+            filter.names = rule.resource.names
+            filter.principal = rule.principal
+            filter.host = rule.host
+            filter.operation = rule.operation
+            filter.permission = rule.permission
             return filter
         }
         return try await client.removeRules(filters)

@@ -37,7 +37,8 @@ package struct ProfileStore {
         let properties = try ClientPropertiesFile(path: path).properties()
         var status = stat()
         guard stat(path, &status) == 0 else { throw ConfigurationError("\(path) cannot be read: \(FileProblem.system(errno))") }
-        let (isReadable, isWritable) = (status.st_mode & (S_IRGRP | S_IROTH) != 0, status.st_mode & S_IWOTH != 0)
+        let isReadable = status.st_mode & (S_IRGRP | S_IROTH) != 0
+        let isWritable = status.st_mode & S_IWOTH != 0
         guard !isWritable, !(isReadable && properties.hasSecrets) else {
             throw ConfigurationError("other users can \(isWritable ? "change" : "read the secrets in") profile \(name): chmod 600 \(path)")
         }

@@ -40,8 +40,10 @@ package enum ClusterFlush {
 
     /// - Returns: the number of archived topics, and the nodes' reports of missing objects.
     package static func run(_ client: KafkaClient, within limit: Duration) async throws -> (topics: Int, losses: [String]) {
-        let (id, deadline) = (Int64.random(in: 1 ... .max), ContinuousClock.now + limit)
-        var (tally, lastProgress) = (Tally(), ContinuousClock.now)
+        let id = Int64.random(in: 1 ... .max)
+        let deadline = ContinuousClock.now + limit
+        var tally = Tally()
+        var lastProgress = ContinuousClock.now
         while true {
             let before = tally
             tally = try await Self.poll(id, client, after: before)

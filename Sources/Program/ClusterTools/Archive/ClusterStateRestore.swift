@@ -77,7 +77,8 @@ struct ClusterStateRestore {
             count += 1
             guard !isDryRun else { continue }
             var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
-            (resource.resourceType, resource.resourceName) = (Self.groupResource, settings.group)
+            resource.resourceType = Self.groupResource
+            resource.resourceName = settings.group
             resource.configs = changes.map { change in .with { ($0.name, $0.value) = (change.key, change.value) } }
             let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
             try await client.retrying { [client] () async throws(KafkaClientError) in
@@ -100,8 +101,10 @@ struct ClusterStateRestore {
         let missing = manifest.credentials.filter { known[$0.user] == nil }
         for item in missing where !isDryRun {
             var upsertion = AlterUserScramCredentialsRequest.ScramCredentialUpsertion()
-            (upsertion.name, upsertion.mechanism) = (item.user, Int8(item.mechanism.rawValue))
-            (upsertion.iterations, upsertion.salt) = (item.credential.iterations, ByteBuffer(bytes: item.credential.salt))
+            upsertion.name = item.user
+            upsertion.mechanism = Int8(item.mechanism.rawValue)
+            upsertion.iterations = item.credential.iterations
+            upsertion.salt = ByteBuffer(bytes: item.credential.salt)
             upsertion.storedKey = ByteBuffer(bytes: item.credential.storedKey)
             upsertion.serverKey = ByteBuffer(bytes: item.credential.serverKey)
             let request = AlterUserScramCredentialsRequest.with { $0.upsertions = [upsertion] }

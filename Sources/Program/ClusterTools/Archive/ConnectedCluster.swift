@@ -31,7 +31,8 @@ struct ConnectedCluster: RestoreCluster, Sendable {
 
     func describe() throws -> RestoreTarget {
         try blocking {
-            let (view, accounts) = (try await client.cluster(topics: nil), try await NodeAccount.all(from: client, note: report))
+            let view = try await client.cluster(topics: nil)
+            let accounts = try await NodeAccount.all(from: client, note: report)
             guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
             var level = 0
             if let node = accounts.first?.node {
@@ -233,7 +234,9 @@ struct ConnectedCluster: RestoreCluster, Sendable {
 
     private func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, memberID: String) async throws {
         var request = OffsetCommitRequest()
-        (request.groupId, request.memberId, request.generationIdOrMemberEpoch) = (group, memberID, -1)
+        request.groupId = group
+        request.memberId = memberID
+        request.generationIdOrMemberEpoch = -1
         for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
             var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
             topic.name = name

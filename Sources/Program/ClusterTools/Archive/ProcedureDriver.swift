@@ -12,7 +12,8 @@ package struct ProcedureDriver: Sendable {
 
     /// - Parameter report: gets the progress, line by line.
     package init(_ store: S3Store, _ client: KafkaClient, clock: any Environment.Clock, report: @escaping @Sendable (String) -> Void) {
-        (self.store, self.clock) = (store, clock)
+        self.store = store
+        self.clock = clock
         cluster = ConnectedCluster(client: client, address: store.address, report: report)
     }
 

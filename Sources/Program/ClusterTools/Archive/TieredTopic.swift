@@ -15,7 +15,8 @@ package struct TieredTopic {
 
     /// Those among the topics whose settings this user may read.
     package static func all(_ client: KafkaClient) async throws -> [TieredTopic] {
-        let (setting, origin) = (TopicConfigs.remoteStorageEnable.name, TopicConfigs.archiveOrigin.name)
+        let setting = TopicConfigs.remoteStorageEnable.name
+        let origin = TopicConfigs.archiveOrigin.name
         let names = try await client.cluster(topics: nil).topics.map(\.name)
         var found: [TieredTopic] = []
         for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {

@@ -92,7 +92,8 @@ package struct BootstrapCheck {
     /// Connects without credentials. Nil if the server responds as a Kafka listener.
     private func connectionFailure(_ address: BrokerAddress, tls: TLSDialler?) async -> KafkaClientError? {
         var options = options
-        (options.tls, options.login) = (tls, nil)
+        options.tls = tls
+        options.login = nil
         do throws(KafkaClientError) {
             try await KafkaConnection.connect(to: address, on: MultiThreadedEventLoopGroup.singleton, options: options).close()
             return nil

@@ -7,7 +7,8 @@ import NodeConfig
 
 extension Diagnosis {
     mutating func judge(_ broker: ClusterView.Broker, _ view: ClusterView, _ facts: DoctorFacts) {
-        let (id, address) = (broker.id, broker.address)
+        let id = broker.id
+        let address = broker.address
         guard let visit = facts.nodes[id] else { return }
         if let (kind, what, advice) = Self.trouble(visit, at: address, facts.now) {
             // The health verdict says why a node rejects clients on purpose.
@@ -28,7 +29,8 @@ extension Diagnosis {
     private mutating func judge(
         _ broker: ClusterView.Broker, _ trouble: (kind: Finding.Kind, what: String, advice: String), _ facts: DoctorFacts
     ) {
-        let (id, address) = (broker.id, broker.address)
+        let id = broker.id
+        let address = broker.address
         let isAddress: Bool =
             switch trouble.kind {
             case .unknownHost, .refused, .silent, .noRoute: true

@@ -26,7 +26,9 @@ package struct Examination: Sendable {
     private let loops: any EventLoopGroup
 
     package init(addresses: [BrokerAddress], options: ClientOptions, loops: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton) {
-        (self.addresses, self.options, self.loops) = (addresses, options, loops)
+        self.addresses = addresses
+        self.options = options
+        self.loops = loops
     }
 
     package func facts() async -> DoctorFacts {
@@ -89,7 +91,8 @@ package struct Examination: Sendable {
     /// Visits a single-address listener's address until all running nodes have responded, or a visit fails.
     func visitNodes(behind address: BrokerAddress) async -> [Visit] {
         var visits: [Visit] = []
-        var (running, reached): (Set<Int32>, Set<Int32>) = ([], [])
+        var running: Set<Int32> = []
+        var reached: Set<Int32> = []
         repeat {
             visits.append(await visit(address, expecting: nil))
             guard let account = visits.last?.answer?.account, let node = account.node else { break }

@@ -43,7 +43,8 @@ struct CopiedSpan: Decodable, Equatable {
         let place = TopicPartition(topicName, 0)
         guard let end = try await client.offsets(of: .latest, in: [place])[place], end > 0 else { return }
         var options = ConsumerOptions()
-        (options.readsCommitted, options.retryTimeout) = (false, client.options.retryTimeout)
+        options.readsCommitted = false
+        options.retryTimeout = client.options.retryTimeout
         let consumer = try KafkaConsumer(client, partitions: [place], options: options)
         do throws(KafkaClientError) {
             while await consumer.positions[place] ?? 0 < end {

@@ -76,7 +76,10 @@ package final class DeadLetterRedrive {
     private var nextChunkAt = ContinuousClock.now
 
     package init(of group: String, _ options: Options, _ client: KafkaClient) {
-        (self.group, self.options, self.client, producer) = (group, options, client, KafkaProducer(client))
+        self.group = group
+        self.options = options
+        self.client = client
+        producer = KafkaProducer(client)
     }
 
     /// It reads only the dead letters that exist when it starts. After an error, ``tally`` says what was done.
@@ -94,7 +97,9 @@ package final class DeadLetterRedrive {
         let places = topic.partitions.map { TopicPartition(topic.name, $0.index) }
         let ranges = try await (options.bounds ?? ReadBounds()).ranges(in: places, &lookup, committedOnly: false)
         var reading = ConsumerOptions()
-        (reading.readsCommitted, reading.retryTimeout, reading.toleratesOutages) = (false, client.options.retryTimeout, true)
+        reading.readsCommitted = false
+        reading.retryTimeout = client.options.retryTimeout
+        reading.toleratesOutages = true
         let stalled: [TopicPartition]
         do {
             stalled = try await RangeReader(client, ranges, options: reading).read(following: nil) { try await take($0.flatMap(\.records)) }
@@ -165,7 +170,8 @@ package final class DeadLetterRedrive {
     private func redrive(_ letters: [(offset: Int64, record: ConsumerRecord)], of origin: OriginalPartition, atMost left: Int) async throws
         -> Int
     {
-        let (admin, rate) = (ShareGroupAdmin(client, group: group), options.executes ? options.rate : nil)
+        let admin = ShareGroupAdmin(client, group: group)
+        let rate = options.executes ? options.rate : nil
         var outcomes = try await admin.redrive(
             letters.map(\.offset), of: origin.place, topicID: origin.topicID, isDryRun: true, isForced: options.isForced)
         func copy(_ index: Int) -> ProducerRecord? { outcomes[index] == .expired ? self.copy(of: letters[index].record) : nil }

@@ -13,11 +13,15 @@ package struct GroupPositions {
     /// - Parameter asShare: whether a group that does not exist is to be a share group.
     package init(of description: GroupDescription, asShare: Bool = false, _ client: KafkaClient) throws(KafkaClientError) {
         if asShare, description.exists { try GroupMessages.requireShare(description) }
-        (isShare, group, self.client) = (description.isShare || asShare, description.id, client)
+        isShare = description.isShare || asShare
+        group = description.id
+        self.client = client
     }
 
     package init(of listing: GroupListing, _ client: KafkaClient) {
-        (isShare, group, self.client) = (listing.type == "share", listing.id, client)
+        isShare = listing.type == "share"
+        group = listing.id
+        self.client = client
     }
 
     package func current() async throws(KafkaClientError) -> [TopicPartition: GroupOffset] {

@@ -24,7 +24,9 @@ package struct OffsetCopy {
         let source = topics.isEmpty ? all : try topics.select(from: all, of: other)
         let committed = try await target.current()
         let whole = Set(topics.isEmpty ? all.keys.map(\.topic) : topics.filter { $0.partitions == nil }.map(\.topic))
-        (self.target, self.source, isFromShareGroup) = (target, source, origin.isShare)
+        self.target = target
+        self.source = source
+        isFromShareGroup = origin.isShare
         kept = committed.keys.filter { source[$0] == nil && whole.contains($0.topic) }.sorted()
         plan = try await client.planReset(of: source.keys.sorted(), to: .each(source.mapValues(\.offset)), committed: committed)
     }

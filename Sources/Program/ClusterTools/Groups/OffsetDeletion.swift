@@ -69,7 +69,8 @@ package struct OffsetDeletion {
             }
             return response
         }
-        var (deleted, failed): ([TopicPartition], [(place: TopicPartition, code: ErrorCode)]) = ([], [])
+        var deleted: [TopicPartition] = []
+        var failed: [(place: TopicPartition, code: ErrorCode)] = []
         for topic in response.topics {
             for partition in topic.partitions {
                 let place = TopicPartition(topic.name, partition.partitionIndex)

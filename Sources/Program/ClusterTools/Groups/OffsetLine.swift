@@ -33,8 +33,13 @@ package struct OffsetLine: Codable, Equatable {
         group: String? = nil, topic: String, partition: Int32, offset: Int64, leaderEpoch: Int32? = nil, metadata: String? = nil,
         cluster: String? = nil
     ) {
-        (self.group, self.topic, self.partition, self.offset) = (group, topic, partition, offset)
-        (self.leaderEpoch, self.metadata, self.cluster) = (leaderEpoch, metadata, cluster)
+        self.group = group
+        self.topic = topic
+        self.partition = partition
+        self.offset = offset
+        self.leaderEpoch = leaderEpoch
+        self.metadata = metadata
+        self.cluster = cluster
     }
 
     package var place: TopicPartition { TopicPartition(topic, partition) }

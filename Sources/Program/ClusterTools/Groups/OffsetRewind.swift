@@ -61,7 +61,8 @@ package struct OffsetRewind {
         toCommitOf time: Int64, in timeline: OffsetTimeline, only: Set<TopicPartition>?, _ client: KafkaClient
     ) async throws(KafkaClientError) {
         group = timeline.group
-        let (wanted, committed) = (timeline.offsets(committedBy: time), timeline.current.offsets)
+        let wanted = timeline.offsets(committedBy: time)
+        let committed = timeline.current.offsets
         let all = (only ?? Set(wanted.keys).union(committed.keys)).sorted()
         let starts = try await client.offsets(of: .earliest, in: all)
         let ends = try await client.offsets(of: .latest, in: all)

@@ -77,7 +77,8 @@ package struct OffsetTimeline: Sendable {
             var parts = partitions.isEmpty ? [] : ["\(partitions.count == 1 ? "1 offset" : "\(partitions.count) offsets") of \(topics)"]
             if kind.isEvent {
                 let moves = partitions.compactMap { row in row.committed.flatMap { old in row.new.map { $0 - old } } }
-                let (forward, back) = (moves.filter { $0 > 0 }.clampedSum, moves.filter { $0 < 0 }.map { -$0 }.clampedSum)
+                let forward = moves.filter { $0 > 0 }.clampedSum
+                let back = moves.filter { $0 < 0 }.map { -$0 }.clampedSum
                 let new = partitions.count { $0.committed == nil }
                 if forward > 0 { parts.append("\(forward) forward") }
                 if back > 0 { parts.append("\(back) back") }

@@ -85,7 +85,8 @@ struct OffsetsCSV {
                 "it has \(cells.count) columns, but \(heading == nil ? "the first row" : "the header row") has \(width): \(line)")
         }
         func cell(_ column: Column) -> String { places[column].flatMap { $0 < cells.count ? cells[$0] : nil } ?? "" }
-        let (group, topic) = (places[.group].map { _ in cell(.group) }, cell(.topic))
+        let group = places[.group].map { _ in cell(.group) }
+        let topic = cell(.topic)
         guard !topic.isEmpty, group?.isEmpty != true else { throw Malformed(line: number, "a name is missing: \(line)") }
         guard WrittenText.isReadable(topic + (group ?? "")) else {
             throw Malformed(

@@ -47,7 +47,8 @@ package struct PartitionLag: Encodable, Equatable {
         return rows(committed: committed, starts: starts, ends: ends, owners: group.owners, including: Array(next.keys)).map { row in
             var row = row
             let place = TopicPartition(row.topic, row.partition)
-            (row.revoking, row.nextMember) = (revoking.contains(place) ? true : nil, next[place])
+            row.revoking = revoking.contains(place) ? true : nil
+            row.nextMember = next[place]
             return row
         }
     }
@@ -65,7 +66,8 @@ package struct PartitionLag: Encodable, Equatable {
                 metadata: offset.flatMap { $0.metadata.isEmpty ? nil : $0.metadata }, member: owner?.id, client: owner?.clientID,
                 host: owner?.host)
             if let backlog = row.backlog {
-                (row.lag, row.lagIsEstimate) = (backlog.records, backlog.isEstimate ? true : nil)
+                row.lag = backlog.records
+                row.lagIsEstimate = backlog.isEstimate ? true : nil
                 if let committed = offset?.offset, committed < backlog.offset { row.lost = backlog.offset - committed }
             }
             return row

@@ -22,7 +22,8 @@ package struct PastLag: Encodable, Equatable {
     /// - Parameter uncommitted: the number of further partitions that each moment is searched in.
     package static func moments(of timeline: OffsetTimeline, periodMs: Int64, uncommitted: Int = 0) -> [Moment] {
         let now = timeline.current.atMs
-        let (start, step) = (now - periodMs, max(1, periodMs / Int64(momentsMax)))
+        let start = now - periodMs
+        let step = max(1, periodMs / Int64(momentsMax))
         var known: [Moment] = []
         for entry in timeline.entries {
             let offsets = entry.offsets

@@ -47,7 +47,8 @@ package struct RebalanceSummary: Encodable, Equatable {
 
     /// The history outlasts a change of protocol. That change is a cause, so the earlier protocol is found by going backwards.
     static func stories(of rebalances: [DescribeGroupsResponse.Rebalance], endingAs lastType: String) -> [RebalanceSummary] {
-        var (type, stories) = (lastType, [RebalanceSummary]())
+        var type = lastType
+        var stories: [RebalanceSummary] = []
         for rebalance in rebalances.reversed() {
             let story = RebalanceSummary(rebalance, type: type, isLatest: stories.isEmpty)
             if let change = story.causes.first(where: { $0.kind == "protocolChanged" }) {
@@ -128,7 +129,8 @@ package struct RebalanceSummary: Encodable, Equatable {
     /// The number of members that joined in place of one that had gone.
     private static func replacements(in stories: [RebalanceSummary]) -> Int {
         let departures: Set = ["memberLeft", "sessionExpired", "disconnected", "notRejoined", "notSynced", "notRevoked"]
-        var (gone, replaced) = (0, 0)
+        var gone = 0
+        var replaced = 0
         for cause in stories.flatMap(\.causes) where !cause.followsFailover {
             if departures.contains(cause.kind) { gone += 1 }
             if cause.kind == "memberJoined", replaced < gone { replaced += 1 }

@@ -33,7 +33,8 @@ package struct NewNodeCommand {
         let spansMachines = modelPeer?.host.isLoopbackHost == false
         words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: spansMachines)
         words.append("--data-dir DIRECTORY --join-only")
-        var (secrets, files): ([String], [String]) = ([], [])
+        var secrets: [String] = []
+        var files: [String] = []
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
             let key = ListenerSettings.canonical(name)
             guard var value else {
@@ -52,7 +53,9 @@ package struct NewNodeCommand {
             words += OwnKey(rawValue: key).map { [$0.flagName, Self.quoted(value)] } ?? ["--set", Self.quoted("\(key)=\(value)")]
         }
         if !secrets.isEmpty { words.append("--config SECRETS") }
-        (text, self.secrets, self.files) = (words.joined(separator: " "), secrets, files)
+        text = words.joined(separator: " ")
+        self.secrets = secrets
+        self.files = files
     }
 
     /// What the operator has to fill in or provide.
@@ -81,9 +84,11 @@ package struct NewNodeCommand {
         let bound = try addresses(BrokerConfigs.listeners.name, portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
         guard !bound.isEmpty else { return ["--listen \(host):9092"] }
         let given = try addresses(BrokerConfigs.advertisedListeners.name, portNeeded: false)
-        var (listen, advertised): ([String], [String]) = ([], [])
+        var listen: [String] = []
+        var advertised: [String] = []
         for listener in bound {
-            let (name, address) = (listener.name ?? "PLAINTEXT", listener.address)
+            let name = listener.name ?? "PLAINTEXT"
+            let address = listener.address
             let advertisedAddress = given.first { $0.name ?? name == name }?.address
             let port = advertisedAddress.flatMap { $0.port == 0 ? nil : $0.port } ?? address.port
             let prefix = listener.name.map { "\($0)://" } ?? ""

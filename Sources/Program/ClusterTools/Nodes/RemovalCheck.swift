@@ -11,7 +11,8 @@ package struct RemovalCheck: Sendable {
     let voters: [Int32]
 
     package init(node: Int32, voters: [Int32]) {
-        (self.node, self.voters) = (node, voters)
+        self.node = node
+        self.voters = voters
     }
 
     /// - Returns: how the removal lowers fault tolerance, if it does.

@@ -17,7 +17,10 @@ package struct ReassignmentPlan: Equatable, Sendable {
         package var to: [Int32]
 
         package init(topic: String, partition: Int32, from: [Int32], to: [Int32]) {
-            (self.topic, self.partition, self.from, self.to) = (topic, partition, from, to)
+            self.topic = topic
+            self.partition = partition
+            self.from = from
+            self.to = to
         }
 
         package var place: TopicPartition { TopicPartition(topic, partition) }

@@ -9,7 +9,8 @@ package struct ReassignmentWait {
         package var obstacle: String?
 
         package init(left: Int, obstacle: String? = nil) {
-            (self.left, self.obstacle) = (left, obstacle)
+            self.left = left
+            self.obstacle = obstacle
         }
     }
 
@@ -23,7 +24,9 @@ package struct ReassignmentWait {
     private static let interval: Duration = .milliseconds(250)
 
     package init(subject: String, timeout: Double, advice: String) {
-        (self.subject, self.timeout, self.advice) = (subject, timeout, advice)
+        self.subject = subject
+        self.timeout = timeout
+        self.advice = advice
     }
 
     package func wait(_ client: KafkaClient, note: (String) -> Void, status: (ClusterLayout) throws -> Status) async throws {

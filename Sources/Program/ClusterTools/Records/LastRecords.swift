@@ -12,7 +12,9 @@ package struct LastRecords {
     let options: ConsumerOptions
 
     package init(count: Int, client: KafkaClient, options: ConsumerOptions) {
-        (self.count, self.client, self.options) = (count, client, options)
+        self.count = count
+        self.client = client
+        self.options = options
     }
 
     /// Moves the starts of the ranges forward, so that together they hold the newest `count` records.

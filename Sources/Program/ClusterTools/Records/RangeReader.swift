@@ -84,7 +84,8 @@ package final class RangeReader {
     private func gather(into gathered: inout [TopicPartition: [ConsumerRecord]], follows: Bool) async throws {
         let consumer = try await connect(follows: follows)
         let deadline = ContinuousClock.now + Self.roundMax.time
-        var (count, bytes) = (0, 0)
+        var count = 0
+        var bytes = 0
         repeat {
             let polled: [ConsumerRecord]
             do {

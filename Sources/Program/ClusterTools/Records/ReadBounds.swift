@@ -84,7 +84,8 @@ extension ReadBounds {
         }
         // A time has colons of its own, so try each colon as the one between the two ends. The date parser ignores what follows a zone.
         for colon in body.indices where body[colon] == ":" {
-            let (first, second) = (body[..<colon], body[colon...].dropFirst())
+            let first = body[..<colon]
+            let second = body[colon...].dropFirst()
             // The minutes of a zone such as +01:00 are not an end.
             if first.wholeMatch(of: /.*:.*[+-]\d\d/) != nil { continue }
             let from = read(first, after: now)
@@ -139,7 +140,8 @@ extension ReadBounds {
             case .beforeEnd(let count): return starts.merging(ends) { start, end in max(start, end - count) }
             }
         }
-        let (firsts, lasts) = (try await resolve(from ?? .point(.earliest)), try await resolve(until ?? .point(.latest)))
+        let firsts = try await resolve(from ?? .point(.earliest))
+        let lasts = try await resolve(until ?? .point(.latest))
         var ranges: [TopicPartition: ReadRange] = [:]
         for place in places where lookup.unavailable[place] == nil {
             guard let logStart = starts[place], let logEnd = ends[place], let first = firsts[place], let last = lasts[place] else {

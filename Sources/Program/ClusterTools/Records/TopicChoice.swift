@@ -77,7 +77,8 @@ package final class NewPartitionWatch {
     private var checked = ContinuousClock.now
 
     package init(_ choice: TopicChoice, known: [TopicPartition], report: @escaping (String) -> Void) {
-        (self.choice, self.report) = (choice, report)
+        self.choice = choice
+        self.report = report
         self.known = Set(known)
     }
 

@@ -22,7 +22,9 @@ package struct BuiltInRegistry: Sendable {
     /// - Returns: nil if the node does not serve a registry.
     package func request(_ method: String, _ target: String, body: [UInt8] = []) async throws -> RegistryReply? {
         let request = DescribeClusterRequest.with {
-            ($0.registryMethod, $0.registryTarget, $0.registryBody) = (method, target, ByteBuffer(bytes: body))
+            $0.registryMethod = method
+            $0.registryTarget = target
+            $0.registryBody = ByteBuffer(bytes: body)
         }
         let send: @Sendable () async throws(KafkaClientError) -> DescribeClusterResponse = { [client] () async throws(KafkaClientError) in
             try await client.send(request, to: .any)

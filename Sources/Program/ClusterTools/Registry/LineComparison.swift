@@ -10,7 +10,9 @@ package enum LineComparison {
     private static let stepsMax = 300_000
 
     package static func rows(_ old: [String], _ new: [String]) -> [Row] {
-        var (rows, left, right) = ([Row](), 0, 0)
+        var rows: [Row] = []
+        var left = 0
+        var right = 0
         for match in matches(old, new) + [(old.count, new.count)] {
             while left < match.old || right < match.new {
                 rows.append(Row(old: left < match.old ? old[left] : nil, new: right < match.new ? new[right] : nil))
@@ -28,7 +30,8 @@ package enum LineComparison {
         var paths: [[(run: Range<Int>, followsRemoval: Bool)]] = []
         var steps = 0
         while steps < stepsMax {
-            let (edits, before) = (paths.count, paths.last ?? [])
+            let edits = paths.count
+            let before = paths.last ?? []
             paths.append([])
             for removals in 0...edits where steps < stepsMax {
                 let afterRemoval = removals > 0 ? before[removals - 1].run.upperBound + 1 : 0
@@ -39,7 +42,8 @@ package enum LineComparison {
                 steps += 1 + end - start
                 paths[edits].append((start..<end, removals > 0 && start == afterRemoval))
                 guard end >= old.count, end + shift >= new.count else { continue }
-                var (found, place) = ([(old: Int, new: Int)](), removals)
+                var found = [(old: Int, new: Int)]()
+                var place = removals
                 for (edits, level) in paths.enumerated().reversed() {
                     found += level[place].run.reversed().map { ($0, $0 + edits - 2 * place) }
                     if level[place].followsRemoval { place -= 1 }

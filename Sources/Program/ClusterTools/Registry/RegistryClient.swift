@@ -91,7 +91,8 @@ package struct RegistryClient: Sendable {
 
     /// A registry may cut a list at a limit of its own without saying so. One that ignores `offset` returns nothing new.
     private func allNames(at target: String) async throws -> [String] {
-        var (names, seen) = ([String](), Set<[UInt8]>())
+        var names: [String] = []
+        var seen = Set<[UInt8]>()
         while true {
             guard let page = try await send("GET", names.isEmpty ? target : "\(target)&offset=\(names.count)").items else {
                 throw FormatError("the registry did not return a list of subjects")
@@ -106,7 +107,8 @@ package struct RegistryClient: Sendable {
     func aliases() async throws -> [String] {
         // Some registries lack the route, and say so without an error code.
         guard try await ![404, 405, 501].contains(exchange("GET", "/schemas?latestOnly=true&limit=1", []).status) else { return [] }
-        var (aliases, seen) = (Set<String>(), Set<String>())
+        var aliases = Set<String>()
+        var seen = Set<String>()
         while true {
             let query = "aliases=true&latestOnly=true&subjectPrefix=%3A*%3A&limit=\(Self.schemasPerPage)&offset=\(seen.count)"
             let page = try await send("GET", "/schemas?\(query)").items ?? []
@@ -163,7 +165,11 @@ package struct RegisteredVersion: Sendable {
         guard let number = json["version"]?.integer, let id = json["id"]?.integer, let text = json["schema"]?.string else {
             throw FormatError("the registry's response for \(subject) lacks the version, the id or the schema")
         }
-        (self.json, self.subject, self.number, self.id, self.text) = (json, subject, number, id, text)
+        self.json = json
+        self.subject = subject
+        self.number = number
+        self.id = id
+        self.text = text
     }
 
     package var type: String { json["schemaType"]?.string ?? SchemaType.avro.rawValue }

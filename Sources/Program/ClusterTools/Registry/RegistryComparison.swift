@@ -47,7 +47,8 @@ struct RegistryComparison {
         let present = Set(stored)
         var found: [String] = []
         for number in Set(wanted).union(live).sorted() {
-            let (label, deletion) = ("\(name), version \(number)", "martlet schemas delete \(name.shellWord) \(number)")
+            let label = "\(name), version \(number)"
+            let deletion = "martlet schemas delete \(name.shellWord) \(number)"
             if live.contains(number), !wantedLive.contains(number) {
                 found.append("\(label): it is live here, but not in the source. If it was withdrawn, run `\(deletion)`")
             } else if !present.contains(number) {

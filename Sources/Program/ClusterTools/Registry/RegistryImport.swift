@@ -37,7 +37,8 @@ package final class RegistryImport {
     private var unlocked: [String: String?] = [:]
 
     package init(from source: RegistryClient, to target: RegistryClient, context: String?) {
-        (self.source, self.target) = (source, target)
+        self.source = source
+        self.target = target
         names = ImportedNames(prefix: context.map { ":.\($0.trimmingPrefix(".")):" } ?? "")
     }
 
@@ -179,7 +180,8 @@ package final class RegistryImport {
                 "schema": json["schema"], "references": .array(references), "metadata": json["metadata"], "ruleSet": json["ruleSet"],
             ]).sortedByKey
         }
-        let (subject, wanted) = (renamed(version.subject), body(version.json, references))
+        let subject = renamed(version.subject)
+        let wanted = body(version.json, references)
         let path = "\(RegistryClient.path("subjects", subject))/versions"
         var existing = try await target.find("\(path)/\(version.number)?deleted=true")
         // For an unqualified subject, a registry also searches the other contexts.

@@ -32,7 +32,9 @@ package struct SubjectEncoder {
             try await registry.send("GET", $0)
         }
         schema = try ParsedSchema(type: type, text: version.text, imports: imports, strict: false)
-        (self.version, self.message, self.isKey) = (version, message, isKey)
+        self.version = version
+        self.message = message
+        self.isKey = isKey
     }
 
     /// A null stays null.

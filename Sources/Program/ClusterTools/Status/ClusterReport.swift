@@ -86,14 +86,21 @@ package struct ClusterReport: Encodable, Equatable {
     var note: String?
 
     init(_ survey: ClusterSurvey) {
-        let (view, facts) = (survey.view, survey.facts)
+        let view = survey.view
+        let facts = survey.facts
         let verdict = HealthVerdict(facts)
-        (problems, isWell, hasOnlyWarnings) = (verdict.problems, verdict.isWell, verdict.hasOnlyWarnings)
+        problems = verdict.problems
+        isWell = verdict.isWell
+        hasOnlyWarnings = verdict.hasOnlyWarnings
         isComplete = survey.note == nil
         note = survey.note
-        (clusterID, controller) = (view.clusterID, view.controller)
-        (topics, partitions) = (view.topics.count, facts.partitions.count)
-        (withoutLeader, withoutMajority, underReplicated) = ([], [], [])
+        clusterID = view.clusterID
+        controller = view.controller
+        topics = view.topics.count
+        partitions = facts.partitions.count
+        withoutLeader = []
+        withoutMajority = []
+        underReplicated = []
         shardsLacking = facts.shardsUnderReplicated
         var brokers = view.brokers
         if view.isSingleAddress {
@@ -176,7 +183,8 @@ extension ClusterReport {
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
         lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
-            let (bytes, waiting) = (archives.map(\.bytes).reduce(0, +), archives.map(\.waitingBytes).reduce(0, +))
+            let bytes = archives.map(\.bytes).reduce(0, +)
+            let waiting = archives.map(\.waitingBytes).reduce(0, +)
             lines.append("\(ByteSize.rounded(bytes)) in the archive, \(ByteSize.rounded(waiting)) waiting for upload")
         }
         if let names = readOnlyTopics {

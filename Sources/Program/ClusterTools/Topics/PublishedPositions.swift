@@ -38,7 +38,8 @@ package struct PublishedPositions {
     private let lastResetID: Int64
 
     package init(of selection: TopicSelection, _ client: KafkaClient) async throws(KafkaClientError) {
-        let (places, setting) = (try await selection.places(client), TopicConfigs.seaweedmqTopic.name)
+        let places = try await selection.places(client)
+        let setting = TopicConfigs.seaweedmqTopic.name
         let configs = try await client.topicConfigs(selection.topic)
         guard let destination = configs.first(where: { $0.name == setting })?.value, !destination.isEmpty else {
             throw .invalid("topic \(selection.topic) is not published: it has no \(setting)")
@@ -46,10 +47,12 @@ package struct PublishedPositions {
         let reports = try await Self.reports(of: places.map(\.partition), in: selection.topic, client)
         let starts = try await client.offsets(of: .earliest, in: places)
         let ends = try await client.offsets(of: .latest, in: places, committedOnly: true)
-        (topic, self.destination) = (selection.topic, destination)
+        topic = selection.topic
+        self.destination = destination
         lastResetID = reports.map(\.publishingResetId).max() ?? 0
         partitions = reports.map { report in
-            let (place, position) = (TopicPartition(selection.topic, report.partitionIndex), report.publishedOffset)
+            let place = TopicPartition(selection.topic, report.partitionIndex)
+            let position = report.publishedOffset
             return Partition(
                 partition: report.partitionIndex, start: starts[place] ?? position, end: ends[place] ?? position, position: position,
                 skipped: report.skippedOffsets)
@@ -75,7 +78,8 @@ package struct PublishedPositions {
     /// Passes the new positions to the leaders in a topic setting, waits until they have logged them, and removes the setting.
     /// - Parameter now: milliseconds since 1970. The id must also exceed that of an interrupted reset, which may not be logged yet.
     package func apply(_ client: KafkaClient, now: Int64) async throws(KafkaClientError) {
-        let (setting, id) = (TopicConfigs.seaweedmqReset.name, max(now, lastResetID + 1))
+        let setting = TopicConfigs.seaweedmqReset.name
+        let id = max(now, lastResetID + 1)
         for first in stride(from: 0, to: partitions.count, by: Self.partitionsPerReset) {
             let rows = partitions.dropFirst(first).prefix(Self.partitionsPerReset)
             var reset = PublishingReset(id: id, offsets: [:])

@@ -143,7 +143,8 @@ package struct RecordDeletion: Sendable {
             do throws(KafkaClientError) {
                 for topic in try await client.send(request, to: .node(leader)).topics {
                     for partition in topic.partitions {
-                        let (place, code) = (TopicPartition(topic.name, partition.partitionIndex), partition.errorCode)
+                        let place = TopicPartition(topic.name, partition.partitionIndex)
+                        let code = partition.errorCode
                         results[place] =
                             code.isNone
                             ? .success(partition.lowWatermark) : .failure(.refused(code, about: "partition \(place)", detail: nil))

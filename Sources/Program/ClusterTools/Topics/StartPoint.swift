@@ -50,7 +50,8 @@ package enum StartPoint: Hashable, Sendable {
     /// The milliseconds of a duration such as `90s` or `1h30m`.
     private static func length(_ text: Substring) -> Int64? {
         let units: [Substring: Int64] = ["ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000]
-        var (rest, total) = (text, Int64(0))
+        var rest = text
+        var total = Int64(0)
         repeat {
             let digits = rest.prefix(while: \.isNumber)
             let name = rest.dropFirst(digits.count).prefix { !$0.isNumber }

@@ -17,7 +17,10 @@ package struct TransactionLine: Encodable {
     package var partitions: [String]?
 
     package init(_ summary: TransactionSummary) {
-        (id, state, producer, coordinator) = (summary.id, summary.state, summary.producerID, summary.coordinator)
+        id = summary.id
+        state = summary.state
+        producer = summary.producerID
+        coordinator = summary.coordinator
     }
 
     package init(_ transaction: TransactionDescription) {

@@ -25,7 +25,9 @@ package struct UpgradeCourse {
         var allowsOutage: Bool
 
         package init(patience: Duration, settleTime: Duration, allowsOutage: Bool = false) {
-            (self.patience, self.settleTime, self.allowsOutage) = (patience, settleTime, allowsOutage)
+            self.patience = patience
+            self.settleTime = settleTime
+            self.allowsOutage = allowsOutage
         }
     }
 

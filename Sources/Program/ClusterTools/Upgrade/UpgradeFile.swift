@@ -12,7 +12,8 @@ package struct UpgradeFile {
         package var progress = UpgradeProgress()
 
         package init(clusterID: String?, command: String) {
-            (self.clusterID, self.command) = (clusterID, command)
+            self.clusterID = clusterID
+            self.command = command
         }
 
         /// Adopts the progress of an earlier run, as far as it still applies.

@@ -22,7 +22,12 @@ package struct UpgradeRun {
         _ course: UpgradeCourse, entry: UpgradeFile.Entry, lines: [Int32: String], view: ClusterView, client: KafkaClient,
         show: @escaping (String) -> Void, note: @escaping (String) -> Void
     ) {
-        (self.course, self.entry, self.lines, self.client, self.show, self.note) = (course, entry, lines, client, show, note)
+        self.course = course
+        self.entry = entry
+        self.lines = lines
+        self.client = client
+        self.show = show
+        self.note = note
         watch = UpgradeWatch(view, options: client.options)
     }
 

@@ -68,7 +68,8 @@ package struct SourceSettings: Sendable {
     package init(_ security: SourceSecurity) throws(ConfigurationError) {
         let name = security.settings[Self.protocolKey] ?? "PLAINTEXT"
         properties.path = "the link"
-        (properties.usesSASL, properties.usesTLS) = (name.hasPrefix("SASL_"), name.hasSuffix("SSL"))
+        properties.usesSASL = name.hasPrefix("SASL_")
+        properties.usesTLS = name.hasSuffix("SSL")
         guard properties.securityProtocol == name else { throw problem("\(Self.protocolKey) is not valid") }
         for key in storedKeys { properties[key] = security.settings[key.rawValue] }
         for key in OAuthKey.allCases { oauth[key] = security.settings[key.rawValue] }

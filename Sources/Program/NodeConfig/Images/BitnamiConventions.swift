@@ -27,8 +27,10 @@ enum BitnamiConventions {
     }
 
     static func deriveTLS(_ settings: inout ImageSettings) throws(ConfigurationError) {
-        let (keyStore, trustStore) = (BrokerConfigs.sslKeystoreLocation.name, BrokerConfigs.sslTruststoreLocation.name)
-        let (image, clientAuth) = (settings.image, BrokerConfigs.sslClientAuth.name)
+        let keyStore = BrokerConfigs.sslKeystoreLocation.name
+        let trustStore = BrokerConfigs.sslTruststoreLocation.name
+        let image = settings.image
+        let clientAuth = BrokerConfigs.sslClientAuth.name
         let ending = settings.variables.take("KAFKA_TLS_TYPE")?.value.uppercased() == "PEM" ? "pem" : "jks"
         func mounted(_ name: String, as key: String) -> Setting? {
             find("certs/\(name)", in: image).map { Setting(key: key, value: $0, source: .file($0)) }
@@ -94,9 +96,11 @@ enum BitnamiConventions {
         _ variables: inout KafkaVariables, _ namesVariable: String, _ passwordsVariable: String
     ) throws(ConfigurationError) -> [(name: String, password: String)] {
         func list(_ setting: Setting?) -> [String]? { setting?.value.split { ",;".contains($0) || $0.isWhitespace }.map(String.init) }
-        let (given, secrets) = (variables.take(namesVariable), variables.take(passwordsVariable))
+        let given = variables.take(namesVariable)
+        let secrets = variables.take(passwordsVariable)
         guard let setting = given ?? secrets else { return [] }
-        let (names, passwords) = (list(given) ?? ["user"], list(secrets) ?? [])
+        let names = list(given) ?? ["user"]
+        let passwords = list(secrets) ?? []
         guard names.count == passwords.count else {
             throw ConfigurationError(
                 setting,

@@ -18,7 +18,9 @@ struct EarlierData {
         self.places = places
         let now = try SettingReader(places).settings
         let before = try SettingReader(places.map { $0.filter { !$0.wasIgnoredBefore } }).settings
-        let (dataDir, nodeID, peers) = (OwnKey.dataDir.rawValue, BrokerConfigs.nodeID.name, OwnKey.peers.rawValue)
+        let dataDir = OwnKey.dataDir.rawValue
+        let nodeID = BrokerConfigs.nodeID.name
+        let peers = OwnKey.peers.rawValue
         let directory = before[dataDir]?.value ?? NodeDefaults.dataDirectory
         guard now["ephemeral"]?.value.lowercased() != "true", let owner = try Self.owner(of: directory) else { return }
         exists = true

@@ -129,7 +129,8 @@ struct ImageSettings {
     /// If Martlet's own `advertised` fits only the default listener, that listener replaces the variables', unless they use TLS or SASL.
     private mutating func fitOwnAdvertised() throws(ConfigurationError) {
         guard own[OwnKey.listen.rawValue] == nil, let advertised = own[OwnKey.advertised.rawValue] else { return }
-        let (declared, entries) = (try listeners(), try ListenAddress.list(advertised, portNeeded: false))
+        let declared = try listeners()
+        let entries = try ListenAddress.list(advertised, portNeeded: false)
         guard entries.count == 1, declared.clients.allSatisfy({ declared.securityProtocol(of: $0) == "PLAINTEXT" }) else { return }
         let isAmbiguous = entries[0].name == nil && entries[0].address.port != 0 && declared.clients.count > 1
         let namesDefault = entries[0].name == NodeDefaults.listenerName && !declared.clients.contains(NodeDefaults.listenerName)

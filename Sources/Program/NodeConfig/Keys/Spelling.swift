@@ -55,7 +55,8 @@ package enum Spelling {
                 }
                 next.append(least)
             }
-            (beforeLast, last) = (last, next)
+            beforeLast = last
+            last = next
         }
         return last[other.count]
     }

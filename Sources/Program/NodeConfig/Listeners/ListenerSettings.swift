@@ -82,7 +82,8 @@ package struct ListenerSettings {
                 if speaksTLS { listeners[index].security = .tls(try options(of: name, listen)) }
                 if asksForLogin {
                     let login = try login(of: name, listen)
-                    (listeners[index].login, listeners[index].tokenKeys) = (login.rules, login.tokenKeys)
+                    listeners[index].login = login.rules
+                    listeners[index].tokenKeys = login.tokenKeys
                 }
             }
         }

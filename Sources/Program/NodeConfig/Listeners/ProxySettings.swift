@@ -6,7 +6,8 @@ enum ProxySettings {
     /// Sets the ``ListenerOptions/trustedProxies`` of the listeners that the settings name.
     /// - Returns: warnings to log at startup.
     static func apply(_ settings: [String: Setting], to listeners: inout [ListenerOptions]) throws(ConfigurationError) -> [String] {
-        let (listenersKey, trustedKey) = (BrokerConfigs.proxyProtocolListeners.name, BrokerConfigs.proxyProtocolTrustedAddresses.name)
+        let listenersKey = BrokerConfigs.proxyProtocolListeners.name
+        let trustedKey = BrokerConfigs.proxyProtocolTrustedAddresses.name
         let names = ConfigKind.list(settings[listenersKey]?.value ?? "").map { $0.uppercased() }
         let ranges = ConfigKind.list(settings[trustedKey]?.value ?? "").map { HostRange($0) }
         if let setting = settings[trustedKey], !ranges.isEmpty {

@@ -43,7 +43,8 @@ extension ListenerSettings {
     }
 
     private func adminToken() throws(ConfigurationError) -> String? {
-        let (inline, file) = (settings[OwnKey.adminToken.rawValue], settings[OwnKey.adminTokenFile.rawValue])
+        let inline = settings[OwnKey.adminToken.rawValue]
+        let file = settings[OwnKey.adminTokenFile.rawValue]
         if let file, inline != nil {
             throw ConfigurationError(file, "admin.token and admin.token-file are alternatives: set only one of them")
         }

@@ -37,7 +37,11 @@ package struct RegistryOptions: Sendable {
         if let passwordFile, let problem = FileProblem(passwordFile) {
             throw ConfigurationError("\(names.passwordFile): \(passwordFile) cannot be read: \(problem)")
         }
-        (self.url, self.server, basePath, self.isSecure, authorities) = (url, server, path, isSecure, ca)
+        self.url = url
+        self.server = server
+        basePath = path
+        self.isSecure = isSecure
+        authorities = ca
         login = user.flatMap { user in passwordFile.map { (user, $0) } }
     }
 }

@@ -15,7 +15,8 @@ extension NodeSecurity {
     /// What a node with these options registers.
     init(_ options: ServeOptions, _ settings: ListenerSettings) throws(ConfigurationError) {
         let spansMachines = try options.peerAddresses().map { !$0.advertised.host.isLoopbackHost } ?? false
-        let (reset, secret) = (BrokerConfigs.groupResetOperation.definition, BrokerConfigs.delegationTokenSecretKey)
+        let reset = BrokerConfigs.groupResetOperation.definition
+        let secret = BrokerConfigs.delegationTokenSecretKey
         let hasArchive = options.given.contains { $0.key == OwnKey.archive.rawValue && !$0.value.isEmpty }
         var compared = ClusterWideSettings.registration(
             servesRegistry: options.node.servesRegistry, hasArchive: hasArchive, staticConfigs: options.node.settings)

@@ -13,10 +13,13 @@ enum KafkaSpellings {
         if given(BrokerConfigs.logDirs.name) != nil { superseded.insert(BrokerConfigs.logDir.name) }
         var added: [Setting] = []
         // Elsewhere `port` is a mistake, and must not open a listener on all addresses.
-        let (listeners, advertised) = (given(BrokerConfigs.listeners.name), given(BrokerConfigs.advertisedListeners.name))
+        let listeners = given(BrokerConfigs.listeners.name)
+        let advertised = given(BrokerConfigs.advertisedListeners.name)
         if listeners != nil || given(BrokerConfigs.brokerID.name) != nil || given("zookeeper.connect") != nil {
-            let (host, port) = (given("host.name"), given("port"))
-            let (advertisedHost, advertisedPort) = (given("advertised.host.name"), given("advertised.port"))
+            let host = given("host.name")
+            let port = given("port")
+            let advertisedHost = given("advertised.host.name")
+            let advertisedPort = given("advertised.port")
             if listeners == nil, let origin = host ?? port ?? (advertised == nil ? advertisedHost : nil) {
                 let address = "\(host?.value ?? ""):\(port?.value ?? "\(NodeDefaults.clientPort)")"
                 added.append(origin.with(BrokerConfigs.listeners.name, "\(NodeDefaults.listenerName)://\(address)"))

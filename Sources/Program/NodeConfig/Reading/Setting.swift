@@ -28,7 +28,8 @@ package struct Setting: Hashable {
     /// A setting that follows from this one, with the same source.
     func with(_ key: String, _ value: String) -> Setting {
         var setting = self
-        (setting.key, setting.value) = (key, value)
+        setting.key = key
+        setting.value = value
         return setting
     }
 

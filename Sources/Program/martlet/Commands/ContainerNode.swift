@@ -25,7 +25,8 @@ enum ContainerNode {
 
     /// The inodes of a process's program and mount namespace. Containers may see each other's processes.
     private static func identity(of process: String) -> [UInt]? {
-        var (program, namespace) = (stat(), stat())
+        var program = stat()
+        var namespace = stat()
         guard stat("\(process)/exe", &program) == 0, stat("\(process)/ns/mnt", &namespace) == 0 else { return nil }
         return [UInt(program.st_ino), UInt(namespace.st_ino)]
     }

@@ -15,8 +15,10 @@ enum CommandWords {
     /// The arguments, with any connection options that precede a subcommand moved after it.
     static func arranged(_ arguments: [String], for root: any ParsableCommand.Type) throws(Unknown) -> [String] {
         var rest = arguments[...]
-        var (words, moved): ([String], [String]) = ([], [])
-        var (command, path) = (root, [root._commandName])
+        var words: [String] = []
+        var moved: [String] = []
+        var command = root
+        var path = [root._commandName]
         while !command.configuration.subcommands.isEmpty, let word = rest.first {
             if let next = command.configuration.subcommands.first(where: { names(of: $0).contains(word) }) {
                 (command, path) = (next, path + [next._commandName])
@@ -49,7 +51,8 @@ enum CommandWords {
         // `groups import` has a --group of its own.
         guard path.count == 2, path.last != "import", let flag = path.first.flatMap({ ["topics": "--topic", "groups": "--group"][$0] })
         else { return Array(arguments) }
-        var (rest, kept) = (arguments, [String]())
+        var rest = arguments
+        var kept: [String] = []
         while rest.first != "--", let word = rest.popFirst() {
             if word == flag, rest.first?.hasPrefix("-") == false { continue }
             kept.append(word.hasPrefix(flag + "=") && !word.hasPrefix(flag + "=-") ? String(word.dropFirst(flag.count + 1)) : word)

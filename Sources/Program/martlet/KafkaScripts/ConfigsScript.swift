@@ -21,11 +21,13 @@ enum ConfigsScript: KafkaScript {
     static func run(_ arguments: ScriptArguments) async throws {
         let alters = try arguments.choice(["describe", "alter"]) == "alter"
         try arguments.allow(["add-config", "add-config-file", "delete-config"], onlyWith: "alter")
-        let (entities, changes) = (try entities(arguments), try changes(arguments))
+        let entities = try entities(arguments)
+        let changes = try changes(arguments)
         if alters, changes.isEmpty || entities.contains(where: { $0.name == nil }) {
             throw ScriptError.usage("--alter needs an entity's name or --entity-default, and --add-config or --delete-config")
         }
-        let (kind, name) = (entities[0].kind, entities[0].name ?? "")
+        let kind = entities[0].kind
+        let name = entities[0].name ?? ""
         if kind == .broker, !name.isEmpty, Int32(name) == nil { throw ScriptError.usage("The entity name of a broker must be its id") }
         try await ScriptConnection(arguments).withClient { client in
             switch (kind, alters) {
@@ -107,7 +109,8 @@ enum ConfigsScript: KafkaScript {
         for group in names {
             Console.line("\(all ? "All" : "Dynamic") configs for group \(group) are:")
             for config in try await GroupConfigAdmin(client, group: group).all() {
-                let (pair, isOwn) = ("\(config.name)=\(config.value ?? "null")", config.configSource == GroupConfigAdmin.ownSource)
+                let pair = "\(config.name)=\(config.value ?? "null")"
+                let isOwn = config.configSource == GroupConfigAdmin.ownSource
                 if all || isOwn { Console.line("  \(pair) sensitive=false synonyms={\(isOwn ? "DYNAMIC_GROUP_CONFIG:\(pair)" : "")}") }
             }
         }
@@ -117,7 +120,8 @@ enum ConfigsScript: KafkaScript {
     private static func configs(
         of name: String, isTopic: Bool, _ client: KafkaClient
     ) async throws -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {
-        let (topicType, brokerType): (Int8, Int8) = (2, 4)
+        let topicType: Int8 = 2
+        let brokerType: Int8 = 4
         let request = DescribeConfigsRequest.with { request in
             request.includeSynonyms = true
             request.resources = [

@@ -105,8 +105,10 @@ struct ConsoleConsumerScript: KafkaScript {
     private mutating func consume(_ client: KafkaClient) async throws {
         var topics = try await topics(client)
         var consumer = try await open(topics, client)
-        var (lastRecord, lastListing) = (ContinuousClock.now, ContinuousClock.now)
-        var (positions, committed): ([TopicPartition: Int64], [TopicPartition: Int64]) = ([:], [:])
+        var lastRecord = ContinuousClock.now
+        var lastListing = ContinuousClock.now
+        var positions: [TopicPartition: Int64] = [:]
+        var committed: [TopicPartition: Int64] = [:]
         do {
             while printed < limit, !Self.isInterrupted.load(ordering: .relaxed) {
                 let before = printed

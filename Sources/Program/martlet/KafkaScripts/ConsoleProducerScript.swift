@@ -35,7 +35,8 @@ enum ConsoleProducerScript: KafkaScript {
     }
 
     private static func sendInput(_ parser: ScriptLineParser, _ producer: KafkaProducer) async throws {
-        var (parser, input) = (parser, LineReader(descriptor: STDIN_FILENO))
+        var parser = parser
+        var input = LineReader(descriptor: STDIN_FILENO)
         while true {
             if isatty(STDIN_FILENO) == 1, isatty(STDOUT_FILENO) == 1 { Console.write(Data(">".utf8)) }
             guard let lines = try input.next() else { return }

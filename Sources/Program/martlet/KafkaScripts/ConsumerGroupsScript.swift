@@ -70,7 +70,8 @@ enum ConsumerGroupsScript: KafkaScript {
     }
 
     private static func delete(_ groups: [String], _ client: KafkaClient) async throws {
-        var (deleted, failures): ([String], [(group: String, error: KafkaClientError)]) = ([], [])
+        var deleted: [String] = []
+        var failures: [(group: String, error: KafkaClientError)] = []
         for group in groups {
             do {
                 try await client.deleteGroup(group)

@@ -28,7 +28,8 @@ struct ScriptGroupTables {
     private func cell(_ value: (some CustomStringConvertible)?) -> String { value.flatMap { "\($0)".isEmpty ? nil : "\($0)" } ?? "-" }
 
     private func printOffsets() async throws {
-        let (committed, owners) = (try await client.committedOffsets(of: group.id), group.owners)
+        let committed = try await client.committedOffsets(of: group.id)
+        let owners = group.owners
         let places = Set(committed.keys).union(owners.keys).sorted()
         let ends = try await client.offsets(of: .latest, in: places)
         var table = ScriptTable([
@@ -36,7 +37,8 @@ struct ScriptGroupTables {
             "CONSUMER-ID": 15, "HOST": 15, "CLIENT-ID": 0,
         ])
         for place in places {
-            let (commit, owner) = (committed[place], owners[place])
+            let commit = committed[place]
+            let owner = owners[place]
             let lag = commit.flatMap { commit in ends[place].map { $0 &- commit.offset } }
             table.rows.append([
                 group.id, place.topic, "\(place.partition)", cell(commit?.leaderEpoch), cell(commit?.offset), cell(ends[place]), cell(lag),

@@ -76,7 +76,8 @@ enum TopicsScript: KafkaScript {
         let least = configs.first { $0.name == "min.insync.replicas" }?.value.flatMap { Int($0) } ?? 1
         func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ",") }
         for partition in topic.partitions where !showsOnlyOverrides {
-            let (inSync, isOffline) = (partition.inSync.count, partition.leader < 0)
+            let inSync = partition.inSync.count
+            let isOffline = partition.leader < 0
             // In the order of `filters`.
             let matches = [inSync < partition.replicas.count, isOffline, isOffline || inSync < least, inSync == least]
             guard !isFiltered || zip(filters, matches).contains(where: { arguments.has($0) && $1 }) else { continue }

@@ -21,7 +21,8 @@ extension WireWriter {
     /// Truncates at a Unicode scalar boundary, and appends an ellipsis.
     @inline(never)
     private static func shortened(_ value: String) -> String {
-        let (bytes, ellipsis) = (value.utf8, "...")
+        let bytes = value.utf8
+        let ellipsis = "..."
         var end = bytes.index(bytes.startIndex, offsetBy: DecodingLimits.kafkaStringBytesMax - ellipsis.utf8.count)
         while UTF8.isContinuation(bytes[end]) { end = bytes.index(before: end) }
         return String(decoding: bytes[..<end], as: UTF8.self) + ellipsis

@@ -21,7 +21,9 @@ package struct IndexedBatch: Sendable {
             }
             guard reader.isAtEnd else { throw RecordReader.tooManyBytes }
         }
-        (self.batch, self.records, self.entries) = (batch, records, entries)
+        self.batch = batch
+        self.records = records
+        self.entries = entries
     }
 
     /// The memory that this keeps in use.
@@ -57,7 +59,8 @@ package struct IndexedBatch: Sendable {
 
     /// The first entry at or after an offset.
     private func index(of offset: Int64) -> Int {
-        var (low, high) = (0, entries.count)
+        var low = 0
+        var high = entries.count
         while low < high {
             let middle = (low + high) / 2
             if entries[middle].offset >= offset { high = middle } else { low = middle + 1 }

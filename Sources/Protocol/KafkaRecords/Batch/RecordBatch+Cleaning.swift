@@ -17,7 +17,9 @@ extension RecordBatch {
         var flags: [Bool] = []
         var kept = 0
         var hasTombstones = false
-        var (first, oldest, newest) = (Int64(0), Int64.max, Int64.min)
+        var first = Int64(0)
+        var oldest = Int64.max
+        var newest = Int64.min
         try forEachRecord(limit: limit) { record in
             let stays = stays(record)
             flags.append(stays)

@@ -145,7 +145,8 @@ public struct RecordBatchBuilder: Sendable {
     /// A batch without records, as Kafka's compaction can leave. It makes consumers advance past `offset`.
     public static func empty(at offset: Int64, leaderEpoch: Int32) -> ByteBuffer {
         var options = Options()
-        (options.baseOffset, options.partitionLeaderEpoch) = (offset, leaderEpoch)
+        options.baseOffset = offset
+        options.partitionLeaderEpoch = leaderEpoch
         var builder = RecordBatchBuilder(options, capacity: 0)
         builder.baseTimestamp = -1
         var batch = builder.buffer

@@ -25,7 +25,8 @@ extension LZ4 {
         while index + 4 <= frame.count {
             let size = UInt32(littleEndian: frame.loadUnaligned(fromByteOffset: index, as: UInt32.self))
             if size == 0 { return blocks <= 1 || flags & Flag.contentChecksum == 0 }
-            let (length, isStored) = (Int(size & 0x7FFF_FFFF), size >> 31 == 1)
+            let length = Int(size & 0x7FFF_FFFF)
+            let isStored = size >> 31 == 1
             // A compressed block of one byte decompresses to nothing.
             guard length > (isStored ? 0 : 1) else { return false }
             blocks += 1

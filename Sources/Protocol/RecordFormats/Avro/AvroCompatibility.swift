@@ -13,7 +13,10 @@ final class AvroCompatibility {
     private var found: [Incompatibility] = []
 
     init(reader: AvroSchema, writer: AvroSchema, _ direction: CompatibilityDirection, _ budget: StepBudget) {
-        (self.reader, self.writer, self.direction, self.budget) = (reader, writer, direction, budget)
+        self.reader = reader
+        self.writer = writer
+        self.direction = direction
+        self.budget = budget
     }
 
     func check() throws -> [Incompatibility] {
@@ -55,9 +58,8 @@ final class AvroCompatibility {
     }
 
     private func reportMismatch(_ read: Int, _ written: Int, branch: Int, at path: String) {
-        let (label, change) = (
-            writer.details[branch].label, direction.change(reader: reader.summary(of: read), writer: writer.summary(of: written))
-        )
+        let label = writer.details[branch].label
+        let change = direction.change(reader: reader.summary(of: read), writer: writer.summary(of: written))
         let problem = "the type changes \(change), so \(direction.reader) cannot read values of type \(label)"
         let keep = "keep the type, and add a field for the new values"
         if case .union = reader.types[read] {
@@ -98,7 +100,8 @@ final class AvroCompatibility {
         for field in written { try budget.charge(field.name) }
         let types = Dictionary(written.map { ($0.name, $0.type) }) { $1 }
         for field in read {
-            let (path, names) = ("\(record).\(field.name)", [field.name] + field.aliases.filter { $0 != field.name })
+            let path = "\(record).\(field.name)"
+            let names = [field.name] + field.aliases.filter { $0 != field.name }
             for text in names + [path] { try budget.charge(text) }
             let sources = names.compactMap { types[$0] }
             if sources.count > 1 {

@@ -20,7 +20,8 @@ struct AvroParser {
     static func parse(_ texts: [String], strict: Bool, _ budget: StepBudget) throws -> AvroSchema {
         var parser = AvroParser(budget)
         for (index, text) in texts.enumerated() {
-            let (isLast, earlier) = (index == texts.count - 1, parser.named)
+            let isLast = index == texts.count - 1
+            let earlier = parser.named
             (parser.isStrict, parser.firstOwnType) = (strict && isLast, parser.schema.types.count)
             let json = try JSONValue.parseSchema(text, allowingComments: true).rewritten(numbers: JSONNumber.javaDoubleText)
             let root = try parser.add(json, in: "", depth: 0)
@@ -91,7 +92,8 @@ struct AvroParser {
     }
 
     private mutating func union(_ items: [JSONValue], in namespace: String, depth: Int) throws -> Int {
-        var (branches, labels) = ([Int](), Set<String>())
+        var branches: [Int] = []
+        var labels = Set<String>()
         for item in items {
             try require(item.items == nil, "a union contains a union")
             let branch = try add(item, in: namespace, depth: depth + 1)
@@ -107,7 +109,8 @@ struct AvroParser {
         try check(names: [name.simple], of: "type")
         try require(!Self.primitives.contains(name.full), "\(name.full) is the name of a primitive type")
         try require(named[name.full] ?? -1 < firstOwnType, "the type \(name.full) is defined twice; the second time, write only its name")
-        let (index, aliases) = (add(.null, keyword, json), try strings("aliases", of: json))
+        let index = add(.null, keyword, json)
+        let aliases = try strings("aliases", of: json)
         named[name.full] = index
         try budget.charge(aliases.count * (1 + name.namespace.utf8.count / 16))
         var seen: Set<String> = []
@@ -119,7 +122,8 @@ struct AvroParser {
         switch keyword {
         case "enum":
             guard json["symbols"]?.items != nil else { throw FormatError("the enum \(name.full) has no symbols") }
-            let (symbols, fallback) = (try strings("symbols", of: json), json["default"]?.string)
+            let symbols = try strings("symbols", of: json)
+            let fallback = json["default"]?.string
             try check(names: symbols, of: "symbol")
             try require(fallback.map(symbols.contains) ?? true, "the default of the enum \(name.full) is not one of its symbols")
             schema.types[index] = .enumeration(symbols)
@@ -145,7 +149,8 @@ struct AvroParser {
             let type = try add(required("type", of: json), in: record.namespace, depth: depth + 1)
             let order = json["order"].map { $0.string?.lowercased() ?? "" } ?? "ascending"
             try require(["ascending", "descending", "ignore"].contains(order), "\"order\" must be ascending, descending or ignore")
-            var (value, seen) = (json["default"], Set<String>())
+            var value = json["default"]
+            var seen = Set<String>()
             // The Java library accepts a floating-point default in quotes.
             if ["float", "double"].contains(schema.details[type].keyword), let text = value?.string, Double(text)?.isFinite == true {
                 value = .literal(JSONNumber.javaDoubleText(text))

@@ -39,7 +39,8 @@ struct AvroPrinter {
         let details = schema.details[type]
         try budget.charge(details.label)
         if let name = details.name, !defined.insert(name.full).inserted { return .string(Self.spelling(of: name, in: namespace)) }
-        let (own, depth) = (details.name?.namespace ?? namespace, depth + 1)
+        let own = details.name?.namespace ?? namespace
+        let depth = depth + 1
         var members = heading(details, in: namespace)
         switch schema.types[type] {
         case .union(let branches): return .array(try branches.map { try json($0, in: own, depth: depth) })

@@ -60,7 +60,9 @@ struct AvroWriter {
     private mutating func record(_ members: [JSONValue.Member], _ fields: [AvroSchema.Field], depth: Int) throws {
         let names = fields.map(\.name)
         for name in names + members.map(\.name) { try budget.charge(name) }
-        let (values, known, wasInDefault) = (Dictionary(members.map { ($0.name, $0.value) }) { $1 }, Set(names), isInDefault)
+        let values = Dictionary(members.map { ($0.name, $0.value) }) { $1 }
+        let known = Set(names)
+        let wasInDefault = isInDefault
         if !isInDefault, let extra = members.first(where: { !known.contains($0.name) }) {
             throw FormatError("the schema has no such field").inside(".\(extra.name)")
         }

@@ -11,7 +11,9 @@ package struct FieldCondition: Sendable {
 
     /// Skips quoted values. A quote opens one only after a comparison sign, so that `name=O'Brien` needs none.
     private static func split(_ text: Substring, at separator: String) throws -> [Substring] {
-        var (parts, start, rest) = ([Substring](), text.startIndex, text)
+        var parts: [Substring] = []
+        var start = text.startIndex
+        var rest = text
         var followsSign = false
         while let character = rest.first {
             if rest.hasPrefix(separator) {
@@ -100,7 +102,8 @@ private struct FieldComparison: Sendable {
     /// Numbers compare by value, even in JSON strings: Protobuf's 64-bit integers and Avro's decimals are strings. Other text compares
     /// alphabetically, which also orders dates.
     private func compare(_ text: String) -> Bool {
-        var (isLess, isEqual) = (text < operand, text == operand)
+        var isLess = text < operand
+        var isEqual = text == operand
         if !isQuoted, let one = Int128(text), let other = Int128(operand) {
             (isLess, isEqual) = (one < other, one == other)
         } else if !isQuoted, let other = Self.number(operand) {

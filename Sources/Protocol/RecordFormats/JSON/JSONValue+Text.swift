@@ -83,7 +83,8 @@ extension JSONValue {
         var columns = 80
         // Indentation is limited, so that deep nesting does not multiply the size.
         let margin = indent.flatMap { $0 > 40 || fits(in: &columns) ? nil : "\n" + String(repeating: " ", count: $0) }
-        let (space, count) = (indent == nil ? "" : " ", items?.count ?? members?.count ?? 0)
+        let space = indent == nil ? "" : " "
+        let count = items?.count ?? members?.count ?? 0
         bytes += (items == nil ? "{" : "[").utf8
         for index in 0..<count {
             if index > 0 { bytes += ",".utf8 }

@@ -28,7 +28,11 @@ final class JSONCompatibility {
     private var mayReverse = true
 
     init(reader: JSONSchema, writer: JSONSchema, _ direction: CompatibilityDirection, lenient: Bool, _ budget: StepBudget) {
-        (self.reader, self.writer, self.direction, isLenient, self.budget) = (reader, writer, direction, lenient, budget)
+        self.reader = reader
+        self.writer = writer
+        self.direction = direction
+        isLenient = lenient
+        self.budget = budget
     }
 
     func check() throws -> Findings {
@@ -64,7 +68,8 @@ final class JSONCompatibility {
     /// Whether two subschemas are the same apart from annotations.
     func isSame(_ read: Int, _ written: Int) throws -> Bool {
         let start = [read, written]
-        var (open, parents) = (ArraySlice([start]), [start: [Int]()])
+        var open = ArraySlice([start])
+        var parents = [start: [Int]()]
         while let pair = open.popFirst() {
             try budget.charge()
             if sameness[pair] == true { continue }
@@ -86,7 +91,8 @@ final class JSONCompatibility {
         try budget.charge(cost ?? 0)
         try budget.charge(one.assertions.weight)
         guard one.assertions == other.assertions, one.properties.count == other.properties.count else { return nil }
-        let (first, second) = (one.links, other.links)
+        let first = one.links
+        let second = other.links
         for link in first + second { try budget.charge(link.label) }
         return first.map(\.label) == second.map(\.label) ? zip(first, second).map { [$0.node, $1.node] } : nil
     }
@@ -96,7 +102,8 @@ final class JSONCompatibility {
         var findings = try JSONKeywordComparison(self, read, written).findings()
         for part in reader.nodes[read].allOf { findings += try compare(part, written) }
         findings += try compareConditions(reader.nodes[read].subschemas, written)
-        let (anyOf, oneOf) = (reader.nodes[read].anyOf, reader.nodes[read].oneOf)
+        let anyOf = reader.nodes[read].anyOf
+        let oneOf = reader.nodes[read].oneOf
         findings += try compareChoice(anyOf, as: JSONValueSet.Choice(node: read, isOneOf: false), written)
         findings += try compareChoice(oneOf, as: JSONValueSet.Choice(node: read, isOneOf: true), written)
         if findings.isEmpty { return [] }
@@ -163,7 +170,8 @@ final class JSONCompatibility {
         if try written.excluded.contains(where: { try isSame(read, $0) }) { return true }
         guard mayReverse else { return false }
         let reverse = JSONCompatibility(reader: writer, writer: reader, direction, lenient: false, budget)
-        (reverse.depth, reverse.mayReverse) = (depth, false)
+        reverse.depth = depth
+        reverse.mayReverse = false
         if try written.excluded.contains(where: { try reverse.compare($0, accepted).isEmpty }) { return true }
         // Closed objects overlap unless a required property tells them apart. That is harmless if the writer excludes the overlap too.
         guard written.types.intersection(accepted.types) == .object, let names = try written.closedNames() else { return false }

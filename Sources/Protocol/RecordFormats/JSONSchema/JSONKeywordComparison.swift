@@ -6,7 +6,9 @@ final class JSONKeywordComparison {
     private var found: [Incompatibility] = []
 
     init(_ checker: JSONCompatibility, _ read: Int, _ written: JSONValueSet) {
-        (self.checker, self.read, self.written) = (checker, checker.reader.nodes[read], written)
+        self.checker = checker
+        self.read = checker.reader.nodes[read]
+        self.written = written
     }
 
     private var direction: CompatibilityDirection { checker.direction }
@@ -156,7 +158,8 @@ final class JSONKeywordComparison {
 
     private func compareNamedProperties() throws {
         for name in Set(Array(read.properties.keys) + written.nodes.flatMap(\.properties.keys)).sorted() {
-            let (parts, values) = (try read.schemas(for: name, checker.budget), try written.property(name))
+            let parts = try read.schemas(for: name, checker.budget)
+            let values = try written.property(name)
             var findings: [Incompatibility] = []
             for part in parts { findings += try checker.compare(part, values, at: ".\(name)") }
             if !findings.isEmpty { try explain(findings, of: name, parts, values) }

@@ -128,7 +128,8 @@ struct JSONSchema: Sendable {
 
     /// The nodes, and all that they include through `allOf` and `$ref`, in ascending order.
     func conjuncts(of start: [Int], _ budget: StepBudget) throws -> [Int] {
-        var (open, found) = (start, Set<Int>())
+        var open = start
+        var found = Set<Int>()
         while let node = open.popLast() {
             try budget.charge()
             if found.insert(node).inserted { open += nodes[node].allOf }

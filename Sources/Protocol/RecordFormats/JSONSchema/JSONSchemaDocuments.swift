@@ -41,7 +41,9 @@ struct JSONSchemaDocuments {
         places.append(Place(value: document, key: url + "#", base: (url, places.count), draft: draft))
         while let (index, isSchema) = open.popLast() {
             if isSchema, places[index].value.members != nil { try readNames(at: index) }
-            let (value, base, draft) = (places[index].value, places[index].base, places[index].draft)
+            let value = places[index].value
+            let base = places[index].base
+            let draft = places[index].draft
             for member in value.members ?? value.items?.enumerated().map({ JSONValue.Member(name: String($0), value: $1) }) ?? [] {
                 try budget.charge(4)
                 places[index].children[member.name] = places.count

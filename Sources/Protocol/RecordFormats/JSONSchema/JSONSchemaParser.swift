@@ -19,7 +19,9 @@ final class JSONSchemaParser {
     private var current = 0
 
     private init(_ documents: JSONSchemaDocuments, strict: Bool, _ budget: StepBudget) {
-        (self.documents, isStrict, self.budget) = (documents, strict, budget)
+        self.documents = documents
+        isStrict = strict
+        self.budget = budget
     }
 
     /// - Parameter strict: if false, a keyword with an invalid value is ignored.
@@ -29,7 +31,8 @@ final class JSONSchemaParser {
         _ = try parser.node(at: 0)
         while let place = parser.open.popLast() {
             parser.current = place
-            let (index, node) = (try parser.node(at: place), try parser.parseCurrent())
+            let index = try parser.node(at: place)
+            let node = try parser.parseCurrent()
             parser.schema.nodes[index] = node
         }
         for index in parser.schema.nodes.indices { try parser.simplifyUnevaluatedProperties(of: index) }
@@ -192,7 +195,8 @@ final class JSONSchemaParser {
             result.properties.merge(node.properties.mapValues { _ in JSONSchema.anything }) { own, _ in own }
             if part != index { result.patternProperties += node.patternProperties.map { ($0.pattern, JSONSchema.anything) } }
         }
-        (result.subschemas[.additionalProperties], result.subschemas[.unevaluatedProperties]) = (rest, nil)
+        result.subschemas[.additionalProperties] = rest
+        result.subschemas[.unevaluatedProperties] = nil
         schema.nodes[index] = result
     }
 }

@@ -66,7 +66,8 @@ struct JSONValidator {
 
     private func checkChoice(_ value: JSONValue, _ branches: [Int], _ keyword: String, depth: Int) throws -> Evaluated {
         guard !branches.isEmpty else { return [] }
-        var (evaluated, errors) = (Evaluated(), [FormatError]())
+        var evaluated = Evaluated()
+        var errors: [FormatError] = []
         for branch in branches {
             do { evaluated += try check(value, branch, depth: depth) } catch let error as FormatError where !error.isOverLimit {
                 errors.append(error)

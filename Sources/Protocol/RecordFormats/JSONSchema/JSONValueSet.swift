@@ -33,7 +33,10 @@ final class JSONValueSet {
         let nodes = key.nodes.map { schema.nodes[$0] }
         try budget.charge(nodes.reduce(2) { $0 + $1.assertions.weight })
         for node in nodes { key.types.formIntersection(node.assertions.types) }
-        (self.key, self.nodes, self.schema, self.budget) = (key, nodes, schema, budget)
+        self.key = key
+        self.nodes = nodes
+        self.schema = schema
+        self.budget = budget
         required = Set(nodes.flatMap(\.assertions.required))
     }
 

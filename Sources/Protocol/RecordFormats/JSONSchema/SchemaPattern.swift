@@ -63,7 +63,9 @@ final class SchemaPattern: Equatable, Sendable {
 
     /// JavaScript and Java take the hyphen in `[\w-.]` literally, and PCRE2 rejects it.
     private static func translated(_ text: String) -> String {
-        var (bytes, isEscaped, followsClass) = ([UInt8](), false, false)
+        var bytes: [UInt8] = []
+        var isEscaped = false
+        var followsClass = false
         for byte in text.utf8 {
             if followsClass, byte == UInt8(ascii: "-") { bytes.append(UInt8(ascii: "\\")) }
             bytes.append(byte)

@@ -17,7 +17,10 @@ final class ProtoCompatibility {
     private var found: [Incompatibility] = []
 
     init(reader: ProtoSchema, writer: ProtoSchema, _ direction: CompatibilityDirection, _ budget: StepBudget) {
-        (self.reader, self.writer, self.direction, self.budget) = (reader, writer, direction, budget)
+        self.reader = reader
+        self.writer = writer
+        self.direction = direction
+        self.budget = budget
     }
 
     func check() throws -> [Incompatibility] {
@@ -29,7 +32,8 @@ final class ProtoCompatibility {
         var visited: Set<[Int]> = []
         while found.count < Incompatibility.reportedMax, let next = open.popFirst() {
             guard visited.insert([next.read, next.written]).inserted else { continue }
-            let (read, written) = (reader.messages[next.read], writer.messages[next.written])
+            let read = reader.messages[next.read]
+            let written = writer.messages[next.written]
             try budget.charge(1 + read.fields.count + written.fields.count + read.nested.count + written.nested.count)
             pair(read.nested, written.nested)
             compareFields(read, written)
@@ -99,7 +103,8 @@ final class ProtoCompatibility {
         func name(_ field: Field, in schema: ProtoSchema) -> String {
             schema.entry(of: field).map { "map<\($0.key.typeName), \($0.value.typeName)>" } ?? field.typeName
         }
-        let (one, other) = (Self.group(of: read), Self.group(of: written))
+        let one = Self.group(of: read)
+        let other = Self.group(of: written)
         if one == other, one != nil || read.typeName == written.typeName {
             if case (.message(let first), .message(let second)) = (read.kind, written.kind) { open.append((first, second)) }
             return

@@ -8,7 +8,8 @@ struct ProtoCustomOptions {
     private var extensions: [String: ProtoSchema.Field] = [:]
 
     init(_ schema: ProtoSchema, _ budget: StepBudget) {
-        (self.schema, self.budget) = (schema, budget)
+        self.schema = schema
+        self.budget = budget
         for (_, target) in schema.extensions.sorted(by: { $0.key < $1.key }) {
             for field in target.fields { extensions[field.name] = field }
         }

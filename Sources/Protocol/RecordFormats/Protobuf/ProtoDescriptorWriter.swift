@@ -61,13 +61,15 @@ struct ProtoDescriptorWriter {
         result.reservedName = type.reserved.flatMap(\.names)
         for numbers in type.reserved.flatMap(\.numbers) {
             var range = Google_Protobuf_DescriptorProto.ReservedRange()
-            (range.start, range.end) = (Int32(numbers.lowerBound), Int32(clamping: numbers.upperBound + 1))
+            range.start = Int32(numbers.lowerBound)
+            range.end = Int32(clamping: numbers.upperBound + 1)
             result.reservedRange.append(range)
         }
         for statement in type.extensions {
             for numbers in statement.numbers {
                 var range = Google_Protobuf_DescriptorProto.ExtensionRange()
-                (range.start, range.end) = (Int32(numbers.lowerBound), Int32(clamping: numbers.upperBound + 1))
+                range.start = Int32(numbers.lowerBound)
+                range.end = Int32(clamping: numbers.upperBound + 1)
                 try encode(statement.options, in: scope) { range.options = $0 }
                 result.extensionRange.append(range)
             }
@@ -100,7 +102,8 @@ struct ProtoDescriptorWriter {
 
     private func field(_ field: ProtoFile.Field, in scope: String) throws -> Google_Protobuf_FieldDescriptorProto {
         var result = Google_Protobuf_FieldDescriptorProto()
-        (result.name, result.number) = (field.name, Int32(field.number))
+        result.name = field.name
+        result.number = Int32(field.number)
         result.label = field.label == "repeated" || field.mapKey != nil ? .repeated : field.label == "required" ? .required : .optional
         if file.isProto3, field.label == "optional" { result.proto3Optional = true }
         let (kind, name) = try schema.type(of: field, in: scope, budget)
@@ -133,18 +136,21 @@ struct ProtoDescriptorWriter {
 
     private func enumeration(_ type: ProtoFile.Enum, in scope: String) throws -> Google_Protobuf_EnumDescriptorProto {
         var result = Google_Protobuf_EnumDescriptorProto()
-        (result.name, result.reservedName) = (type.name, type.reserved.flatMap(\.names))
+        result.name = type.name
+        result.reservedName = type.reserved.flatMap(\.names)
         if let visibility = Self.visibilities[type.visibility] { result.visibility = visibility }
         try encode(type.options, in: scope) { result.options = $0 }
         for (name, number, options) in type.values {
             var value = Google_Protobuf_EnumValueDescriptorProto()
-            (value.name, value.number) = (name, Int32(number))
+            value.name = name
+            value.number = Int32(number)
             try encode(options, in: scope) { value.options = $0 }
             result.value.append(value)
         }
         for numbers in type.reserved.flatMap(\.numbers) {
             var range = Google_Protobuf_EnumDescriptorProto.EnumReservedRange()
-            (range.start, range.end) = (Int32(numbers.lowerBound), Int32(numbers.upperBound))
+            range.start = Int32(numbers.lowerBound)
+            range.end = Int32(numbers.upperBound)
             result.reservedRange.append(range)
         }
         return result

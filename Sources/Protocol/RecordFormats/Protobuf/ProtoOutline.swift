@@ -63,7 +63,8 @@ struct ProtoOutline {
 
     /// Words with their dots, single signs, and strings. A string keeps its opening quote, so that it equals no other token.
     private static func tokens(of text: ArraySlice<UInt8>) throws -> [String] {
-        var (rest, tokens) = (text.starts(with: [0xEF, 0xBB, 0xBF]) ? text.dropFirst(3) : text, [String]())
+        var rest = text.starts(with: [0xEF, 0xBB, 0xBF]) ? text.dropFirst(3) : text
+        var tokens: [String] = []
         while let first = rest.first {
             var count = 1
             if rest.starts(with: "//".utf8) {
@@ -167,7 +168,8 @@ struct ProtoOutline {
             let name = try next()
             if tokens.first == "=" {
                 var value = Google_Protobuf_EnumValueDescriptorProto()
-                (value.name, value.number) = (name, try number())
+                value.name = name
+                value.number = try number()
                 type.value.append(value)
             }
             try skip(past: ";")
@@ -250,7 +252,8 @@ struct ProtoOutline {
 
     private static func field(_ name: String, _ number: Int32, type: String) -> Field {
         var field = Field()
-        (field.name, field.number) = (name, number)
+        field.name = name
+        field.number = number
         if let scalar = ProtoSchema.scalars[type] { field.type = scalar } else { field.typeName = type }
         return field
     }

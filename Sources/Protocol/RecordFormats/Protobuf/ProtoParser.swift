@@ -101,7 +101,8 @@ struct ProtoParser {
         }
         field.name = try tokens.identifier()
         try tokens.expect("=")
-        (field.number, field.options) = (try tokens.number(), try bracketedOptions())
+        field.number = try tokens.number()
+        field.options = try bracketedOptions()
         if field.type == "group", field.mapKey == nil, tokens.peek() == "{" {
             field.group = try message(field.name, depth: depth + 1)
             (field.type, field.name) = (field.name, field.name.lowercased())
@@ -149,7 +150,8 @@ struct ProtoParser {
         try tokens.expect("{")
         while try nextStatement(options: &service.options) {
             try tokens.expect("rpc")
-            let (name, input) = (try tokens.identifier(), try argument())
+            let name = try tokens.identifier()
+            let input = try argument()
             try tokens.expect("returns")
             var method = ProtoFile.Method(name: name, input: input, output: try argument())
             if !tokens.skip(";") {
@@ -214,7 +216,8 @@ struct ProtoParser {
             return .list(items)
         }
         guard let end = tokens.skip("{") ? "}" : tokens.skip("<") ? ">" : nil else { return .word(try tokens.word()) }
-        var (names, values) = ([String](), [String: [ProtoOption.Value]]())
+        var names: [String] = []
+        var values = [String: [ProtoOption.Value]]()
         while !tokens.skip(end) {
             let name = try memberName()
             _ = tokens.skip(":")

@@ -82,7 +82,8 @@ struct ProtoPrinter {
     }
 
     private func field(_ field: ProtoFile.Field) throws -> Lines {
-        let (label, options) = (Self.prefix(field.label), try bracketed(field.options))
+        let label = Self.prefix(field.label)
+        let options = try bracketed(field.options)
         guard let group = field.group else {
             let type = field.mapKey.map { "map<\($0), \(field.type)>" } ?? field.type
             return Self.wrap("\(label)\(type) \(field.name) = \(field.number)", options, ";")
@@ -110,7 +111,8 @@ struct ProtoPrinter {
     private func service(_ service: ProtoFile.Service) throws -> Lines {
         let methods = try service.methods.flatMap { method in
             let types = [method.input, method.output].map { ($0.isStream ? "stream " : "") + $0.type }
-            let (heading, options) = ("rpc \(method.name) (\(types[0])) returns (\(types[1]))", try statements(method.options))
+            let heading = "rpc \(method.name) (\(types[0])) returns (\(types[1]))"
+            let options = try statements(method.options)
             return Self.wrap("", options.isEmpty ? [heading] : try block(heading, [options]), ";")
         }
         return try block("service \(service.name)", [statements(service.options), methods])

@@ -40,7 +40,8 @@ struct ProtoReader {
     /// - Parameter url: the type URL, if the message is packed in an `Any`.
     private func message(_ index: Int, _ parts: [Occurrence], depth: Int, url: String? = nil, _ json: inout JSONWriter) throws {
         try FormatLimits.check(depth: depth)
-        let (type, found) = (schema.messages[index], try ProtoFields(parts, &json))
+        let type = schema.messages[index]
+        let found = try ProtoFields(parts, &json)
         try json.charge(type.fields.count)
         let isSpecial = Self.specialTypes.contains(type.name)
         if isSpecial, url == nil, try special(type, found, depth: depth, &json) { return }
@@ -101,7 +102,8 @@ struct ProtoReader {
     private func map(_ fields: [ProtoSchema.Field], _ entries: [Occurrence], depth: Int, _ json: inout JSONWriter) throws {
         guard case .scalar(let keyType) = fields[0].kind else { throw FormatError("the keys of a map are not scalars") }
         // Of several entries with one key, the last counts.
-        var (keys, values) = ([[UInt8]](), [[UInt8]: [Occurrence]]())
+        var keys = [[UInt8]]()
+        var values = [[UInt8]: [Occurrence]]()
         for entry in entries {
             let found = try ProtoFields([entry], &json)
             let key = keyType == .string ? Array(found[1].bytes) : Array(Self.text(keyType, found[1].bits).utf8)
@@ -166,7 +168,8 @@ struct ProtoReader {
 
     /// - Returns: false, with nothing written, if the value has no such form. It is then written as an ordinary message.
     private func special(_ type: ProtoSchema.Message, _ found: ProtoFields, depth: Int, _ json: inout JSONWriter) throws -> Bool {
-        let (seconds, nanoseconds) = (Int(truncatingIfNeeded: found[1].bits), Int(Int32(truncatingIfNeeded: found[2].bits)))
+        let seconds = Int(truncatingIfNeeded: found[1].bits)
+        let nanoseconds = Int(Int32(truncatingIfNeeded: found[2].bits))
         switch type.name {
         case "google.protobuf.Timestamp":
             guard let text = ValueText.timestamp(seconds: seconds, nanoseconds: nanoseconds) else { return false }

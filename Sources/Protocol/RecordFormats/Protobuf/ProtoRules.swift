@@ -9,7 +9,9 @@ struct ProtoRules {
 
     /// - Parameter references: as in Confluent's registry, their types may be used whatever the imports call them.
     init(_ file: ProtoFile, _ schema: ProtoSchema, references: [String], _ budget: StepBudget) {
-        (self.file, self.schema, self.budget) = (file, schema, budget)
+        self.file = file
+        self.schema = schema
+        self.budget = budget
         var open: [String] = file.imports.map(\.path) + references
         while let path = open.popLast() { if visible.insert(path).inserted { open += schema.publicImports[path] ?? [] } }
     }

@@ -210,7 +210,8 @@ struct ProtoSchema: Sendable {
         }
         var indexes: [Int] = []
         for type in declarations.allMessages(with: fields) {
-            let (name, index) = (try FormatLimits.qualified(type.name, in: scope), messages.count)
+            let name = try FormatLimits.qualified(type.name, in: scope)
+            let index = messages.count
             try budget.charge(10 + name.utf8.count / 16)
             let isImplied = indexes.count >= declarations.messages.count || name.hasSuffix(ProtoOutline.entrySuffix)
             messages.append(Message(name: name, isMapEntry: type.isMapEntry, isImplied: isImplied))
@@ -304,7 +305,8 @@ struct ProtoSchema: Sendable {
     func candidates(at input: inout PayloadReader, charge: (Int) throws -> Void) throws -> [Int] {
         let count = try input.zigzag()
         guard count >= 0, count <= FormatLimits.depthMax else { throw FormatError("it claims to have \(count) message indexes") }
-        var (scopes, found) = ([roots], [Int]())
+        var scopes = [roots]
+        var found: [Int] = []
         // A count of 0 is short for the first message.
         for _ in 0..<max(1, count) {
             let index = count == 0 ? 0 : try input.zigzag()

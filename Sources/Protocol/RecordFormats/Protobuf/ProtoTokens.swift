@@ -14,7 +14,8 @@ struct ProtoTokens {
         self.bytes = bytes
         var index = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
         while index < bytes.count {
-            let (start, first) = (index, bytes[index])
+            let start = index
+            let first = bytes[index]
             index += 1
             if first <= 0x20 { continue }
             if first == UInt8(ascii: "/"), let count = bytes[start...].commentLength {
@@ -137,7 +138,8 @@ struct ProtoTokens {
     // MARK: - Escapes
 
     static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8] {
-        var (rest, result) = (text, [UInt8]())
+        var rest = text
+        var result: [UInt8] = []
         func digits(after skipped: Int, upTo count: Int, radix: Int) -> UInt32? {
             let digits = rest.dropFirst(skipped).prefix(count).prefix { Character(Unicode.Scalar($0)).hexDigitValue ?? radix < radix }
             if !digits.isEmpty { rest = rest.dropFirst(skipped + digits.count) }

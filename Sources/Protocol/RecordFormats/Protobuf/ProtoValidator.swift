@@ -18,7 +18,8 @@ struct ProtoValidator {
     private func check(_ payload: ArraySlice<UInt8>, as type: ProtoSchema.Message, depth: Int) throws {
         try FormatLimits.check(depth: depth)
         try budget.charge(type.required.count)
-        var (input, missing) = (PayloadReader(payload), Set(type.required))
+        var input = PayloadReader(payload)
+        var missing = Set(type.required)
         while !input.rest.isEmpty {
             let tag = try input.varint()
             let position = type.byNumber[Int(tag >> 3)]

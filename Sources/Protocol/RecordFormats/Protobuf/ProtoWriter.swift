@@ -13,7 +13,8 @@ struct ProtoWriter {
         guard let members = try Self.wellKnownMembers(value, of: type.name) ?? value.members else {
             throw value.mismatch(expected: "an object")
         }
-        var (encoded, oneofs) = ([Int: [UInt8]](), [String: String]())
+        var encoded = [Int: [UInt8]]()
+        var oneofs = [String: String]()
         for member in members {
             try FormatError.inside(".\(member.name)") {
                 guard let field = type[member.name] else { throw FormatError("\(type.name) has no such field") }

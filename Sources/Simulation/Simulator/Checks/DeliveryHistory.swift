@@ -17,8 +17,10 @@ final class DeliveryHistory {
         var orderedVersions: [UInt64]?
 
         init(in partition: RaftGroupID, _ world: SimulatedWorld) {
-            (time, elections) = (world.queue.now, world.committed(partition).electionCount)
-            (clockJumps, wallClocks) = (world.wallJumps + [world.clockJumpedAt], world.nodes.map(\.clock.wallTime.milliseconds))
+            time = world.queue.now
+            elections = world.committed(partition).electionCount
+            clockJumps = world.wallJumps + [world.clockJumpedAt]
+            wallClocks = world.nodes.map(\.clock.wallTime.milliseconds)
         }
     }
 
@@ -41,7 +43,11 @@ final class DeliveryHistory {
         var isRefused = false
 
         init(partition: Int32, offset: Int64, count: Int16, requested: Moment, received: Moment) {
-            (self.partition, self.offset, self.count, self.requested, self.received) = (partition, offset, count, requested, received)
+            self.partition = partition
+            self.offset = offset
+            self.count = count
+            self.requested = requested
+            self.received = received
         }
 
         /// When the worker certainly had a valid lock. The margin is for clocks that drift.
@@ -68,7 +74,9 @@ final class DeliveryHistory {
     var notesOrdering = false
 
     init(group: String, ordersByKey: Bool, isForwarded: Bool) {
-        (self.group, self.ordersByKey, self.isForwarded) = (group, ordersByKey, isForwarded)
+        self.group = group
+        self.ordersByKey = ordersByKey
+        self.isForwarded = isForwarded
     }
 
     func moment(in partition: RaftGroupID, _ world: SimulatedWorld) -> Moment {
@@ -87,7 +95,8 @@ final class DeliveryHistory {
         let lettersByOffset = Dictionary(grouping: own) { Self.header("offset", of: $0) }
         var previous: [ByteBuffer: (deliveries: [Delivery], isDead: Bool)] = [:]
         for record in records {
-            let (deliveries, letters) = (byOffset[record.offset] ?? [], lettersByOffset["\(record.offset)"] ?? [])
+            let deliveries = byOffset[record.offset] ?? []
+            let letters = lettersByOffset["\(record.offset)"] ?? []
             var problem = problem(withEndOf: record, deliveries, letters)
             for one in deliveries { for other in deliveries where other !== one { problem = problem ?? conflict(one, other, saw) } }
             if ordersByKey, let key = record.key, let before = previous.updateValue((deliveries, !letters.isEmpty), forKey: key),

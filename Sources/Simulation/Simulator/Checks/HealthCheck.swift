@@ -74,8 +74,10 @@ struct HealthCheck {
         for node in world.nodes {
             guard let alive = node.alive else { continue }
             let verdict = HealthVerdict(alive.node.gateway.health.facts)
-            let (expected, found) = (truth.faults(knownTo: node), Set(verdict.problems.compactMap(HealthTruth.Fault.init)))
-            let (missed, invented) = (expected.subtracting(found), allowsMore ? [] : found.subtracting(expected))
+            let expected = truth.faults(knownTo: node)
+            let found = Set(verdict.problems.compactMap(HealthTruth.Fault.init))
+            let missed = expected.subtracting(found)
+            let invented = allowsMore ? [] : found.subtracting(expected)
             guard let fault = (missed.isEmpty ? invented : missed).map({ "\($0)" }).min() else { continue }
             let what = "\(situation), the health verdict of node \(node.configuration.id) \(missed.isEmpty ? "invents" : "misses") \(fault)"
             return SimulationFailure(missed.isEmpty ? .liveness : .safety, "\(what): \(verdict.problems.map(\.text))")

@@ -52,10 +52,12 @@ final class KeyedState {
             let partition = alive.cores[core].engine.partition(group)
         else { return nil }
         let cleanings = partition.compactor.tally
-        var (position, records) = (partition.logStart, [Record]())
+        var position = partition.logStart
+        var records: [Record] = []
         while true {
             var request = ReadRequest(offset: position, bytesMax: 1 << 20, atLeastOneBatch: true)
-            (request.committedOnly, request.mayFollow) = (true, true)
+            request.committedOnly = true
+            request.mayFollow = true
             var result: Result<ReadOutcome, StorageError>?
             alive.cores[core].engine.read(request, from: group) { result = $0.flatMap(\.inMemory) }
             alive.environment.cores.wake(core: core)

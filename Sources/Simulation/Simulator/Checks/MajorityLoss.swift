@@ -23,7 +23,10 @@ final class MajorityLoss {
         else { return nil }
         var random = SeededRandom(seed: world.seed ^ 0x4D41_4A4F_5249_5459)
         let nodes = world.nodes.shuffled(using: &random)
-        (self.world, self.random, survivor, victims) = (world, random, nodes[0], Array(nodes[1...]))
+        self.world = world
+        self.random = random
+        survivor = nodes[0]
+        victims = Array(nodes[1...])
     }
 
     func run() throws(SimulationFailure) {

@@ -50,7 +50,8 @@ final class OperatedHistory {
     }
 
     private static func wasOrdered(_ delivery: Delivery) -> Bool {
-        let (requested, received) = (delivery.requested, delivery.received)
+        let requested = delivery.requested
+        let received = delivery.received
         return requested.orderedVersions != nil && requested.orderedVersions == received.orderedVersions
             && requested.elections == received.elections
     }

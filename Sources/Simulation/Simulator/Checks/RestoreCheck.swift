@@ -171,7 +171,8 @@ private struct ConsistentPrefix {
         var records: [RaftGroupID: [String]] = [:]
         for (partition, part) in zip(topic.partitions, restore.parts) {
             let batches = logs[partition.group] ?? []
-            let (kept, original) = (batches.prefix { $0.header.baseOffset < part.endOffset }, try originalLog(of: partition.group))
+            let kept = batches.prefix { $0.header.baseOffset < part.endOffset }
+            let original = try originalLog(of: partition.group)
             // The restore appends abort markers.
             guard original.starts(with: kept, by: { $0.bytes == $1.bytes }), kept.last?.header.nextOffset ?? 0 == part.endOffset else {
                 throw failure("has a log of group \(partition.group) that is no prefix of the original")
@@ -207,7 +208,8 @@ private struct ConsistentPrefix {
     }
 
     private func committedRecords(in batches: [RecordBatch]) throws(SimulationFailure) -> [String] {
-        var (open, committed) = ([Int64: [String]](), [String]())
+        var open = [Int64: [String]]()
+        var committed: [String] = []
         do throws(RecordsError) {
             for batch in batches {
                 let producer = batch.header.producerID

@@ -25,7 +25,10 @@ struct TransactionWatch {
     private var overdue: (term: Term, count: Int)?
 
     init(name: String, number: UInt64, participant: RaftGroupID, wallJumps: [Int64]) {
-        (self.name, self.number, self.participant, self.wallJumps) = (name, number, participant, wallJumps)
+        self.name = name
+        self.number = number
+        self.participant = participant
+        self.wallJumps = wallJumps
     }
 
     /// The producer has not ended the transaction. It must be visible until it times out, and must time out on schedule.

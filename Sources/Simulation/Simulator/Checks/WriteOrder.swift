@@ -16,6 +16,7 @@ struct WriteOrder {
         if let rejection, electionsBeforeAccepted == elections.after {
             throw SimulationFailure(.safety, "a leader rejected a batch with \(rejection), and accepted the connection's next one")
         }
-        (electionsBeforeAccepted, rejection) = (elections.before, nil)
+        electionsBeforeAccepted = elections.before
+        rejection = nil
     }
 }

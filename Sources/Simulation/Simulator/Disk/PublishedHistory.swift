@@ -108,7 +108,10 @@ struct SimulatedPublisher: RecordPublisher {
             _ partition: PublishedPartition, _ history: PublishedHistory, _ lane: any Lane,
             _ events: @escaping @Sendable (PublishingEvent) -> Void
         ) {
-            (self.partition, self.history, self.lane, self.events) = (partition, history, lane, events)
+            self.partition = partition
+            self.history = history
+            self.lane = lane
+            self.events = events
             losses = history.losses(of: partition)
         }
 

@@ -86,7 +86,8 @@ struct SimulatedLinks: PeerLinks {
     let environment: SimulatedEnvironment
 
     func send(_ frame: PeerFrame, to node: NodeID) {
-        let (from, to) = (environment.key.node, Int(node.rawValue) - 1)
+        let from = environment.key.node
+        let to = Int(node.rawValue) - 1
         // A crashed process sends nothing, and a node has no connection to itself.
         guard environment.crashReason == nil, environment.simulatedDisk.killedAt == nil, from != to else { return }
         network.send(frame, from: from, to: to)

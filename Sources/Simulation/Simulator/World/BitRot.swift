@@ -23,7 +23,8 @@ struct BitRot {
     static func adjust(_ profile: inout Profile) {
         // With a second bad disk, the last healthy copy of a record could be lost.
         profile.misfortunes.removeAll { $0 == .lostDisk }
-        (profile.limits.scrub.interval, profile.limits.scrub.bytesPerSecond) = (.seconds(2), 100 << 20)
+        profile.limits.scrub.interval = .seconds(2)
+        profile.limits.scrub.bytesPerSecond = 100 << 20
     }
 
     /// Called at each audit.
@@ -33,7 +34,8 @@ struct BitRot {
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
             partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
         else { return }
-        let (disk, directory) = (world.nodes[victim].disk, "partitions/\(partition.group)")
+        let disk = world.nodes[victim].disk
+        let directory = "partitions/\(partition.group)"
         do {
             guard try disk.exists(directory), let name = try disk.list(directory).randomElement(using: &random) else { return }
             // Base offsets are outside the checksum. Next to a gap, a small change to one cannot be detected.
@@ -59,7 +61,8 @@ struct BitRot {
             return "is truncated"
         }
         if path.hasSuffix(".log") {
-            var (dump, batches) = (try SegmentDump(file), [SegmentDump.Batch]())
+            var dump = try SegmentDump(file)
+            var batches: [SegmentDump.Batch] = []
             while let batch = try dump.next() { batches.append(batch) }
             if let batch = batches.randomElement(using: &random) {
                 // Half of the flips hit a header.

@@ -51,7 +51,8 @@ struct GroupTraffic: Sendable {
     }
 
     func addClients(to world: SimulatedWorld) {
-        let (places, nodes) = (world.places, world.profile.nodes)
+        let places = world.places
+        let nodes = world.profile.nodes
         if hasShareGroups { world.add { index, _ in ShareGroupWorkload(index: index, world: world) } }
         for number in 0..<groups {
             let history = Self.history(of: "members-\(number)", in: world)

@@ -6,7 +6,8 @@ enum HistoryDamage: CaseIterable {
     case journalBit, journalEnd, journalFile, checkpointBit, checkpointFile
 
     func apply(to node: SimulatedNode, in world: SimulatedWorld, using random: inout SeededRandom) throws(SimulationFailure) {
-        let (disk, isJournal) = (node.disk, self != .checkpointBit && self != .checkpointFile)
+        let disk = node.disk
+        let isJournal = self != .checkpointBit && self != .checkpointFile
         do throws(DiskError) {
             guard let path = try (isJournal ? Self.segments(disk) : Self.checkpoints(disk)).randomElement(using: &random) else { return }
             let file = try disk.open(path, .readWrite)

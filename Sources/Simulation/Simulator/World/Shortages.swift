@@ -13,7 +13,8 @@ struct Shortages {
 
     static func adjust(_ profile: inout Profile) {
         profile.hasShortages = true
-        (profile.limits.raft.lagTimeMax, profile.limits.raft.writeWaitMax) = (.seconds(2), .seconds(2))
+        profile.limits.raft.lagTimeMax = .seconds(2)
+        profile.limits.raft.writeWaitMax = .seconds(2)
         // Searches queue up, and responses hold at most one open file.
         profile.limits.recordLog.descriptorsMax = 8
     }
@@ -48,7 +49,8 @@ struct Shortages {
         world.trace.note("\(world.queue.now) node \(node.index): \(mark) until \(until)")
         var isReported: Bool { node.alive?.node.problems.all.contains { $0.kind == .outOfFiles } ?? false }
         node.shortageEnd = until
-        let (key, wasReported) = (node.key, isReported)
+        let key = node.key
+        let wasReported = isReported
         while let event = world.queue.next(before: until) {
             switch event {
             case .turn(key, _), .deadline(key, _, _), .job(key, _, _): node.disk.faults[keyPath: fault] = true
@@ -71,7 +73,8 @@ struct Shortages {
         // Leaderships return to the preferred leaders.
         try world.run(until: world.queue.now + 7_000_000_000)
         guard let leader = world.nodes.first(where: { $0.alive?.cores.contains { $0.replication.isLed(group) } ?? false }) else { return }
-        let (follower, until) = (world.nodes[(leader.index + 1) % world.nodes.count], world.queue.now + 10_000_000_000)
+        let follower = world.nodes[(leader.index + 1) % world.nodes.count]
+        let until = world.queue.now + 10_000_000_000
         stick(from: leader, to: follower, until: until)
         let client = world.clients.count
         world.add { Producer(index: $0, group: group, isIdempotent: false, batchesMax: 1, random: $1) }

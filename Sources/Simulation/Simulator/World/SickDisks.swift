@@ -21,9 +21,11 @@ struct SickDisks {
     static func adjust(_ profile: inout Profile, isOn: Bool) {
         profile.hasSickDisks = isOn
         if isOn {
-            (profile.limits.disk.recovery, profile.limits.disk.erasureMax) = (.seconds(1), .seconds(4))
+            profile.limits.disk.recovery = .seconds(1)
+            profile.limits.disk.erasureMax = .seconds(4)
         } else {
-            (profile.limits.disk.slowSync, profile.limits.disk.erasureMax) = (.seconds(1_000_000), .seconds(1_000_000))
+            profile.limits.disk.slowSync = .seconds(1_000_000)
+            profile.limits.disk.erasureMax = .seconds(1_000_000)
         }
     }
 

@@ -62,7 +62,8 @@ extension SimulatedWorld {
                 "message.timestamp.after.max.ms": "\(Int64.max)",
             ])
         if profile.traffic.isArchived, LateReader.isNeeded(profile) {
-            (topic.configs["remote.storage.enable"], topic.configs["local.retention.bytes"]) = ("true", "2000")
+            topic.configs["remote.storage.enable"] = "true"
+            topic.configs["local.retention.bytes"] = "2000"
         }
         return topic
     }
@@ -109,7 +110,8 @@ extension SimulatedWorld {
     private static let transactionsMax: UInt64 = 100
 
     func addClients() {
-        let (places, nodes) = (places, profile.nodes)
+        let places = places
+        let nodes = profile.nodes
         // The first topic's partitions. `Producer` clients write only to these.
         let first = places.filter { $0.topic == topics[0].name }
         for number in 0..<profile.producers {

@@ -62,8 +62,12 @@ struct Traffic: Sendable {
     /// None of these clients.
     static let none: Traffic = {
         var traffic = Traffic()
-        (traffic.idempotentProducers, traffic.sessionConsumers, traffic.admins, traffic.movesMax) = (0, 0, 0, 0)
-        (traffic.rackConsumers, traffic.keyedProducers) = (0, 0)
+        traffic.idempotentProducers = 0
+        traffic.sessionConsumers = 0
+        traffic.admins = 0
+        traffic.movesMax = 0
+        traffic.rackConsumers = 0
+        traffic.keyedProducers = 0
         return traffic
     }()
 

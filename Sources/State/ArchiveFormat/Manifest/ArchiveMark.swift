@@ -16,7 +16,10 @@ package struct ArchiveMark: Hashable, Sendable {
     package var conflict: String?
 
     package init(archiveID: String, ownerEpoch: UInt32, sequence: Int64, nonce: UInt64) {
-        (self.archiveID, self.ownerEpoch, self.sequence, self.nonce) = (archiveID, ownerEpoch, sequence, nonce)
+        self.archiveID = archiveID
+        self.ownerEpoch = ownerEpoch
+        self.sequence = sequence
+        self.nonce = nonce
     }
 
     package var scope: OwnedArchive.Scope { OwnedArchive.Scope(archiveID: archiveID, ownerEpoch: ownerEpoch) }

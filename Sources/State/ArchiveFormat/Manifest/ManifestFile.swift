@@ -100,7 +100,8 @@ package struct ManifestCopies: Sendable {
     /// Reads both copies. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package init(_ name: String, as kind: ManifestFile.Kind, in store: any ObjectStore) throws {
-        (self.name, self.kind) = (name, kind)
+        self.name = name
+        self.kind = kind
         copies = try Self.names(of: name).map { try ManifestFile.read($0, as: kind, in: store) }
     }
 
@@ -125,7 +126,8 @@ package struct ManifestCopies: Sendable {
     /// Replaces both copies. Blocks.
     /// - Throws: ``ObjectStoreError``; ``ArchiveObjectError`` if a later writer has written the file.
     package func replace(with body: ByteBuffer, stamp: ManifestFile.Stamp, in store: any ObjectStore) throws {
-        let (content, names) = (ManifestFile(kind, body, stamp: stamp).encoded, Self.names(of: name))
+        let content = ManifestFile(kind, body, stamp: stamp).encoded
+        let names = Self.names(of: name)
         try requireNoLaterWriter(than: stamp)
         try store.replace(names[0], content)
         try Self.require(ManifestFile.read(names[1], as: kind, in: store).file, isNotAfter: stamp, name)

@@ -12,7 +12,10 @@ package struct ObjectAges: Hashable, Sendable {
     var leaderSince: WallTime
 
     init(inheritedEpoch: Int32, leaderEpoch: Int32, at now: WallTime) {
-        (self.inheritedEpoch, inheritedAt, self.leaderEpoch, leaderSince) = (inheritedEpoch, now, leaderEpoch, now)
+        self.inheritedEpoch = inheritedEpoch
+        inheritedAt = now
+        self.leaderEpoch = leaderEpoch
+        leaderSince = now
     }
 
     /// For how much longer the inherited objects and manifests are kept; nil if they may be deleted.
@@ -40,7 +43,9 @@ package struct ObjectAges: Hashable, Sendable {
 
     init?(reading body: inout ByteBuffer) {
         guard let (inherited, at, leader, since) = body.readMultipleIntegers(as: (Int32, Int64, Int32, Int64).self) else { return nil }
-        (inheritedEpoch, inheritedAt) = (inherited, WallTime(milliseconds: at))
-        (leaderEpoch, leaderSince) = (leader, WallTime(milliseconds: since))
+        inheritedEpoch = inherited
+        inheritedAt = WallTime(milliseconds: at)
+        leaderEpoch = leader
+        leaderSince = WallTime(milliseconds: since)
     }
 }

@@ -100,7 +100,9 @@ package final class OwnedArchive: ObjectStore {
     private let state = Mutex(State())
 
     package init(_ base: any ObjectStore, clock: any Environment.Clock, checkAgeMax: Duration) {
-        (self.base, self.clock, self.checkAgeMax) = (base, clock, checkAgeMax)
+        self.base = base
+        self.clock = clock
+        self.checkAgeMax = checkAgeMax
     }
 
     /// The result of the latest check. It makes no request.
@@ -123,7 +125,9 @@ package final class OwnedArchive: ObjectStore {
     package func expect(_ expected: Expectation) {
         state.withLock { state in
             if state.expected.outdates(checkOf: state.owner, whenReplacedBy: expected) {
-                (state.owner, state.storedMark, state.checkedAt) = (nil, nil, nil)
+                state.owner = nil
+                state.storedMark = nil
+                state.checkedAt = nil
             }
             state.expected = expected
         }
@@ -137,8 +141,10 @@ package final class OwnedArchive: ObjectStore {
     /// Reads the owner and its mark from the store. Blocks.
     @discardableResult
     package func check() throws(ObjectStoreError) -> Standing {
-        let (began, asked) = (clock.now, expected)
-        var (owner, mark) = (ArchiveOwner?.none, ArchiveMark?.none)
+        let began = clock.now
+        let asked = expected
+        var owner = ArchiveOwner?.none
+        var mark = ArchiveMark?.none
         do {
             owner = try ArchiveOwner.read(in: base)
             if let owner, owner.clusterID == asked.clusterID { mark = try ArchiveMark.read(of: owner, in: base) }
@@ -148,7 +154,9 @@ package final class OwnedArchive: ObjectStore {
         return state.withLock { state in
             guard !asked.outdates(checkOf: owner, whenReplacedBy: state.expected) else { return .unknown }
             var checked = state
-            (checked.owner, checked.storedMark, checked.checkedAt) = (owner, mark, began)
+            checked.owner = owner
+            checked.storedMark = mark
+            checked.checkedAt = began
             if began >= state.checkedAt ?? .origin { state = checked }
             return checked.standing
         }

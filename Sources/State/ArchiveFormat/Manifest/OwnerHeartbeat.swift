@@ -50,7 +50,8 @@ package struct OwnerLiveness: Sendable {
     package init(_ heartbeat: OwnerHeartbeat?, lastWrite: WallTime?, at now: WallTime) {
         let silence = (heartbeat?.interval ?? .zero) * 2 + .seconds(2)
         let oldest = now.milliseconds - (Self.clockErrorMax + silence).milliseconds
-        (first, self.silence) = (heartbeat, silence)
+        first = heartbeat
+        self.silence = silence
         isRecent = (heartbeat?.writtenAt ?? lastWrite).map { $0.milliseconds > oldest } ?? false
     }
 

@@ -16,7 +16,10 @@ package struct PartitionManifest: Hashable, Sendable {
     package var writtenAt: WallTime
 
     package init(startOffset: Int64, segments: [ArchivedSegment], leaderEpoch: Int32, writtenAt: WallTime) {
-        (self.startOffset, self.segments, self.leaderEpoch, self.writtenAt) = (startOffset, segments, leaderEpoch, writtenAt)
+        self.startOffset = startOffset
+        self.segments = segments
+        self.leaderEpoch = leaderEpoch
+        self.writtenAt = writtenAt
     }
 
     /// The offset after the last archived record. Without objects, the offset at which the partition continues.

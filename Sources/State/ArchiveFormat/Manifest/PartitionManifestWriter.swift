@@ -82,8 +82,11 @@ package struct PartitionManifestWriter: Sendable {
         _ place: ArchivePlace, ownerEpoch: UInt32, pageObjects: Int, restoredEpoch: Int32? = nil,
         keepReplaced: Duration = ArchiveLimits().keepReplaced
     ) {
-        (self.place, self.ownerEpoch, self.pageObjects) = (place, ownerEpoch, max(1, pageObjects))
-        (self.restoredEpoch, self.keepReplaced) = (restoredEpoch, keepReplaced)
+        self.place = place
+        self.ownerEpoch = ownerEpoch
+        self.pageObjects = max(1, pageObjects)
+        self.restoredEpoch = restoredEpoch
+        self.keepReplaced = keepReplaced
     }
 
     private var name: String { PartitionManifest.name(of: place, ownerEpoch: ownerEpoch) }
@@ -106,7 +109,8 @@ package struct PartitionManifestWriter: Sendable {
         _ manifest: PartitionManifest, over stored: StoredManifest? = nil, sequence: Int64, fences: Bool = false, checksPages: Bool = false,
         to store: any ObjectStore
     ) throws -> Outcome {
-        let (stored, name) = (try stored ?? read(from: store), name)
+        let stored = try stored ?? read(from: store)
+        let name = name
         var pages = stored.head?.pages ?? []
         if checksPages {
             pages = try store.mapConcurrently(pages) { (page: ManifestPage) throws -> ManifestPage? in
@@ -130,7 +134,8 @@ package struct PartitionManifestWriter: Sendable {
         _ layout: ManifestLayout, of manifest: PartitionManifest, over stored: StoredManifest, sequence: Int64, fences: Bool,
         to store: any ObjectStore
     ) throws -> Outcome {
-        let (epoch, now) = (manifest.leaderEpoch, manifest.writtenAt)
+        let epoch = manifest.leaderEpoch
+        let now = manifest.writtenAt
         var stamp = ManifestFile.Stamp(rank: Int64(epoch), sequence: sequence)
         var copies = stored.copies
         try copies.requireNoLaterWriter(than: stamp)

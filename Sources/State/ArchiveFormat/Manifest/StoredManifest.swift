@@ -15,7 +15,8 @@ package struct StoredManifest: Sendable {
     init(_ name: String, restoredEpoch: Int32?, in store: any ObjectStore) throws {
         let copies = try ManifestCopies(name, as: .partition, in: store)
         let head = copies.newest.flatMap { ManifestHead(decoding: $0.body) }
-        (self.copies, self.head) = (copies, head)
+        self.copies = copies
+        self.head = head
         isOwn = head != nil && copies.newest?.stamp.rank ?? 0 > Int64(restoredEpoch ?? -1)
     }
 

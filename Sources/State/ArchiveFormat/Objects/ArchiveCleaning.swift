@@ -50,7 +50,9 @@ package final class ArchiveCleaning: Sendable {
         _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32,
         mutant: Mutant? = nil
     ) {
-        (self.place, self.epoch, objectBytesMax) = (place, epoch, rules.segmentBytes)
+        self.place = place
+        self.epoch = epoch
+        objectBytesMax = rules.segmentBytes
         state = Mutex(
             State(
                 cleaner: BatchCleaner(rules, cleanedUpTo: cleanedUpTo, mutant: mutant),
@@ -110,7 +112,8 @@ package final class ArchiveCleaning: Sendable {
         draft.offsets = draft.offsets.lowerBound..<segment.endOffset
         draft.emptyEnd = nil
         for batch in batches {
-            let (header, rest) = (batch.header, try state.cleaner.rest(of: batch))
+            let header = batch.header
+            let rest = try state.cleaner.rest(of: batch)
             if rest != batch.bytes, header.recordCount > 0 { draft.differs = true }
             if let rest {
                 draft.batches.writeImmutableBuffer(rest)

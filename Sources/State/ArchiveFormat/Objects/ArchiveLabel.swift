@@ -25,8 +25,12 @@ package struct ArchiveLabel: Hashable, Sendable {
     private static let versions: ClosedRange<UInt16> = 1...2
 
     init(place: ArchivePlace, segment: ArchivedSegment, firstEpoch: Int32, lastEpoch: Int32, hasTransactions: Bool, topic: ArchivedTopic) {
-        (self.place, self.segment, self.firstEpoch, self.lastEpoch) = (place, segment, firstEpoch, lastEpoch)
-        (self.hasTransactions, self.topic) = (hasTransactions, topic)
+        self.place = place
+        self.segment = segment
+        self.firstEpoch = firstEpoch
+        self.lastEpoch = lastEpoch
+        self.hasTransactions = hasTransactions
+        self.topic = topic
     }
 
     var encoded: [UInt8] {

@@ -81,10 +81,12 @@ package struct ArchiveObject: Sendable {
         init(_ batches: ByteBuffer, _ epoch: Int32, _ compacted: (from: Int64, generation: UInt32)?) throws(ArchiveObjectError) {
             var rest = batches
             var batch = try Self.next(rest)
-            let (base, first) = (min(batch.header.baseOffset, compacted?.from ?? .max), batch.header.partitionLeaderEpoch)
+            let base = min(batch.header.baseOffset, compacted?.from ?? .max)
+            let first = batch.header.partitionLeaderEpoch
             segment = ArchivedSegment(
                 baseOffset: base, endOffset: base, size: 0, maxTimestamp: -1, epoch: epoch, generation: compacted?.generation ?? 0)
-            (firstEpoch, lastEpoch) = (first, first)
+            firstEpoch = first
+            lastEpoch = first
             while true {
                 try take(batch.header)
                 rest.moveReaderIndex(forwardBy: batch.header.sizeInBytes)

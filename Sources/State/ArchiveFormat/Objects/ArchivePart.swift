@@ -28,7 +28,9 @@ package struct ArchivePart: Sendable {
 
     /// All batches of an object.
     package init(_ object: ArchiveObject) throws(ArchiveObjectError) {
-        (segment, batches, index) = (object.segment, object.batches, object.index)
+        segment = object.segment
+        batches = object.batches
+        index = object.index
         start = Boundary(offset: object.segment.baseOffset, position: 0)
         end = Boundary(offset: object.segment.endOffset, position: Int(object.segment.size))
         do throws(RecordsError) {
@@ -74,7 +76,9 @@ package struct ArchivePart: Sendable {
             }
         }
         guard scan.next.position > start.position else { throw ArchiveObjectError("\(name) has no batch at or after offset \(offset)") }
-        (self.segment, self.start, self.index) = (segment, start, index)
+        self.segment = segment
+        self.start = start
+        self.index = index
         end = scan.next
         batches = scan.slice(start.position..<scan.next.position)
         aborted = nil

@@ -6,7 +6,9 @@ package struct ArchivePlace: Hashable, Sendable {
     package var partition: Int32
 
     package init(topic: String, topicID: String, partition: Int32) {
-        (self.topic, self.topicID, self.partition) = (topic, topicID, partition)
+        self.topic = topic
+        self.topicID = topicID
+        self.partition = partition
     }
 
     /// The common prefix of the partition's object names.
@@ -52,7 +54,10 @@ package struct ArchivedName: Hashable, Sendable {
     package var generation: UInt32
 
     package init(baseOffset: Int64, endOffset: Int64, epoch: Int32, generation: UInt32) {
-        (self.baseOffset, self.endOffset, self.epoch, self.generation) = (baseOffset, endOffset, epoch, generation)
+        self.baseOffset = baseOffset
+        self.endOffset = endOffset
+        self.epoch = epoch
+        self.generation = generation
     }
 
 }

@@ -23,7 +23,11 @@ package struct ColdCopy: Sendable {
     /// - Parameter freeBytesMin: bytes that must stay free, so that cached copies do not take the space that new records need.
     package init(_ part: ArchivePart, on disk: any Disk, as path: String, freeBytesMin: Int64) throws(RecordLogError) {
         let abortIndex = part.aborted.map { $0.isEmpty ? [] : Self.abortIndex(of: part.segment, $0).encoded(for: "") }
-        (self.path, segment, start, end, index) = (path, part.segment, part.start, part.end, part.index)
+        self.path = path
+        segment = part.segment
+        start = part.start
+        end = part.end
+        index = part.index
         abortIndexBytes = abortIndex?.count
         try onDisk { () throws(DiskError) in
             guard try disk.freeBytes() - Int64(part.batches.readableBytes) >= freeBytesMin else {

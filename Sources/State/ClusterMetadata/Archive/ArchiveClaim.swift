@@ -13,7 +13,10 @@ package struct ArchiveClaim: Sendable {
     ///   - deleted: those that it has just deleted.
     ///   - expectsObjects: an empty prefix would be the wrong one.
     package init(for clusterID: String, topics: [ClusterManifest.Topic], deleted: [ClusterManifest.Topic], expectsObjects: Bool) {
-        (self.clusterID, self.topics, self.deleted, self.expectsObjects) = (clusterID, topics, deleted, expectsObjects)
+        self.clusterID = clusterID
+        self.topics = topics
+        self.deleted = deleted
+        self.expectsObjects = expectsObjects
     }
 
     /// Blocks.
@@ -41,7 +44,8 @@ package struct ArchiveClaim: Sendable {
 
     /// The cluster may have restored only some topics. The others would count as deleted if its manifest did not name them.
     private func describeOtherTopics(at now: WallTime, in store: any ObjectStore) throws {
-        let (own, gone) = (Set(topics.map(\.id)), Set(deleted.map(\.id)))
+        let own = Set(topics.map(\.id))
+        let gone = Set(deleted.map(\.id))
         let listed = try ArchiveInventory(reading: store).entries.map(\.topic).filter { !gone.contains($0.id) }
         guard listed.contains(where: { !own.contains($0.id) }) else { return }
         try ClusterManifest.describeUnowned(listed, at: now, in: store)

@@ -78,7 +78,8 @@ package struct ArchiveInventory: Sendable {
         if let ownerEpoch, ownerEpoch < latest?.epoch ?? 0 {
             owner = ownerEpoch == 0 ? nil : try ArchiveOwner.read(epoch: ownerEpoch, in: store)
         }
-        (self.owner, source) = (latest, owner)
+        self.owner = latest
+        source = owner
         // The points come before any partition's manifest, which therefore reaches them even if the owner is running.
         published = try stride(from: owner?.epoch ?? 0, to: 0, by: -1).compactMap { try Self.readPoint(ownerEpoch: $0, in: store) }
         handover = try owner.flatMap { try Handover.read(of: $0, in: store) }
@@ -178,7 +179,8 @@ package struct ArchiveInventory: Sendable {
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
     package func waitingManifests(for target: String, in store: any ObjectStore) throws -> (manifests: [ClusterManifest], losses: [String])
     {
-        var (manifests, losses) = ([ClusterManifest](), [String]())
+        var manifests: [ClusterManifest] = []
+        var losses: [String] = []
         for epoch in waitingManifestEpochs(for: target) {
             let name = ClusterManifest.name(ownerEpoch: epoch)
             guard let file = try ManifestCopies(name, as: .cluster, in: store).newest else {

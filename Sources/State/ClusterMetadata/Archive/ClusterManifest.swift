@@ -30,7 +30,11 @@ package struct ClusterManifest: Equatable, Sendable {
         package var isRestored = false
 
         package init(name: String, folder: String, id: String, partitions: Int32, configs: [String: String]) {
-            (self.name, self.folder, self.id, self.partitions, self.configs) = (name, folder, id, partitions, configs)
+            self.name = name
+            self.folder = folder
+            self.id = id
+            self.partitions = partitions
+            self.configs = configs
         }
     }
 
@@ -86,7 +90,8 @@ package struct ClusterManifest: Equatable, Sendable {
     /// that have not been restored. Blocks.
     package static func describeUnowned(_ topics: [Topic], at now: WallTime, in store: any ObjectStore) throws {
         var manifest = ClusterManifest()
-        (manifest.topics, manifest.writtenAt) = (topics, now)
+        manifest.topics = topics
+        manifest.writtenAt = now
         try ManifestCopies(name(ownerEpoch: 0), as: .cluster, in: store)
             .replace(with: manifest.encoded, stamp: ManifestFile.Stamp(sequence: now.milliseconds), in: store)
     }
@@ -162,7 +167,9 @@ extension ClusterManifest.Topic {
     }
 
     fileprivate init(reading reader: inout EntryReader) throws(EntryCodingError) {
-        let (name, folder, id) = (try reader.text(), try reader.text(), try reader.text())
+        let name = try reader.text()
+        let folder = try reader.text()
+        let id = try reader.text()
         let partitions: Int32 = try reader.int()
         guard partitions >= 0 else { throw EntryCodingError(description: "topic \(name) has \(partitions) partitions") }
         let configs = try reader.settings()

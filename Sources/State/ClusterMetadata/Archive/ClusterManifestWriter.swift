@@ -31,7 +31,9 @@ package struct ClusterManifestWriter: Sendable {
     private let swept: Set<String>
 
     package init(_ own: ClusterManifest, deletions: [Deletion], swept: Set<String>) {
-        (self.own, self.deletions, self.swept) = (own, deletions, swept)
+        self.own = own
+        self.deletions = deletions
+        self.swept = swept
     }
 
     /// Writes the manifest, unless the store already has the same. Blocks.
@@ -64,7 +66,8 @@ package struct ClusterManifestWriter: Sendable {
     ) rethrows -> (ClusterManifest, abandoned: [ClusterManifest.Topic]) {
         var next = own
         var abandoned: [ClusterManifest.Topic] = []
-        let (ids, names) = (Set(own.topics.map(\.id)), Set(own.topics.map(\.name)))
+        let ids = Set(own.topics.map(\.id))
+        let names = Set(own.topics.map(\.name))
         let deleted = Dictionary(deletions.map { ($0.topic.id, $0.topic) }) { _, last in last }
         next.deletedTopics = previous.deletedTopics.filter { !swept.contains($0.id) && !ids.contains($0.id) }
         for var topic in previous.topics where !ids.contains(topic.id) {
@@ -74,11 +77,13 @@ package struct ClusterManifestWriter: Sendable {
                 next.deletedTopics.append(last)
             } else if topic.isRestored, deleted[topic.id] != nil {
                 // Deleting a topic whose restore is stuck, in order to try again, must not delete the only copy of its records.
-                (topic.clusterID, topic.isRestored) = ("", false)
+                topic.clusterID = ""
+                topic.isRestored = false
                 next.topics.append(topic)
             } else if topic.isArchived, isTakeover {
                 // The cluster was started from a backup that is older than the topic.
-                (topic.clusterID, topic.isRestored) = ("", false)
+                topic.clusterID = ""
+                topic.isRestored = false
                 next.topics.append(topic)
             } else if topic.isArchived {
                 abandoned.append(topic)

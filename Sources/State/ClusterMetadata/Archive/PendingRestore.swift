@@ -11,7 +11,9 @@ package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
     package var isReadOnly: Bool
 
     package init(id: UInt32, archiveID: String, isReadOnly: Bool) {
-        (self.id, self.archiveID, self.isReadOnly) = (id, archiveID, isReadOnly)
+        self.id = id
+        self.archiveID = archiveID
+        self.isReadOnly = isReadOnly
     }
 
     /// - Returns: nil if the text is malformed.

@@ -62,7 +62,8 @@ package struct TopicRestore: Sendable {
         let points = entries.map { inventory.point(for: $0.topic, excluding: options.excludedCluster) }
         let counts = zip(entries, points).map { $0.topic.isArchived ? max(Int($0.topic.partitions), $1.ends?.count ?? 0) : 0 }
         let all = entries.indices.flatMap { topic in (0..<counts[topic]).map { (topic: topic, index: $0) } }
-        let (epoch, latest) = (inventory.source?.epoch ?? 0, inventory.owner?.epoch ?? 0)
+        let epoch = inventory.source?.epoch ?? 0
+        let latest = inventory.owner?.epoch ?? 0
         let earlier = epoch < latest ? epoch : nil
         let histories = try store.mapConcurrently(all) { topic, index in
             let entry = entries[topic]
@@ -83,7 +84,8 @@ package struct TopicRestore: Sendable {
         }[...]
         return entries.indices.map { number in
             defer { parts = parts.dropFirst(counts[number]) }
-            let (entry, own) = (entries[number], Array(parts.prefix(counts[number])))
+            let entry = entries[number]
+            let own = Array(parts.prefix(counts[number]))
             guard !options.isLatest, entry.topic.isArchived, case .found(let point, _, let offsets) = points[number] else {
                 return TopicRestore(entry: entry, parts: own, point: nil, offsets: [], options: options, ownerEpoch: earlier)
             }
@@ -168,7 +170,8 @@ package struct TopicRestore: Sendable {
         // The old cluster's defaults are unknown, and a footer's settings may be outdated.
         let effective = defaults.merging(topic.configs) { $1 }
         guard TopicConfigs.cleanupPolicy.value(in: effective).contains("delete") else { return [:] }
-        let (time, bytes) = (TopicConfigs.retentionMilliseconds, TopicConfigs.retentionBytes)
+        let time = TopicConfigs.retentionMilliseconds
+        let bytes = TopicConfigs.retentionBytes
         let oldest = parts.compactMap(\.oldestTimestamp).filter { $0 >= 0 }.min() ?? now.milliseconds
         if time.value(in: effective) >= 0, now.milliseconds - oldest > time.value(in: effective) { added[time.name] = "-1" }
         if topic.configs[bytes.name] == nil, bytes.value(in: effective) >= 0 { added[bytes.name] = "-1" }
@@ -185,7 +188,8 @@ package struct TopicRestore: Sendable {
         guard entry.topic.isArchived else { return configs }
         let highest: Int32 = parts.map { max($0.history.leaderEpoch, $0.laterEpoch) }.max() ?? 0
         var origin = ArchiveOrigin(topicID: entry.topic.id, epoch: highest + Self.epochGap)
-        (origin.ownerEpoch, origin.restoreID) = (ownerEpoch, restoreID)
+        origin.ownerEpoch = ownerEpoch
+        origin.restoreID = restoreID
         origin.topicName = name == entry.topic.folder ? nil : entry.topic.folder
         origin.isReadOnly = options.isReadOnly
         origin.skipsGaps = options.skipsGaps && parts.contains { $0.history.hasManifest && !$0.missing.isEmpty }

@@ -26,11 +26,13 @@ package enum BrokerConfigs {
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.
     package static func problem(together configs: [String: String]) -> ConfigProblem? {
-        let (perAddress, overrides) = (maxConnectionsPerIP, maxConnectionsPerIPOverrides)
+        let perAddress = maxConnectionsPerIP
+        let overrides = maxConnectionsPerIPOverrides
         if perAddress.value(in: configs) == 0, ConfigKind.list(overrides.value(in: configs)).isEmpty {
             return ConfigProblem(perAddress.name, "0", allowed: "0 only together with \(overrides.name): otherwise no client could connect")
         }
-        let (low, high) = (groupMinSessionTimeoutMilliseconds, groupMaxSessionTimeoutMilliseconds)
+        let low = groupMinSessionTimeoutMilliseconds
+        let high = groupMaxSessionTimeoutMilliseconds
         guard let least = low.parse(configs[low.name]), let most = high.parse(configs[high.name]), least > most else { return nil }
         return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")
     }

@@ -37,7 +37,8 @@ package struct ConfigOwner: Equatable, Sendable, CustomStringConvertible {
     )
         -> String?
     {
-        let (topic, copy) = (ShareDeliveryConfigs.deadLetterTopic, ShareDeliveryConfigs.deadLetterCopyEnable)
+        let topic = ShareDeliveryConfigs.deadLetterTopic
+        let copy = ShareDeliveryConfigs.deadLetterCopyEnable
         let name = ShareDeliveryConfigs.deadLetterOwner.name
         guard level >= FeatureLevel.deadLetterOwners, !topic.value(in: new).isEmpty else { return nil }
         if alteration.operations.contains(where: { $0.name == name }) { return new[name] ?? alteration.client?.description }

@@ -13,7 +13,9 @@ package struct EffectiveConfigs {
     private let staticConfigs: [String: String]
 
     package init(_ image: MetadataImage, node: NodeID, staticConfigs: [String: String]) {
-        (self.image, self.node, self.staticConfigs) = (image, node, staticConfigs)
+        self.image = image
+        self.node = node
+        self.staticConfigs = staticConfigs
     }
 
     /// A topic's settings, sorted by name. They depend only on its own settings and on the replica count of its first partition.

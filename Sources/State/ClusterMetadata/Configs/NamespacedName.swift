@@ -14,7 +14,8 @@ package struct NamespacedName: Hashable, Sendable {
                 (1...Self.bytesMax).contains(part.utf8.count) && part != "." && part != ".." && part.utf8.allSatisfy(Self.isAllowed)
             })
         else { return nil }
-        (namespace, name) = (String(parts[0]), String(parts[1]))
+        namespace = String(parts[0])
+        name = String(parts[1])
     }
 
     /// The target that a value of `seaweedmq.topic` names once it is stored: white space around it is dropped.

@@ -19,7 +19,8 @@ enum PublishingSettings {
         in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
     ) {
         guard case .topic = alteration.resource else { return }
-        let (topic, owner) = (TopicConfigs.seaweedmqTopic, TopicConfigs.seaweedmqOwner.name)
+        let topic = TopicConfigs.seaweedmqTopic
+        let owner = TopicConfigs.seaweedmqOwner.name
         if level < FeatureLevel.publishingPositions || topic.value(in: new).isEmpty {
             new[owner] = nil
         } else if alteration.takesOverPublishing || topic.value(in: new) != topic.value(in: old) {
@@ -31,8 +32,10 @@ enum PublishingSettings {
 
     /// SeaweedMQ cannot read or compact a topic that has both raw values and rows.
     static func problem(with configs: [String: String], after former: [String: String]) -> ConfigProblem? {
-        let (topic, format) = (TopicConfigs.seaweedmqTopic, TopicConfigs.seaweedmqFormat)
-        let (destination, raw) = (topic.value(in: configs), PublishingFormat.raw.rawValue)
+        let topic = TopicConfigs.seaweedmqTopic
+        let format = TopicConfigs.seaweedmqFormat
+        let destination = topic.value(in: configs)
+        let raw = PublishingFormat.raw.rawValue
         guard !destination.isEmpty, destination == topic.value(in: former),
             (format.value(in: configs) == raw) != (format.value(in: former) == raw)
         else { return nil }

@@ -40,7 +40,8 @@ package struct SchemaValidation: Hashable, Sendable {
             return ConfigProblem("\(set.config.name) can be set once every node is upgraded (martlet cluster status)")
         }
         guard TopicConfigs.payloadSchemaValidation.value(in: configs), SchemaValidation(configs) == nil else { return nil }
-        let (payload, value) = (TopicConfigs.payloadSchemaValidation.name, TopicConfigs.valueSchemaValidation.name)
+        let payload = TopicConfigs.payloadSchemaValidation.name
+        let value = TopicConfigs.valueSchemaValidation.name
         return ConfigProblem("\(payload) checks nothing without \(value) or \(TopicConfigs.keySchemaValidation.name)")
     }
 }

@@ -80,7 +80,8 @@ package enum ShareDeliveryConfigs {
 
     /// Checks the group settings that no ``ConfigRule`` describes. Returns nil if they are valid.
     static func problem(in configs: [String: String]) -> ConfigProblem? {
-        let (reset, topic) = (autoOffsetReset.value(in: configs), deadLetterTopic.value(in: configs))
+        let reset = autoOffsetReset.value(in: configs)
+        let topic = deadLetterTopic.value(in: configs)
         if ShareOffsetReset(reset) == nil {
             return ConfigProblem(autoOffsetReset.name, reset, allowed: "earliest, latest, or by_duration:PnDTnHnMnS")
         }

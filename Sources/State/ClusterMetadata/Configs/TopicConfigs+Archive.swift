@@ -14,7 +14,8 @@ extension TopicConfigs {
         fallback: (String) -> String?
     ) -> ConfigProblem? {
         func value<Value>(_ key: TopicKey<Value>) -> Value { key.value(of: configs[key.name] ?? fallback(key.name)) }
-        let (origin, isEnabled) = (archiveOrigin.value(in: configs), remoteStorageEnable.value(in: configs))
+        let origin = archiveOrigin.value(in: configs)
+        let isEnabled = remoteStorageEnable.value(in: configs)
         if let former, archiveOrigin.value(in: former) != origin {
             return ConfigProblem("archive.origin can be set only when a topic is created, and cannot be changed")
         }
@@ -47,7 +48,10 @@ extension TopicConfigs {
         // A topic that is only compacted has no total retention to compare the local retention with.
         if policy == ["compact"] { return nil }
         for (localKey, totalKey) in [(localRetentionBytes, retentionBytes), (localRetentionMilliseconds, retentionMilliseconds)] {
-            let (local, total, kept, most) = (localKey.name, totalKey.name, value(localKey), value(totalKey))
+            let local = localKey.name
+            let total = totalKey.name
+            let kept = value(localKey)
+            let most = value(totalKey)
             guard kept != -2, most != -1 else { continue }
             if kept == -1 || kept > most {
                 return ConfigProblem(local, "\(kept)", allowed: "-2, or a value that is not more than \(total) property value: \(most)")

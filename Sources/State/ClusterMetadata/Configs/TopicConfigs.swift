@@ -47,7 +47,8 @@ package enum TopicConfigs {
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.
     package static func problem(together configs: [String: String]) -> ConfigProblem? {
-        let (low, high) = (minCompactionLagMilliseconds, maxCompactionLagMilliseconds)
+        let low = minCompactionLagMilliseconds
+        let high = maxCompactionLagMilliseconds
         if let least = low.parse(configs[low.name]), let most = high.parse(configs[high.name]), least > most {
             return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")
         }

@@ -68,7 +68,8 @@ extension MetadataMachine {
             case .propose(let seen, let encoded):
                 var decoded: [MetadataCommand] = []
                 for command in encoded { decoded.append(try MetadataCommand(decoding: command)) }
-                (version, commands) = (seen, decoded)
+                version = seen
+                commands = decoded
             }
         } catch {
             environment.log(.warning, "metadata: cannot decode a request from another node: \(error)")

@@ -99,7 +99,8 @@ extension EntryReader {
             Endpoint(listener: try reader.text(), host: try reader.text(), port: try reader.int())
         }
         guard hasFeatures else { return NodeRecord(id: id, directory: directory, rack: rack, endpoints: endpoints) }
-        let (oldest, newest) = (FeatureLevel(try int()), FeatureLevel(try int()))
+        let oldest = FeatureLevel(try int())
+        let newest = FeatureLevel(try int())
         guard oldest <= newest else {
             throw EntryCodingError(description: "a node has the invalid feature level range \(oldest) to \(newest)")
         }
@@ -157,7 +158,8 @@ extension EntryReader {
     mutating func rules() throws(EntryCodingError) -> [AccessRule] {
         try list { (reader: inout EntryReader) throws(EntryCodingError) in
             let resource = ResourcePattern(try reader.known(), try reader.text(), isPrefix: try reader.flag())
-            let (principal, host) = (try reader.text(), try reader.text())
+            let principal = try reader.text()
+            let host = try reader.text()
             let operation: AccessOperation = try reader.known()
             return AccessRule(try reader.known(), operation, on: resource, to: principal, from: host)
         }
@@ -167,7 +169,8 @@ extension EntryReader {
         func part(_ reader: inout EntryReader) throws(EntryCodingError) -> QuotaEntity.Part? {
             try reader.flag() ? QuotaEntity.Part(try reader.optionalText()) : nil
         }
-        let (user, clientID) = (try part(&self), try part(&self))
+        let user = try part(&self)
+        let clientID = try part(&self)
         return QuotaEntity(user: user, clientID: clientID, address: try part(&self))
     }
 
@@ -180,10 +183,14 @@ extension EntryReader {
     }
 
     mutating func token() throws(EntryCodingError) -> DelegationToken {
-        let (id, owner, requester) = (try text(), try text(), try text())
+        let id = try text()
+        let owner = try text()
+        let requester = try text()
         let renewers = try list { (reader: inout EntryReader) throws(EntryCodingError) in Name(try reader.text()) }
         func time(_ reader: inout EntryReader) throws(EntryCodingError) -> WallTime { WallTime(milliseconds: try reader.int()) }
-        let (issued, expires, expiresAtLatest) = (try time(&self), try time(&self), try time(&self))
+        let issued = try time(&self)
+        let expires = try time(&self)
+        let expiresAtLatest = try time(&self)
         let fingerprint = try list { (reader: inout EntryReader) throws(EntryCodingError) -> UInt8 in try reader.int() }
         let credentials = try list { (reader: inout EntryReader) throws(EntryCodingError) in
             (try reader.mechanism(), try reader.credential())

@@ -122,7 +122,8 @@ extension EntryReader {
         var contents = MirrorTable.Contents()
         for (link, ledger) in try list({ (reader: inout EntryReader) throws(EntryCodingError) in (try reader.link(), try reader.ledger()) })
         {
-            (contents.links[link.name], contents.ledgers[link.name]) = (link, ledger)
+            contents.links[link.name] = link
+            contents.ledgers[link.name] = ledger
         }
         for (id, state) in try mirroredTopics() { contents.topics[id] = state }
         contents.retiredIDs = TreeSet(try list { (reader: inout EntryReader) throws(EntryCodingError) in try reader.uuid() })
@@ -161,7 +162,8 @@ extension EntryReader {
         var ledger = LinkLedger()
         let groups = try list { (reader: inout EntryReader) throws(EntryCodingError) in (try reader.text(), try reader.place()) }
         for (name, place) in groups { ledger.groups[Name(name)] = place }
-        (ledger.acls, ledger.quotas) = (TreeSet(try rules()), TreeSet(try quotaEntities()))
+        ledger.acls = TreeSet(try rules())
+        ledger.quotas = TreeSet(try quotaEntities())
         let topics = try list { (reader: inout EntryReader) throws(EntryCodingError) in (try reader.text(), try reader.uuid()) }
         for (name, id) in topics { ledger.deletedTopics[name] = id }
         return ledger
@@ -177,7 +179,8 @@ extension EntryReader {
             throw Self.unknown("a mirrored topic in an unknown state")
         }
         var state = MirroredTopic(link: link, sourceID: sourceID, phase: phase)
-        (state.groupRule, state.attemptsLeft) = (rule, try int())
+        state.groupRule = rule
+        state.attemptsLeft = try int()
         (state.serial, state.mirroredSince, state.mirrorSerial) = try (int(), int(), int())
         (state.epochMin, state.adoption, state.isReversed, state.isFailingBack) = try (int(), int(), flag(), flag())
         (state.failure, state.savedRecords) = try (text(), texts())

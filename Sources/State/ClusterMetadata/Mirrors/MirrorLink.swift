@@ -36,7 +36,10 @@ package struct MirrorLink: Equatable, Sendable {
     package var addsTopics = true
 
     package init(name: String, sourceClusterID: String, isSourceMartlet: Bool, settings: LinkSettings) {
-        (self.name, self.sourceClusterID, self.isSourceMartlet, self.settings) = (name, sourceClusterID, isSourceMartlet, settings)
+        self.name = name
+        self.sourceClusterID = sourceClusterID
+        self.isSourceMartlet = isSourceMartlet
+        self.settings = settings
     }
 }
 
@@ -107,7 +110,9 @@ package struct MirroredTopic: Equatable, Sendable {
 
     package func entering(_ phase: MirrorPhase, because failure: String = "") -> MirroredTopic {
         var next = self
-        (next.phase, next.serial, next.failure) = (phase, serial + 1, failure)
+        next.phase = phase
+        next.serial = serial + 1
+        next.failure = failure
         return next
     }
 }

@@ -30,7 +30,8 @@ package enum MirrorChange: Sendable {
         guard case (var topic, let index, let old, let new)? = replacement(in: image) else { return image.mirrors.replay(self) }
         topic.partitions[index] = new
         image.topics[topic.name] = topic
-        (image.firstReplicas[old], image.moves[old]) = (nil, nil)
+        image.firstReplicas[old] = nil
+        image.moves[old] = nil
         image.nextGroup = max(image.nextGroup, RaftGroupID(new.group.rawValue + 1))
     }
 }
@@ -92,9 +93,11 @@ package struct MirrorTable: Sendable {
         switch change {
         case .setLink(let link): (next.links[link.name], next.ledgers[link.name]) = (link, ledger(of: link.name))
         case .deleteLink(let name):
-            (next.links[name], next.ledgers[name]) = (nil, nil)
+            next.links[name] = nil
+            next.ledgers[name] = nil
             for (id, var state) in next.topics where state.link == name {
-                (state.link, state.groupRule) = ("", .none)
+                state.link = ""
+                state.groupRule = .none
                 next.topics[id] = state
             }
         case .setTopics(let topics):
@@ -132,7 +135,8 @@ package struct LinkedTopic: Sendable {
     /// Nil unless the topic exists, and is or was part of a link.
     package init?(_ id: KafkaUUID, in image: MetadataImage) {
         guard let record = image.topic(id: id), let state = image.mirrors[id] else { return nil }
-        (self.record, self.state) = (record, state)
+        self.record = record
+        self.state = state
     }
 
     /// The topics of a link, in order of name.

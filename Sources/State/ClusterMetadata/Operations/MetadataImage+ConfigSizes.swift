@@ -20,7 +20,8 @@ extension MetadataImage {
                 .limitExceeded,
                 "topics with more than 1 KiB of settings have reached their limit of \(limits.largeTopicConfigBytesMax) bytes in total")
         case .group(let name):
-            let (new, old) = (configs.values.reduce(0) { $0 + $1.utf8.count }, current.values.reduce(0) { $0 + $1.utf8.count })
+            let new = configs.values.reduce(0) { $0 + $1.utf8.count }
+            let old = current.values.reduce(0) { $0 + $1.utf8.count }
             guard new > old || configs.count > current.count, name.utf8.count + new > limits.groupConfigBytesMax else { return }
             throw OperationError(.limitExceeded, "a group's name and settings may have at most \(limits.groupConfigBytesMax) bytes")
         case .node, .clusterDefaults: return

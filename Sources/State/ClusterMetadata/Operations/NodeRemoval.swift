@@ -18,7 +18,9 @@ package struct NodeRemoval: Sendable {
     ///   - voters: the number of voters of the metadata and of each coordinator shard.
     ///   - topics: the largest replication factor of each topic's partitions.
     package init(of node: NodeID, remaining: Int, voters: Int, topics: [(name: String, replicas: Int)]) {
-        (self.node, self.remaining, self.voters) = (node, remaining, voters)
+        self.node = node
+        self.remaining = remaining
+        self.voters = voters
         topicsTooWide = topics.filter { $0.replicas > remaining }.sorted { $0.name < $1.name }
     }
 
@@ -37,7 +39,8 @@ package struct NodeRemoval: Sendable {
 
     /// How the removal lowers fault tolerance; nil if it does not.
     package var toleranceLoss: String? {
-        let (before, after) = (Self.failuresTolerated(byVoters: voters), Self.failuresTolerated(byVoters: min(voters, remaining)))
+        let before = Self.failuresTolerated(byVoters: voters)
+        let after = Self.failuresTolerated(byVoters: min(voters, remaining))
         guard after < before else { return nil }
         let consequence =
             after == 0

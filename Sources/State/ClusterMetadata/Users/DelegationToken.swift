@@ -24,9 +24,15 @@ package struct DelegationToken: Sendable {
         id: String, owner: Name, requester: Name, renewers: [Name], issued: WallTime, expires: WallTime, expiresAtLatest: WallTime,
         fingerprint: [UInt8], credentials: [ScramMechanism: ScramCredential]
     ) {
-        (self.id, self.owner, self.requester, self.renewers) = (id, owner, requester, renewers)
-        (self.issued, self.expires, self.expiresAtLatest) = (issued, expires, expiresAtLatest)
-        (self.fingerprint, self.credentials) = (fingerprint, credentials)
+        self.id = id
+        self.owner = owner
+        self.requester = requester
+        self.renewers = renewers
+        self.issued = issued
+        self.expires = expires
+        self.expiresAtLatest = expiresAtLatest
+        self.fingerprint = fingerprint
+        self.credentials = credentials
     }
 
     package func concerns(_ principal: Name) -> Bool { principal == owner || principal == requester || renewers.contains(principal) }
@@ -52,7 +58,8 @@ extension MetadataImage {
                 throw OperationError(
                     .limitExceeded, "the principal names in a delegation token may have at most \(Self.tokenNamesBytesMax) bytes in total")
             }
-            var (expired, own): ([String], Int) = ([], 0)
+            var expired: [String] = []
+            var own: Int = 0
             for other in tokens.unordered {
                 if other.expires < token.issued { expired.append(other.id) } else if other.requester == token.requester { own += 1 }
             }

@@ -16,8 +16,13 @@ package struct RequestedAcl: Sendable {
     package init(
         resourceType: Int8, resourceName: String, patternType: Int8, principal: String, host: String, operation: Int8, permission: Int8
     ) {
-        (self.resourceType, self.resourceName, self.patternType) = (resourceType, resourceName, patternType)
-        (self.principal, self.host, self.operation, self.permission) = (principal, host, operation, permission)
+        self.resourceType = resourceType
+        self.resourceName = resourceName
+        self.patternType = patternType
+        self.principal = principal
+        self.host = host
+        self.operation = operation
+        self.permission = permission
     }
 }
 

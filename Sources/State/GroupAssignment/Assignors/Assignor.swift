@@ -40,7 +40,8 @@ package struct AssignmentInput: Sendable {
         package var replicaRacks: [UInt64]
 
         package init(partitionCount: Int32, replicaRacks: [UInt64] = []) {
-            (self.partitionCount, self.replicaRacks) = (partitionCount, replicaRacks)
+            self.partitionCount = partitionCount
+            self.replicaRacks = replicaRacks
         }
     }
 
@@ -56,8 +57,11 @@ package struct AssignmentInput: Sendable {
         package init(
             id: String, instanceID: String? = nil, rack: String? = nil, subscription: Int, previous: [AssignablePartition] = []
         ) {
-            (self.id, self.instanceID, self.rack) = (id, instanceID, rack)
-            (self.subscription, self.previous) = (subscription, previous)
+            self.id = id
+            self.instanceID = instanceID
+            self.rack = rack
+            self.subscription = subscription
+            self.previous = previous
         }
     }
 
@@ -69,7 +73,10 @@ package struct AssignmentInput: Sendable {
     package var racks: [String]
 
     package init(topics: [Topic], subscriptions: [[Int32]], members: [Member], racks: [String] = []) {
-        (self.topics, self.subscriptions, self.members, self.racks) = (topics, subscriptions, members, racks)
+        self.topics = topics
+        self.subscriptions = subscriptions
+        self.members = members
+        self.racks = racks
     }
 
     /// The number of members, partitions and subscription entries. An assignment's time grows about in proportion to it.

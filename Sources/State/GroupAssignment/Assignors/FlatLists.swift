@@ -11,14 +11,16 @@ struct FlatLists: RandomAccessCollection {
         var starts = [Int32](repeating: 0, count: count + 1)
         for list in lists { for number in list { starts[Int(number) + 1] += 1 } }
         for number in 0..<count { starts[number + 1] += starts[number] }
-        var (items, next) = ([Int32](repeating: 0, count: Int(starts[count])), starts)
+        var items = [Int32](repeating: 0, count: Int(starts[count]))
+        var next = starts
         for (index, list) in lists.enumerated() {
             for number in list {
                 items[Int(next[Int(number)])] = Int32(index)
                 next[Int(number)] += 1
             }
         }
-        (self.items, self.starts) = (items, starts)
+        self.items = items
+        self.starts = starts
     }
 
     var startIndex: Int { 0 }

@@ -40,7 +40,8 @@ struct Holdings {
 
     mutating func give(_ held: Held, to member: Int) {
         if loads[member] == parts[member].count {
-            let (former, start) = (parts[member], slots.count)
+            let former = parts[member]
+            let start = slots.count
             slots += repeatElement(Self.free, count: 2 * former.count)
             for (index, slot) in former.enumerated() { slots[start + index] = slots[slot] }
             parts[member] = start..<slots.count

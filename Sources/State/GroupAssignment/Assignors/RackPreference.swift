@@ -100,7 +100,8 @@ private struct RackMatching {
 
     init(replicaRacks: [UInt64], seatRacks: [UInt64]) {
         let racks = seatRacks.reduce(0, |)
-        (self.replicaRacks, self.seatRacks) = (replicaRacks.map { $0 & racks }, seatRacks)
+        self.replicaRacks = replicaRacks.map { $0 & racks }
+        self.seatRacks = seatRacks
         rackCount = 64 - racks.leadingZeroBitCount
         matched = Array(repeating: Self.none, count: seatRacks.count)
         vacant = Array(repeating: [], count: rackCount)
@@ -137,7 +138,8 @@ private struct RackMatching {
             if !vacant[rack].isEmpty { return shift(endingIn: rack) }
             queue.append(rack)
         }
-        var (reached, visited) = (exhausted | replicaRacks[partition], 0)
+        var reached = exhausted | replicaRacks[partition]
+        var visited = 0
         while visited < queue.count {
             let rack = queue[visited]
             visited += 1
@@ -156,12 +158,14 @@ private struct RackMatching {
 
     /// Moves each partition on the path into the seat that the next one has left.
     private mutating func shift(endingIn last: Int) {
-        var (rack, seat) = (last, vacant[last].removeLast())
+        var rack = last
+        var seat = vacant[last].removeLast()
         while rack != Self.none {
             let (partition, from) = arrivals[rack]
             let left = matched[partition]
             place(partition, in: seat)
-            (rack, seat) = (from, left)
+            rack = from
+            seat = left
         }
     }
 }

@@ -36,7 +36,8 @@ enum RoundRobinAssignor {
     }
 
     private static func firstPosition(from start: Int, in members: ArraySlice<Int32>) -> Int {
-        var (low, high) = (0, members.count)
+        var low = 0
+        var high = members.count
         while low < high {
             let middle = (low + high) / 2
             if members[members.startIndex + middle] < start { low = middle + 1 } else { high = middle }

@@ -108,7 +108,8 @@ struct UniformAssignor {
         for topic in reachedTopics { topicDistances[topic] = Self.none }
         reachedTopics.removeAll(keepingCapacity: true)
         for donor in donors { memberDistances[donor] = 0 }
-        var (queue, visited) = (donors, 0)
+        var queue = donors
+        var visited = 0
         while visited < queue.count {
             let member = queue[visited]
             visited += 1

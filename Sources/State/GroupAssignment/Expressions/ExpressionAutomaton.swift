@@ -14,7 +14,9 @@ struct ExpressionAutomaton {
     private static let columns = 128
     /// No name contains this character, so its column holds the result for a name that ends in the state.
     private static let endOfName: UInt8 = 0
-    private static let (unknown, rejected, accepted): (Int32, Int32, Int32) = (-1, -2, -3)
+    private static let unknown: Int32 = -1
+    private static let rejected: Int32 = -2
+    private static let accepted: Int32 = -3
 
     private let program: ExpressionProgram
     private var states: [State] = []
@@ -38,7 +40,10 @@ struct ExpressionAutomaton {
 
     mutating func matches(_ name: String) -> Bool {
         if states.isEmpty || words > Self.wordsMax {
-            (states, numbers, steps, words) = ([], [:], [], 0)
+            states = []
+            numbers = [:]
+            steps = []
+            words = 0
             _ = number(of: State(threads: [0], preceding: .nothing))
         }
         var state: Int32 = 0
@@ -63,7 +68,8 @@ struct ExpressionAutomaton {
     private mutating func run(_ state: State, over character: UInt8) -> Int32 {
         stepCount += 1
         let isWord = ASCIISet.word.contains(character)
-        var (pending, survivors) = (state.threads, [Int32]())
+        var pending = state.threads
+        var survivors: [Int32] = []
         while let thread = pending.popLast() {
             uncachedWork += 1
             guard visits[Int(thread)] != stepCount else { continue }

@@ -53,7 +53,8 @@ struct ExpressionCompiler {
             program.instructions.insert(.fork(Int32(end - group.alternativeStart + 2)), at: group.alternativeStart)
             group.exits.append(end)
             program.instructions.append(.jump(0))
-            (group.alternativeStart, operandStart) = (end, nil)
+            group.alternativeStart = end
+            operandStart = nil
         } else if scanner.take("\\Q") {
             while !scanner.take("\\E"), let character = scanner.next() { try consume(scanner.set(of: character.value)) }
         } else if let boundary = boundary() {

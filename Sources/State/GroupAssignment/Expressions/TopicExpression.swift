@@ -30,7 +30,8 @@ package struct TopicExpression: Hashable, Sendable {
             throw Invalid(description: "the expression has \(text.utf8.count) bytes, and the limit is \(Self.maximumLength)")
         }
         var compiler = ExpressionCompiler(text)
-        (self.text, program) = (text, try compiler.compile())
+        self.text = text
+        program = try compiler.compile()
     }
 
     /// The number of instructions. At most that many run for one character of a name.
@@ -38,7 +39,8 @@ package struct TopicExpression: Hashable, Sendable {
 
     /// Matches the names in their order, and begins no further one after `stepsMax`. This is much faster than matching them one by one.
     package func search(_ names: some Sequence<String>, stepsMax: Int) -> Search {
-        var (automaton, search) = (ExpressionAutomaton(program), Search())
+        var automaton = ExpressionAutomaton(program)
+        var search = Search()
         for name in names {
             search.isComplete = automaton.work < stepsMax
             guard search.isComplete else { break }

@@ -104,7 +104,8 @@ final class ConsumerGroupTable {
         _ progress: Reconciliation<GroupTopicPartition>, isAway: Bool = false, of member: LiveConsumer, in group: LiveConsumerGroup,
         _ decision: inout GroupDecision
     ) {
-        let (before, after) = (group.logged(member).progress.holdings.map(\.item), progress.holdings.map(\.item))
+        let before = group.logged(member).progress.holdings.map(\.item)
+        let after = progress.holdings.map(\.item)
         log(.progress(member: member.id, progress, isAway: isAway), of: group, &decision)
         release(before.filter { !after.containsSorted($0) }, in: group, at: decision.now)
         for partition in after where !before.containsSorted(partition) { group.heldPartitions.insert(partition) }
@@ -189,7 +190,9 @@ final class ConsumerGroupTable {
     /// Fails every held heartbeat with the error, and drops all state that was not logged.
     func failHeld(_ error: CoordinatorError) {
         let groups = live.inOrder.map(\.value)
-        (live, timers, watch) = ([:], LazyTimers(), RebalanceWatch())
+        live = [:]
+        timers = LazyTimers()
+        watch = RebalanceWatch()
         for group in groups { load.resizeGroup(from: group.members.count, to: 0) }
         for group in groups where group.heldHeartbeats > 0 {
             for (_, member) in group.members.inOrder {

@@ -53,7 +53,8 @@ extension ShareChange {
         switch Kind(rawValue: number) {
         case .created: self = .created
         case .member:
-            let (id, subscription) = (try packed.text(), try packed.subscription())
+            let id = try packed.text()
+            let subscription = try packed.subscription()
             self = .member(id, try ShareMemberInfo(from: &packed, subscription: subscription))
         case .removed: self = .removed(try packed.text())
         case .epoch: self = .epoch(try packed.int32())
@@ -96,8 +97,10 @@ extension ShareMembership {
 
     init(from packed: inout PackedReader) throws(EntryCodingError) {
         self.init()
-        (epoch, assignmentEpoch) = (try packed.int32(), try packed.int32())
-        (stateEpoch, metadataVersion) = (try packed.signed(), try packed.unsigned())
+        epoch = try packed.int32()
+        assignmentEpoch = try packed.int32()
+        stateEpoch = try packed.signed()
+        metadataVersion = try packed.unsigned()
         var previousTopic: KafkaUUID?
         for _ in 0..<(try packed.count(elementBytes: 7)) {
             let id = try packed.uuid()

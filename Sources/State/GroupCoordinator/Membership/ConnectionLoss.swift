@@ -25,11 +25,14 @@ final class ConnectionLoss {
 
     /// - Parameter latest: the group's latest loss, which this one replaces.
     init(of member: String, at closedAt: Instant, isProxied: Bool, latest: inout ConnectionLoss?) {
-        (self.member, self.closedAt, isInconclusive) = (member, closedAt, isProxied)
+        self.member = member
+        self.closedAt = closedAt
+        isInconclusive = isProxied
         if let latest, closedAt - latest.closedAt <= Self.coincidence,
             latest.isInconclusive || (latest.member != member && !latest.isOutlasted)
         {
-            (latest.isInconclusive, isInconclusive) = (true, true)
+            latest.isInconclusive = true
+            isInconclusive = true
         }
         latest = self
     }

@@ -127,7 +127,9 @@ extension OffsetTable {
     func growth(by changes: [GroupRecord.OffsetChange]) -> Int {
         // Nearly every commit changes no size.
         if changes.allSatisfy({ growth(by: $0) == 0 }) { return 0 }
-        var (partitions, newTopics, sum) = (Set<GroupPartition>(), Set<String>(), 0)
+        var partitions = Set<GroupPartition>()
+        var newTopics = Set<String>()
+        var sum = 0
         // The last change of a partition counts.
         for change in changes.reversed() where partitions.insert(change.partition).inserted {
             let topic = change.partition.topic

@@ -32,7 +32,8 @@ extension OffsetManager {
     }
 
     private func refuseUnstable(_ response: inout OffsetFetchResponse.OffsetFetchResponseGroup) {
-        let (group, open) = (response.groupId, state.image.transactional)
+        let group = response.groupId
+        let open = state.image.transactional
         guard open.has(group) else { return }
         for topic in response.topics.indices {
             let name = response.topics[topic].name

@@ -22,7 +22,8 @@ extension OffsetManager {
             response.history.append(
                 Self.currentEntry(offsetTable(of: group).withoutDeletedTopics(in: state.catalog), at: decision.wallTime))
         } catch {
-            (response.errorCode, response.history) = (.unknownServerError, [])
+            response.errorCode = .unknownServerError
+            response.history = []
         }
         decision.respond(reply, response)
     }

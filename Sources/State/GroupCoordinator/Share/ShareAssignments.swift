@@ -47,7 +47,8 @@ struct ShareAssignments {
             Name($0.value[0].name) < Name($1.value[0].name)
         }
         let formerEntries = responsive.reduce(0) { $0 + $1.value.partitions.count }
-        var (changes, entries) = ([ConsumerChange.MemberTarget](), 0)
+        var changes: [ConsumerChange.MemberTarget] = []
+        var entries = 0
         for (subscription, members) in cohorts {
             let partitions = subscription.names.flatMap { assignable[$0.text] ?? [] }.sorted()
             let numbers = Dictionary(zip(partitions, 0...)) { first, _ in first }

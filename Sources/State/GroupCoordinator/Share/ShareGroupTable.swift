@@ -10,7 +10,9 @@ package struct ShareMemberSettings: Equatable, Sendable {
     package var partitionMembersMin: Int
 
     package init(timing: ConsumerTiming, membersMax: Int, partitionMembersMin: Int) {
-        (self.timing, self.membersMax, self.partitionMembersMin) = (timing, membersMax, partitionMembersMin)
+        self.timing = timing
+        self.membersMax = membersMax
+        self.partitionMembersMin = partitionMembersMin
     }
 }
 
@@ -29,7 +31,11 @@ final class LiveShareMember {
     let timer = TimerSlot()
 
     init(_ id: String, epoch: Int32, at now: Instant) {
-        (self.id, self.epoch, lastSeen, unresponsiveAt, expiresAt) = (id, epoch, now, now, now)
+        self.id = id
+        self.epoch = epoch
+        lastSeen = now
+        unresponsiveAt = now
+        expiresAt = now
     }
 }
 
@@ -77,7 +83,9 @@ final class ShareGroupTable {
     private let memberships: Memberships
 
     init(state: GroupShardState, load: HeartbeatLoad, memberships: Memberships) {
-        (self.state, self.load, self.memberships) = (state, load, memberships)
+        self.state = state
+        self.load = load
+        self.memberships = memberships
     }
 
     // MARK: - Groups
@@ -126,7 +134,8 @@ final class ShareGroupTable {
 
     /// Reopens the groups that need state in added partitions. Their lag must include those partitions before a member joins.
     func checkIdleGroups(_ decision: inout GroupDecision) {
-        let (names, catalog) = (idle.sorted(), state.catalog)
+        let names = idle.sorted()
+        let catalog = state.catalog
         idle = []
         for name in names where live[name.text] == nil {
             guard let grown = state.membership(of: name.text)?.share?.grownTopics(in: catalog) else { continue }
@@ -208,8 +217,10 @@ final class ShareGroupTable {
     /// Fails every waiting request with the error, and drops all state that was not logged.
     func resign(_ error: CoordinatorError) {
         let groups = live.inOrder.map(\.value)
-        (live, timers) = ([:], LazyTimers())
-        (idle, idleTimer) = ([], TimerSlot())
+        live = [:]
+        timers = LazyTimers()
+        idle = []
+        idleTimer = TimerSlot()
         for group in groups {
             load.resizeGroup(from: group.members.count, to: 0)
             for request in group.upkeep.requests { request.reply(.failure(error)) }

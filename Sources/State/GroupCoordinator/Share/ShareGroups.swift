@@ -62,18 +62,25 @@ package struct ShareReporter {
     /// One group of ShareGroupDescribe.
     package func describe(_ name: String) -> ShareGroupDescribeResponse.Group {
         var description = ShareGroupDescribeResponse.Group()
-        (description.groupId, description.errorMessage) = (name, nil)
+        description.groupId = name
+        description.errorMessage = nil
         guard let logged = state.membership(of: name)?.share else {
             let problem = state.membership(of: name) == nil ? "not found" : "is not a share group"
-            (description.errorCode, description.errorMessage) = (.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) \(problem).")
+            description.errorCode = .groupIdNotFound
+            description.errorMessage = "Group \(name.prefix(bytesMax: 1024)) \(problem)."
             return description
         }
-        (description.groupState, description.assignor) = (logged.state.rawValue, Self.assignor)
-        (description.groupEpoch, description.assignmentEpoch) = (logged.epoch, logged.assignmentEpoch)
+        description.groupState = logged.state.rawValue
+        description.assignor = Self.assignor
+        description.groupEpoch = logged.epoch
+        description.assignmentEpoch = logged.assignmentEpoch
         description.members = logged.members.inOrder.map { id, member in
             var entry = ShareGroupDescribeResponse.Member()
-            (entry.memberId, entry.rackId, entry.memberEpoch) = (id, member.info.rackID, table.live[name]?.members[id]?.epoch ?? 0)
-            (entry.clientId, entry.clientHost) = (member.info.clientID, member.info.clientHost)
+            entry.memberId = id
+            entry.rackId = member.info.rackID
+            entry.memberEpoch = table.live[name]?.members[id]?.epoch ?? 0
+            entry.clientId = member.info.clientID
+            entry.clientHost = member.info.clientHost
             entry.subscribedTopicNames = member.info.subscription.names.map(\.text)
             entry.assignment.topicPartitions = member.partitions.byTopic.compactMap { run in
                 guard let topic = logged.topics[run.topic] else { return nil }

@@ -83,7 +83,9 @@ package struct ShareHeartbeats {
 
         member.epoch = group.logged.assignmentEpoch
         var response = ShareGroupHeartbeatResponse()
-        (response.memberId, response.memberEpoch, response.heartbeatIntervalMs) = (member.id, member.epoch, member.pace.advertise())
+        response.memberId = member.id
+        response.memberEpoch = member.epoch
+        response.heartbeatIntervalMs = member.pace.advertise()
         // This also repeats an assignment whose response was lost.
         if member.epoch != request.memberEpoch || request.subscribedTopicNames != nil {
             var assignment = ShareGroupHeartbeatResponse.Assignment()
@@ -112,7 +114,8 @@ package struct ShareHeartbeats {
     private func enroll(
         _ request: ShareGroupHeartbeatRequest, from client: GroupClient, _ decision: inout GroupDecision
     ) throws(MemberRefusal) -> (LiveShareGroup, LiveShareMember) {
-        let (name, id) = (request.groupId, request.memberId)
+        let name = request.groupId
+        let id = request.memberId
         let former = table.live[name]?.logged.members[id]?.info
         let kept = request.subscribedTopicNames == nil ? former?.subscription : nil
         let subscription = kept ?? TopicSubscription(names: (request.subscribedTopicNames ?? []).map { Name($0) }, pattern: nil)

@@ -110,7 +110,8 @@ package final class ShareStateKeeper {
         let interval = group.upkeep.isAuditUrgent ? Self.auditIntervalAfterRecovery : Self.auditInterval
         let isAudit = group.upkeep.auditedAt.map { $0 + interval <= now } ?? true
         if isAudit || group.upkeep.checkedVersion != catalog.version || group.upkeep.retryAt.map({ $0 <= now }) ?? false {
-            (group.upkeep.checkedVersion, group.upkeep.retryAt) = (catalog.version, nil)
+            group.upkeep.checkedVersion = catalog.version
+            group.upkeep.retryAt = nil
             if isAudit { (group.upkeep.auditedAt, group.upkeep.isAuditUrgent) = (now, false) }
             let steps = prepareUpkeep(of: group, catalog, isAudit: isAudit, &decision)
             if !steps.isEmpty { return start(steps, of: group, isRequested: false, &decision) }

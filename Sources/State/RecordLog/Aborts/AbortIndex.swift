@@ -7,7 +7,9 @@ package struct AbortedSpan: Hashable, Sendable {
     package var markerOffset: Int64
 
     package init(producerID: Int64, firstOffset: Int64, markerOffset: Int64) {
-        (self.producerID, self.firstOffset, self.markerOffset) = (producerID, firstOffset, markerOffset)
+        self.producerID = producerID
+        self.firstOffset = firstOffset
+        self.markerOffset = markerOffset
     }
 }
 
@@ -31,7 +33,9 @@ package struct AbortIndex: Hashable, Sendable {
     static let fileBytesMax = 1 << 30
 
     package init(offsets: Range<Int64>, completeBelow: Int64, spans: [AbortedSpan]) {
-        (self.offsets, self.completeBelow, self.spans) = (offsets, completeBelow, spans)
+        self.offsets = offsets
+        self.completeBelow = completeBelow
+        self.spans = spans
     }
 
     /// Whether it lists every aborted transaction that has records in `segment` and its marker below `limit`.

@@ -19,7 +19,8 @@ package struct AbortIndexBuild: Sendable {
     /// Nil if the segment is no longer part of the log.
     package init?(_ file: AbortIndexFile, of log: PartitionLog, markersBelow limit: Int64) {
         guard let segment = log.segment(file.segment) else { return nil }
-        (offsets, self.limit) = (segment.baseOffset..<segment.endOffset, limit)
+        offsets = segment.baseOffset..<segment.endOffset
+        self.limit = limit
         let later = log.segments.filter { $0.baseOffset > segment.baseOffset && $0.baseOffset < limit }
         segments = ([segment] + later).map { SegmentReader($0, of: log) }[...]
     }

@@ -9,7 +9,10 @@ package struct AbortIndexFile: Sendable {
     private let directory: String
 
     init(_ segment: Segment, of log: PartitionLog) {
-        (offsets, self.segment, disk, directory) = (segment.baseOffset..<segment.endOffset, segment.id, log.disk, log.directory)
+        offsets = segment.baseOffset..<segment.endOffset
+        self.segment = segment.id
+        disk = log.disk
+        directory = log.directory
     }
 
     package var path: String { "\(directory)/\(SegmentFiles.abortIndex(segment))" }

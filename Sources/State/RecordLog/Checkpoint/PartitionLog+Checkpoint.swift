@@ -43,7 +43,8 @@ extension PartitionLog {
             if result.failure?.kind == .notFound { noteDirectoryLost() }
             return
         }
-        (isDirectoryDurable, hasManifest) = (true, true)
+        isDirectoryDurable = true
+        hasManifest = true
         checkpointed = result.applied
         durablyCleanedUpTo = result.cleanedUpTo
         for (id, size) in result.sizes { segment(id)?.durableSize = size }

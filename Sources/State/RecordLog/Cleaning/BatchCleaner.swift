@@ -15,7 +15,9 @@ package struct BatchCleaner {
     package var alsoAborted = AbortedRanges()
 
     package init(_ rules: CleaningRules, cleanedUpTo: Int64, mutant: Mutant?) {
-        (self.rules, self.cleanedUpTo, self.mutant) = (rules, cleanedUpTo, mutant)
+        self.rules = rules
+        self.cleanedUpTo = cleanedUpTo
+        self.mutant = mutant
         keys = KeyOffsets(bytesMax: rules.keyBytesMax)
     }
 

@@ -42,7 +42,8 @@ package struct PrefixErasure: Sendable {
     private func copy(to next: inout CleanedSegment) throws(RecordLogError) -> Bool {
         var segment = segment
         // The index gives the size of the rest, so that a full disk is noticed without reading the prefix.
-        let (reader, offset) = (segment, prefix.endOffset)
+        let reader = segment
+        let offset = prefix.endOffset
         let kept = try segment.searching { index, file throws(RecordLogError) in try reader.batch(at: offset, index, file) }
         let left = segment.size - (kept?.position ?? segment.size)
         guard left < segment.size else { return false }

@@ -11,8 +11,11 @@ package struct BatchChecksum: Hashable, Sendable {
     package let crc: Int32?
 
     package init(offsets: Range<Int64>, leaderEpoch: Int32, producerID: Int64, isTransactional: Bool, crc: Int32?) {
-        (self.offsets, self.leaderEpoch, self.producerID) = (offsets, leaderEpoch, producerID)
-        (self.isTransactional, self.crc) = (isTransactional, crc)
+        self.offsets = offsets
+        self.leaderEpoch = leaderEpoch
+        self.producerID = producerID
+        self.isTransactional = isTransactional
+        self.crc = crc
     }
 
     package init(_ header: RecordBatchHeader) {
@@ -49,7 +52,8 @@ extension LogSearch {
     package mutating func checksums(in offsets: Range<Int64>) throws(RecordLogError) -> ChecksumList {
         var list = ChecksumList(end: segments.isEmpty ? offsets.upperBound : max(offsets.lowerBound, startOffset))
         for number in segments.indices where !list.isFull && list.end < offsets.upperBound {
-            let (segment, before) = (segments[number].ignoringOutvoted, list)
+            let segment = segments[number].ignoringOutvoted
+            let before = list
             list = try segments[number].searching { index, file throws(RecordLogError) in
                 try segment.extend(before, upTo: offsets.upperBound, index, file)
             }

@@ -26,8 +26,11 @@ struct BatchVerifier {
         scanner = BatchScanner(
             file, from: position, offset: offset, limit: segment.size, endOffset: segment.endOffset,
             chunkBytes: Int(min(bytes, Self.chunkBytes)))
-        (path, epochs, outvoted) = (file.path, segment.epochs.entries[...], segment.outvoted)
-        (self.position, self.offset) = (position, offset)
+        path = file.path
+        epochs = segment.epochs.entries[...]
+        outvoted = segment.outvoted
+        self.position = position
+        self.offset = offset
     }
 
     /// Verifies batches until `position` reaches `end`, or the end of the segment.

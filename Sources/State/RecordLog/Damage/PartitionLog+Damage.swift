@@ -87,7 +87,8 @@ package struct DamageRecheck: Sendable {
     package func run() throws(RecordLogError) {
         var reader = reader
         let file = try reader.openCompleteFile()
-        let (segment, offset) = (reader, offsets.lowerBound)
+        let segment = reader
+        let offset = offsets.lowerBound
         let first = try reader.searching { index, file throws(RecordLogError) in try segment.batch(at: offset, index, file) }
         guard let first else { return }
         var verifier = BatchVerifier(file, of: reader, from: first.position, offset: first.leastOffset)

@@ -45,11 +45,13 @@ package struct ScrubStep: Sendable {
         } catch {
             failure = error
         }
-        (place.offset, place.resume) = (reader.endOffset, nil)
+        place.offset = reader.endOffset
+        place.resume = nil
     }
 
     private mutating func checkIndexFile() throws(RecordLogError) {
-        let (disk, path) = (reader.disk, reader.indexPath)
+        let disk = reader.disk
+        let path = reader.indexPath
         guard try onDisk({ () throws(DiskError) in try disk.exists(path) }), try reader.readIndexFile() == nil else { return }
         try onDisk { () throws(DiskError) in try disk.removeIfThere(path) }
         hasRemovedIndex = true

@@ -33,7 +33,9 @@ package struct SegmentRepair: Sendable {
     private static let copyBytes: Int64 = 4 << 20
 
     init(_ reader: SegmentReader, logStart: Int64, stop: CleaningStop) {
-        (self.reader, self.logStart, self.stop) = (reader, logStart, stop)
+        self.reader = reader
+        self.logStart = logStart
+        self.stop = stop
         let id = SegmentID(baseOffset: reader.baseOffset, generation: reader.id.generation + 1)
         output = CleanedSegment(reader.disk, directory: reader.directory, id: id, indexInterval: reader.indexInterval, source: nil)
         local = (0, reader.baseOffset)
@@ -113,7 +115,8 @@ package struct SegmentRepair: Sendable {
         guard let file = reader.file else { return (reader.size, reader.endOffset) }
         if reader.index == nil { _ = try reader.readIndexFile() }
         for entry in reader.index?.entries ?? [] {
-            let (position, offset) = (Int64(entry.position), reader.baseOffset + Int64(entry.relativeOffset))
+            let position = Int64(entry.position)
+            let offset = reader.baseOffset + Int64(entry.relativeOffset)
             guard position > local.position, offset > local.offset else { continue }
             var verifier = BatchVerifier(file, of: reader, from: position, offset: offset)
             do throws(RecordLogError) {

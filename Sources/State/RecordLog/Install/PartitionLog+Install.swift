@@ -67,7 +67,8 @@ extension PartitionLog {
         obsolete = (obsolete + gone).filter { !result.removed.contains($0) }
         tail = TailCache()
         cursors = ReadCursors()
-        (isDirectoryDurable, hasManifest) = (true, true)
+        isDirectoryDurable = true
+        hasManifest = true
         checkpointed = snapshot.applied
     }
 

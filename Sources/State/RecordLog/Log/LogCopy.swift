@@ -54,7 +54,10 @@ package struct LogCopy: Sendable {
     private static let labelBytes = 1024
 
     init(searches: [LogSearch], offset: Int64, endOffset: Int64, bytesMax: Int) {
-        (self.searches, self.offset, self.endOffset, self.bytesMax) = (searches, offset, endOffset, bytesMax)
+        self.searches = searches
+        self.offset = offset
+        self.endOffset = endOffset
+        self.bytesMax = bytesMax
     }
 
     /// Reads the batches. Blocks.

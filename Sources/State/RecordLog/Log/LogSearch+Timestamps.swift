@@ -8,7 +8,8 @@ extension LogSearch {
     /// - Returns: nil if there is none. The record may be past the high watermark, which only the caller knows.
     package mutating func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         for number in segments.indices where segments[number].maxTimestamp >= timestamp {
-            let (segment, startOffset) = (segments[number], startOffset)
+            let segment = segments[number]
+            let startOffset = startOffset
             let batchBytesMax = batchBytesMax
             let found = try segments[number].searching { index, file throws(RecordLogError) -> FoundRecord? in
                 var scanner = BatchScanner(file, of: segment, from: index.floor(timestamp: timestamp))
@@ -43,7 +44,8 @@ extension LogSearch {
 
     /// The largest timestamp among a segment's records at or after the log start offset; -1 for none.
     private mutating func readableMaxTimestamp(of number: Int) throws(RecordLogError) -> Int64 {
-        let (segment, startOffset) = (segments[number], startOffset)
+        let segment = segments[number]
+        let startOffset = startOffset
         let batchBytesMax = batchBytesMax
         return try segments[number].searching { index, file throws(RecordLogError) in
             guard let first = try segment.batch(at: startOffset, index, file) else { return -1 }

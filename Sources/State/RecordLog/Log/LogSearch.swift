@@ -80,7 +80,8 @@ package struct LogSearch: Sendable {
             while batch.header.isControl, skipped < RecordTime.skippedMarkersMax {
                 guard batch.header.nextOffset < logEnd else { return .onlyMarkers }
                 guard let next = try scanner.next() else { break }
-                (batch, skipped) = (next, skipped + 1)
+                batch = next
+                skipped = skipped + 1
             }
             return batch.header.time(at: offset)
         }

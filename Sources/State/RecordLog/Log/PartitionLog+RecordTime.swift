@@ -40,7 +40,8 @@ extension PartitionLog {
 extension TailCache {
     /// Nil if the record is not in memory.
     fileprivate func time(ofRecordAt start: Int64, logEnd: Int64) -> RecordTime? {
-        var (offset, skipped) = (start, 0)
+        var offset = start
+        var skipped = 0
         while let header = header(ofBatchAt: offset) {
             guard header.isControl, skipped < RecordTime.skippedMarkersMax else { return header.time(at: offset) }
             guard header.nextOffset < logEnd else { return .onlyMarkers }

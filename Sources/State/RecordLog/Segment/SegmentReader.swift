@@ -72,7 +72,8 @@ struct SegmentReader: Sendable {
     /// A reader that opens the files by name again, and so notices if they are gone.
     var reopened: SegmentReader {
         var reader = self
-        (reader.file, reader.mayHaveIndexFile) = (nil, true)
+        reader.file = nil
+        reader.mayHaveIndexFile = true
         return reader
     }
 
@@ -117,7 +118,9 @@ struct SegmentReader: Sendable {
                 guard case .corrupt = error, mayHaveIndexFile, indexFileCovers > 0, damagedOffsets.isEmpty else { throw error }
                 // If this fails, the old index stays: it leads to the intact batches after the damage.
                 let rebuilt = try complete(SegmentIndex(interval: indexInterval), in: file)
-                (index, mayHaveIndexFile, indexFileCovers) = (rebuilt, false, 0)
+                index = rebuilt
+                mayHaveIndexFile = false
+                indexFileCovers = 0
                 return try search(rebuilt, file)
             }
         } catch {
@@ -144,7 +147,8 @@ struct SegmentReader: Sendable {
         } else {
             scanner = BatchScanner(file, of: self, from: index.floor(relativeOffset: offset - baseOffset))
         }
-        var (previous, found): (BatchScanner.Frame?, BatchScanner.Frame?) = (nil, nil)
+        var previous: BatchScanner.Frame? = nil
+        var found: BatchScanner.Frame? = nil
         while found == nil, let frame = try scanner.next() {
             if frame.header.nextOffset > offset { found = frame } else { previous = frame }
         }

@@ -52,7 +52,8 @@ enum RegistryRecord: Sendable {
             self = try Self.decodeVersion(value)
             return
         }
-        let (key, value) = (try JSONValue(parsing: key[...]), try value.map { try JSONValue(parsing: $0[...]) })
+        let key = try JSONValue(parsing: key[...])
+        let value = try value.map { try JSONValue(parsing: $0[...]) }
         let subject = try Self.subject(key["subject"]?.string ?? "")
         switch (key["keytype"]?.string, value) {
         case ("SCHEMA", nil): self = .version(VersionKey(subject: subject, number: try Self.need(key["version"]?.int32)), nil)

@@ -67,7 +67,11 @@ final class StoredSchema: Sendable {
     let isImported: Bool
 
     init(id: Int32, guid: SchemaGUID, contentGUID: SchemaGUID, content: SchemaContent, isImported: Bool) {
-        (self.id, self.guid, self.contentGUID, self.content, self.isImported) = (id, guid, contentGUID, content, isImported)
+        self.id = id
+        self.guid = guid
+        self.contentGUID = contentGUID
+        self.content = content
+        self.isImported = isImported
     }
 }
 

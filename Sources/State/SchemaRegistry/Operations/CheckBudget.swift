@@ -14,7 +14,8 @@ struct CheckBudget {
 
     init(_ operation: RegistryOperation) {
         let allowed: Double = operation.limits.checkMax / Duration.milliseconds(1) * Self.stepsPerMillisecond
-        (self.operation, steps) = (operation, BatchBudget(steps: Int(min(allowed, Double(Int.max / 2)))))
+        self.operation = operation
+        steps = BatchBudget(steps: Int(min(allowed, Double(Int.max / 2))))
     }
 
     func check() throws {

@@ -29,7 +29,8 @@ struct CompatibilityCheck {
     private var image: RegistryImage { operation.image }
 
     init(_ operation: RegistryOperation, _ subject: Subject) {
-        (self.operation, self.subject) = (operation, subject)
+        self.operation = operation
+        self.subject = subject
         level = CompatibilityLevel(rawValue: operation.image.setting("compatibilityLevel", of: subject)?.string ?? "") ?? .backward
     }
 

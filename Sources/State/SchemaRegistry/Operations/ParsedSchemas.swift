@@ -42,7 +42,9 @@ package final class ParsedSchemas: Sendable {
         -> [SchemaImport]
     {
         let limits = SchemaLimits()
-        var (imports, seen, bytes) = ([SchemaImport](), Set<String>(), 0)
+        var imports: [SchemaImport] = []
+        var seen = Set<String>()
+        var bytes = 0
         func add(_ references: [SchemaReference]) throws {
             for reference in references where seen.insert(reference.name).inserted {
                 try access.require(.read, on: reference.target.subject)

@@ -22,7 +22,11 @@ package struct RegistryBatch: Sendable {
 
     /// - Parameter image: has every record of the log, which only the leader of `epoch` can extend.
     package init(after image: RegistryImage, epoch: Int32, isClusterRestored: Bool, parser: ParsedSchemas, clock: any Clock) {
-        (self.image, self.parser, self.clock, time, began) = (image, parser, clock, clock.wallTime, clock.now)
+        self.image = image
+        self.parser = parser
+        self.clock = clock
+        time = clock.wallTime
+        began = clock.now
         committedIDs = image.lastIDs
         guard image.marker?.leader.epoch != epoch else { return }
         append(.marker(.next(in: image, for: SeenEpoch(epoch, at: time), isClusterRestored: isClusterRestored)))
@@ -54,7 +58,8 @@ package struct RegistryBatch: Sendable {
     }
 
     private mutating func append(_ record: RegistryRecord) {
-        let (key, value) = (record.key, record.value)
+        let key = record.key
+        let value = record.value
         image.replay(record)
         records.append((key, value))
         bytes += key.utf8.count + (value?.utf8.count ?? 0)

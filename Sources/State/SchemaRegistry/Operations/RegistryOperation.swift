@@ -22,7 +22,11 @@ package struct RegistryOperation: Sendable {
     var guidFormula = ContractBytes.Formula.confluent
 
     package init(_ request: RegistryRequest, access: RegistryAccess, image: RegistryImage, parser: ParsedSchemas, clock: any Clock) {
-        (self.request, self.access, self.image, self.parser, self.clock) = (request, access, image, parser, clock)
+        self.request = request
+        self.access = access
+        self.image = image
+        self.parser = parser
+        self.clock = clock
     }
 
     var limits: RegistryLimits { parser.limits }
@@ -65,7 +69,9 @@ package struct RegistryOperation: Sendable {
 
     func decide(clusterID: String = "") throws -> Change {
         try request.authorizeWrite(access)
-        let (schemas, subjects, settings) = (SchemaQueries(self), SubjectQueries(self), SubjectSettings(self))
+        let schemas = SchemaQueries(self)
+        let subjects = SubjectQueries(self)
+        let settings = SubjectSettings(self)
         let body: String
         switch request.route {
         case .constant(let text): body = text

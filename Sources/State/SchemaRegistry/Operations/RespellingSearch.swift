@@ -17,7 +17,10 @@ struct RespellingSearch {
     private let budget: CheckBudget
 
     init(for content: SchemaContent, parsed: ParsedSchema, normalizes: Bool, _ budget: CheckBudget) {
-        (self.content, self.parsed, self.normalizes, self.budget) = (content, parsed, normalizes, budget)
+        self.content = content
+        self.parsed = parsed
+        self.normalizes = normalizes
+        self.budget = budget
     }
 
     /// The newest of the closest versions. The search ends with its budget, so that a long history cannot block a registration.
@@ -53,7 +56,8 @@ struct RespellingSearch {
         let normalized = content.type == .protobuf ? nil : try parsed.normalizedText().quoted
         let canonical = parsed.canonicalText.quoted
         return versions.filter { version in
-            let (other, isRecent) = (version.schema.content, version.number >= oldestRecent)
+            let other = version.schema.content
+            let isRecent = version.number >= oldestRecent
             // An Avro serializer sends its class's schema, which has the referenced types inline.
             if content.type == .avro, references.isEmpty, !other.references.isEmpty { return isRecent || version.schema.isImported }
             guard Set(other.references) == references else { return false }

@@ -24,7 +24,8 @@ struct SchemaRegistration {
             let schema = try SubmittedSchema(operation, subject, isImport: true)
             if let id = schema.id { return try importing(schema, as: id) }
         }
-        let (schema, live) = (try SubmittedSchema(operation, subject), image.versions(of: subject))
+        let schema = try SubmittedSchema(operation, subject)
+        let live = image.versions(of: subject)
         let candidates = try operation.request.demandsLatestVersion() ? Array(live.suffix(1)) : live
         // This works in every mode, because serializers register their schema whenever they start.
         if let known = try schema.match(among: candidates.filter { $0.number == schema.version ?? $0.number }) {

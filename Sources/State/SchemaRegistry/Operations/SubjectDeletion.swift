@@ -9,7 +9,9 @@ struct SubjectDeletion {
     private var image: RegistryImage { operation.image }
 
     init(_ operation: RegistryOperation, _ subject: Subject) throws {
-        (self.operation, self.subject, isPermanent) = (operation, subject, operation.request.flag("permanent"))
+        self.operation = operation
+        self.subject = subject
+        isPermanent = operation.request.flag("permanent")
         versions = operation.image.versions(of: subject, withDeleted: true)
         guard !versions.isEmpty else { throw RegistryError.missing(subject) }
         try operation.requireWritable(subject)

@@ -20,9 +20,12 @@ struct SubmittedSchema {
 
     /// - Parameter isImport: keeps everything as it is, so that the GUID stays the same.
     init(_ operation: RegistryOperation, _ subject: Subject, isImport: Bool = false) throws {
-        let (body, image) = (try operation.request.json(), operation.image)
-        (self.operation, self.subject) = (operation, subject)
-        (id, version) = (try Self.number("id", in: body), try Self.number("version", in: body))
+        let body = try operation.request.json()
+        let image = operation.image
+        self.operation = operation
+        self.subject = subject
+        id = try Self.number("id", in: body)
+        version = try Self.number("version", in: body)
         hasOwnContract = body.given("metadata") != nil || body.given("ruleSet") != nil
         claimedVersion = body["metadata"]?["properties"]?[SchemaContent.versionProperty].flatMap { $0.integer ?? Int($0.string ?? "") }
         normalizes = !isImport && (operation.request.flag("normalize") || image.setting("normalize", of: subject)?.boolean == true)
@@ -62,11 +65,14 @@ struct SubmittedSchema {
         if normalizes { content.references.sort { ($0.name, $0.target) < ($1.name, $1.target) } }
 
         let contract = try ContractMerge(body, settings: { isImport ? nil : image.setting($0, of: subject) }, latest: latest)
-        (content.metadata, content.ruleSet) = (contract.metadata, contract.ruleSet)
+        content.metadata = contract.metadata
+        content.ruleSet = contract.ruleSet
         defect = defect ?? contract.defect
         // Quoting can double a text.
         try Self.checkSize(content.byteCount / 2, operation.limits)
-        (self.content, self.parsed, guid) = (content, parsed, try SchemaGUID(of: content))
+        self.content = content
+        self.parsed = parsed
+        guid = try SchemaGUID(of: content)
     }
 
     private static func defaultsDefect(of parsed: ParsedSchema, normalizes: Bool) -> (any Error)? {
@@ -107,7 +113,8 @@ struct SubmittedSchema {
     private static func references(in body: JSONValue, of subject: Subject, _ operation: RegistryOperation, withDeleted: Bool) throws
         -> [SchemaReference]
     {
-        let (listed, countMax) = (try SchemaReference.list(body.given("references"), in: subject.context), SchemaLimits().importsMax)
+        let listed = try SchemaReference.list(body.given("references"), in: subject.context)
+        let countMax = SchemaLimits().importsMax
         guard listed.count <= countMax else { throw RegistryError(.tooLarge, "A schema may have \(countMax) references") }
         return try listed.map { reference in
             var (reference, wanted) = (reference, reference.target.number)
@@ -122,7 +129,8 @@ struct SubmittedSchema {
 
     /// The form to store as a new version. Its metadata has the number if the request names a version, or if it had a number already.
     func numbered(_ number: Int32) throws -> SubmittedSchema {
-        let (isLatest, earlier) = (try operation.request.demandsLatestVersion(), try content.property(SchemaContent.versionProperty))
+        let isLatest = try operation.request.demandsLatestVersion()
+        let earlier = try content.property(SchemaContent.versionProperty)
         guard version != nil || isLatest || earlier != nil else { return self }
         var result = self
         result.content.metadata = try content.numberedMetadata(number)
@@ -146,7 +154,8 @@ struct SubmittedSchema {
         if let same = versions.last(where: { $0.schema.contentGUID == guid && $0.schema.content.hasSameDefinition(as: content) }) {
             return same
         }
-        let (budget, contract) = (CheckBudget(operation), try content.contract())
+        let budget = CheckBudget(operation)
+        let contract = try content.contract()
         let candidates = try versions.filter { (version: SubjectVersion) throws -> Bool in
             let other = version.schema.content
             guard other.type == content.type else { return false }

@@ -102,7 +102,8 @@ enum DataContract {
     }
 
     private static func problem(of rule: JSONValue, modes: [String]) -> String? {
-        let (name, mode) = (rule["name"]?.string ?? "", rule["mode"]?.string ?? "")
+        let name = rule["name"]?.string ?? ""
+        let mode = rule["mode"]?.string ?? ""
         let beginsWell = name.first?.isLetter == true || name.first == "_"
         guard beginsWell, name.utf16.count <= nameLengthMax, name.allSatisfy({ $0.isLetter || $0.isNumber || "_-".contains($0) }) else {
             return "needs a name of at most \(nameLengthMax) letters, digits, _ and -, which begins with a letter or _"

@@ -10,7 +10,9 @@ package struct RegistryAccess: Sendable {
 
     /// - Parameter isTrial: denials are only noted.
     package init(_ rights: Rights, isTrial: Bool, noteDenial: @escaping @Sendable (AccessOperation, ResourcePattern) -> Void) {
-        (self.rights, self.isTrial, self.noteDenial) = (rights, isTrial, noteDenial)
+        self.rights = rights
+        self.isTrial = isTrial
+        self.noteDenial = noteDenial
     }
 
     func has(_ operation: AccessOperation, on subject: Subject) -> Bool {

@@ -20,7 +20,9 @@ package struct RegistryRequest: Sendable {
     /// - Throws: a `RegistryError`.
     package init(method: String, target: String, body: ByteBuffer) throws {
         guard target.utf8.count <= Self.targetBytesMax else { throw RegistryError(.badRequest, "The URL is too long") }
-        (self.method, self.target, self.body) = (method, target, body)
+        self.method = method
+        self.target = target
+        self.body = body
         let halves = Array(target.utf8).split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
         query = try (halves.count > 1 ? halves[1] : []).split(separator: UInt8(ascii: "&")).map { pair in
             let name = pair.prefix { $0 != UInt8(ascii: "=") }
@@ -40,7 +42,8 @@ package struct RegistryRequest: Sendable {
     }
 
     private static func decode(_ encoded: ArraySlice<UInt8>, isQuery: Bool) throws -> String {
-        var (rest, bytes) = (encoded, [UInt8]())
+        var rest = encoded
+        var bytes: [UInt8] = []
         bytes.reserveCapacity(rest.count)
         while let byte = rest.popFirst() {
             if byte == UInt8(ascii: "%"), rest.count >= 2, let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) {

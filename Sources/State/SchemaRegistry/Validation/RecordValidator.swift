@@ -34,13 +34,19 @@ package struct RecordValidator {
     private var budget: BatchBudget?
 
     package init(_ rules: SchemaValidation, topic: String, image: RegistryImage, parser: ParsedSchemas) {
-        (self.rules, self.topic, self.image, self.parser) = (rules, topic, image, parser)
+        self.rules = rules
+        self.topic = topic
+        self.image = image
+        self.parser = parser
     }
 
     /// - Parameter limit: the maximum decompressed size.
     package mutating func validate(_ batch: RecordBatch, limit: Int) throws(RecordsError) -> Verdict {
-        var (faults, mayBeOutdated, index) = ([RecordFault](), false, Int32(0))
-        let (keys, values) = (rules.key, rules.value)
+        var faults: [RecordFault] = []
+        var mayBeOutdated = false
+        var index = Int32(0)
+        let keys = rules.key
+        let values = rules.value
         if rules.parsesSchemas { budget = BatchBudget(steps: Self.batchSteps + Self.stepsPerByte * batch.bytes.readableBytes) }
         try batch.forEachRecord(limit: limit) { record in
             var isKey = true
@@ -115,9 +121,12 @@ package struct RecordValidator {
         for version in (image.subjects[subject] ?? []).reversed() where !version.isDeleted {
             let schema = version.schema
             let number = FramedSchemaID.number(schema.id)
-            let (guid, other) = (FramedSchemaID.guid(schema.guid), FramedSchemaID.guid(schema.contentGUID))
+            let guid = FramedSchemaID.guid(schema.guid)
+            let other = FramedSchemaID.guid(schema.contentGUID)
             if !isFirst {
-                (index[number], index[guid], index[other]) = (schema, schema, schema)
+                index[number] = schema
+                index[guid] = schema
+                index[other] = schema
             } else if id == number || id == guid || id == other {
                 index[id] = schema
                 break

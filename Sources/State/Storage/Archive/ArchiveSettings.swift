@@ -27,8 +27,11 @@ package struct ArchiveSettings: Hashable, Sendable {
         takesRecords: Bool = true, localMilliseconds: Int64? = nil, localBytes: Int64? = nil, isRestored: Bool = false,
         topic: ArchivedTopic = ArchivedTopic()
     ) {
-        (self.takesRecords, self.localMilliseconds, self.localBytes) = (takesRecords, localMilliseconds, localBytes)
-        (self.isRestored, self.topic) = (isRestored, topic)
+        self.takesRecords = takesRecords
+        self.localMilliseconds = localMilliseconds
+        self.localBytes = localBytes
+        self.isRestored = isRestored
+        self.topic = topic
     }
 }
 
@@ -49,6 +52,8 @@ package struct ArchiveReport: Hashable, Sendable {
         "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
 
     package init(_ archive: PartitionArchive, trouble: String?) {
-        (bytes, objects, self.trouble) = (archive.byteCount, archive.segments.count, trouble)
+        bytes = archive.byteCount
+        objects = archive.segments.count
+        self.trouble = trouble
     }
 }

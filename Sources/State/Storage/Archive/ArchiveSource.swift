@@ -91,7 +91,8 @@ package struct ArchiveSource {
     }
 
     package func proposeRestore(_ restored: RestoredPartition, done: @escaping () -> Void) throws(StorageError) {
-        let (needed, level) = (restored.snapshot.image.featureLevel, replica.featureLevel)
+        let needed = restored.snapshot.image.featureLevel
+        let level = replica.featureLevel
         guard needed <= level else {
             throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
         }

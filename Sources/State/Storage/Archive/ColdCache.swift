@@ -57,7 +57,8 @@ final class ColdCache {
     /// The bytes that the next download may take. With n readers, each settles at a 2n-th of the cache.
     /// - Parameter running: the sizes of the running downloads.
     func share(besides running: [Int64], at now: Instant) -> Int64 {
-        var (free, readers) = (bytesMax - running.reduce(0, +), Int64(running.count))
+        var free = bytesMax - running.reduce(0, +)
+        var readers = Int64(running.count)
         for ofGroup in entries.values {
             for entry in ofGroup where entry.neededUntil > now {
                 free -= entry.copy.size

@@ -117,7 +117,8 @@ package final class ColdSegments {
     /// - Returns: whether the records must wait for a download. If not, ``findOrDownload(_:at:of:done:)`` calls back at once.
     @discardableResult
     func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
-        let (key, now) = (Key(group: partition.group, segment: segment), partition.environment.clock.now)
+        let key = Key(group: partition.group, segment: segment)
+        let now = partition.environment.clock.now
         let offset = offset.map { max($0, segment.baseOffset) }
         guard cache.entry(of: key, at: offset) == nil else { return false }
         if downloads[key] != nil { return true }
@@ -129,7 +130,8 @@ package final class ColdSegments {
             path: "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(downloadCount)",
             freeBytesMin: 2 * partition.limits.journal.freeBytesReserve)
         if let offset {
-            let (known, bytes) = (cache.boundary(of: key, before: offset), min(share(at: now), segment.size))
+            let known = cache.boundary(of: key, before: offset)
+            let bytes = min(share(at: now), segment.size)
             if bytes < segment.size || known.position > 0 { job.part = (offset, Int(bytes), known) }
         }
         downloads[key] = Download(size: job.part.map { Int64($0.bytes) } ?? segment.size)
@@ -150,7 +152,8 @@ package final class ColdSegments {
             // Evictions share the downloads' queue, so that they cannot fall behind.
             let environment = partition.environment
             removeFiles(of: cache.insert(copy, of: key.group, at: environment.clock.now), on: environment.retrievalLane)
-            (failures[key], lastFailureCause) = (nil, nil)
+            failures[key] = nil
+            lastFailureCause = nil
         case .missing:
             partition.leadership?.archiver?.handle(.readMissed(key.segment.name))
             noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
@@ -163,7 +166,8 @@ package final class ColdSegments {
     }
 
     private func noteFailure(of key: Key, in partition: PartitionState, _ error: StorageError, isDefect: Bool) {
-        let (segment, now) = (key.segment, partition.environment.clock.now)
+        let segment = key.segment
+        let now = partition.environment.clock.now
         let isListed = partition.image.archive.has(segment)
         failures = failures.filter { $0.value.until + Self.failureMemory > now }
         var failure = Failure(error: error, until: now + Self.failurePause, defects: isDefect ? (failures[key]?.defects ?? 0) + 1 : 0)

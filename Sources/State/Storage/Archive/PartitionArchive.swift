@@ -113,7 +113,9 @@ extension PartitionArchive {
             let count = buffer.readInteger(as: UInt32.self),
             Int(count) * Self.segmentBytes <= buffer.readableBytes
         else { return nil }
-        (isRestored, startOffset, cleanedUpTo) = (flag != 0, start, cleaned)
+        isRestored = flag != 0
+        startOffset = start
+        cleanedUpTo = cleaned
         segments.reserveCapacity(Int(count))
         for _ in 0..<count {
             guard let segment = ArchivedSegment(reading: &buffer, compacted: compacted) else { return nil }

@@ -34,7 +34,8 @@ final class PartitionRepair {
     private static let pieceBytesMax = 256 << 10
 
     init(_ partition: PartitionView, peers: any RepairPeers, changed: @escaping () -> Void) {
-        (self.partition, self.changed) = (partition, changed)
+        self.partition = partition
+        self.changed = changed
         copies = HealthyCopies(partition: partition, peers: peers)
     }
 
@@ -157,7 +158,8 @@ final class PartitionRepair {
     }
 
     private func finish(_ repair: SegmentRepair, _ repaired: () -> Void) {
-        (failedRewrites, trouble) = (0, nil)
+        failedRewrites = 0
+        trouble = nil
         defer { endRewrite() }
         partition.log.finishRepair(repair)
         partition.environment.log(

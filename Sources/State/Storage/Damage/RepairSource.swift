@@ -16,7 +16,9 @@ package struct RepairSource {
 
     package init(_ partition: Partition) {
         self.partition = partition.state.view
-        (compactor, snapshotter, agreement) = (partition.compactor, partition.snapshotter, partition.compactionAgreement)
+        compactor = partition.compactor
+        snapshotter = partition.snapshotter
+        agreement = partition.compactionAgreement
     }
 
     /// - Parameter done: called on this core.

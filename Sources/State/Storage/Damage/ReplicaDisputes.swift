@@ -34,7 +34,9 @@ package final class ReplicaDisputes {
     private static let roundPause: Duration = .seconds(3)
 
     package init(environment: any NodeEnvironment, core: Int, peers: any RepairPeers) {
-        (self.environment, self.core, self.peers) = (environment, core, peers)
+        self.environment = environment
+        self.core = core
+        self.peers = peers
     }
 
     package var isEmpty: Bool { disputes.isEmpty }
@@ -68,7 +70,8 @@ package final class ReplicaDisputes {
 
     private func step(_ dispute: Dispute) {
         let checksums = ReplicaChecksums(partition: dispute.partition, peers: peers)
-        let (nodes, start) = (checksums.others, dispute.position ?? dispute.offsets.lowerBound)
+        let nodes = checksums.others
+        let start = dispute.position ?? dispute.offsets.lowerBound
         guard !nodes.isEmpty else {
             dispute.firstOpen = nil
             return finishStep(of: dispute, next: nil)
@@ -96,7 +99,8 @@ package final class ReplicaDisputes {
     }
 
     private func judge(_ comparison: ReplicaComparison, of offsets: Range<Int64>, _ dispute: Dispute) {
-        let (partition, differences) = (dispute.partition, comparison.differences)
+        let partition = dispute.partition
+        let differences = comparison.differences
         guard !partition.isRemoved, let worst = differences.max(by: { $0.verdict < $1.verdict }) else {
             // A replica that did not respond may be the one that differs.
             let isComplete = comparison.others.count + 1 == comparison.voterCount

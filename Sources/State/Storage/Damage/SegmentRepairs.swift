@@ -23,7 +23,9 @@ package final class SegmentRepairs {
     private static let probesMax = 8
 
     package init(environment: any NodeEnvironment, core: Int, peers: any RepairPeers) {
-        (self.environment, self.core, self.peers) = (environment, core, peers)
+        self.environment = environment
+        self.core = core
+        self.peers = peers
     }
 
     /// The replicas that are damaged, sorted.

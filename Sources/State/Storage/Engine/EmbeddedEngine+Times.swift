@@ -50,7 +50,9 @@ extension EmbeddedEngine {
     private static func search(forTimeAt offset: Int64, of partition: PartitionView, near: RecordTime) -> RecordTimeLookup {
         let offset = max(offset, partition.logStart)
         let (search, finished) = partition.detachedSearch(from: offset)
-        let (environment, group, logEnd) = (partition.environment, partition.group, partition.log.endOffset)
+        let environment = partition.environment
+        let group = partition.group
+        let logEnd = partition.log.endOffset
         return .search {
             var search = search
             defer { finished.set(search) }

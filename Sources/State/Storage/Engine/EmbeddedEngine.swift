@@ -29,12 +29,14 @@ package final class EmbeddedEngine: StorageEngine {
         partition.archiverType = archiverType
         partition.state.observer = observer
         partition.state.countShareBytes()
-        (partitions[partition.group], sorted) = (partition, nil)
+        partitions[partition.group] = partition
+        sorted = nil
     }
 
     /// Only unregisters the partition. The replication core removes its Raft group and its files.
     package func remove(_ group: RaftGroupID) {
-        (partitions[group], sorted) = (nil, nil)
+        partitions[group] = nil
+        sorted = nil
         futureEpochs.forget(group)
     }
 

@@ -24,7 +24,8 @@ package final class FutureLeaderEpochs {
     func note(_ epoch: Int32?, in partition: Partition) {
         let state = partition.state
         guard let epoch, epoch > state.leadership?.epoch ?? state.replica.term.leaderEpoch, let leader = state.leader else { return }
-        let (term, now) = (state.replica.term, state.environment.clock.now)
+        let term = state.replica.term
+        let now = state.environment.clock.now
         guard let claim = claims[state.group], claim.term == term, now - claim.since < Self.claimAgeMax else {
             claims[state.group] = (term, now)
             return

@@ -129,7 +129,8 @@ extension Partition: StateMachine {
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {
         if state.mutant == .deletedFilesKept { return then() }
-        let (directory, environment) = (state.directory, state.environment)
+        let directory = state.directory
+        let environment = state.environment
         guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
         // Wait for the compaction to stop, because it may still create files.
         environment.cleaningLane.run { Self.removeFiles(directory, environment, then: then) }

@@ -65,7 +65,8 @@ struct ShareCommand: PartitionCommand {
 
     init?(_ frame: CommandFrame) {
         guard frame.kind == Self.kind, let command = DeliveryCommand(decoding: frame.payload) else { return nil }
-        (self.command, payload) = (command, frame.payload)
+        self.command = command
+        payload = frame.payload
     }
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, payload: payload) }

@@ -83,7 +83,9 @@ extension TransactionImage {
         carried = participants == nil || producer == self.producer ? [] : self.participants
         phase = commits ? .committing : .aborting
         startedAt = startedAt ?? time
-        (self.endedAs, self.producer, self.former) = (endedAs, producer, former)
+        self.endedAs = endedAs
+        self.producer = producer
+        self.former = former
         serial += 1
         changedAt = time
     }
@@ -97,7 +99,8 @@ extension TransactionImage {
             participants.formUnion(carried)
             decide(commits: false, fenced, fenced, nil, nil, at: time)
         }
-        (producer, former) = (fenced, nil)
+        producer = fenced
+        former = nil
     }
 
     fileprivate mutating func end(at time: WallTime) {
@@ -110,7 +113,9 @@ extension TransactionImage {
 
     fileprivate static func read(_ reader: inout EntryReader) throws(EntryCodingError) -> (String, TransactionImage) {
         let name = try reader.text()
-        let (producer, former, timeout) = (try reader.producer(), try reader.optionalProducer(), try reader.int(Int32.self))
+        let producer = try reader.producer()
+        let former = try reader.optionalProducer()
+        let timeout = try reader.int(Int32.self)
         var transaction = TransactionImage(producer, timeoutMilliseconds: timeout, at: WallTime(milliseconds: 0))
         transaction.former = former
         let number = try reader.int(UInt8.self)

@@ -86,8 +86,10 @@ final class UncleanElection {
         liveCluster: LiveCluster, peerClient: any PeerClient, cluster: ClusterState, done: @escaping ([Outcome]) -> Void
     ) {
         self.refusesEmptyRestart = refusesEmptyRestart
-        (self.places, self.done) = (places, done)
-        (self.runtime, self.cluster) = (runtime, cluster)
+        self.places = places
+        self.done = done
+        self.runtime = runtime
+        self.cluster = cluster
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.peerClient = peerClient

@@ -39,8 +39,11 @@ struct DeadLetterBatch: Sendable {
     /// the letters have only their headers.
     func encoded(as write: DeadLetterWrite, at now: Int64) throws(RecordsError) -> ByteBuffer {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch, options.baseSequence) = (write.producerID, write.producerEpoch, 0)
-        (options.timestampType, options.maxTimestamp) = (policy.timestampType, now)
+        options.producerID = write.producerID
+        options.producerEpoch = write.producerEpoch
+        options.baseSequence = 0
+        options.timestampType = policy.timestampType
+        options.maxTimestamp = now
         if case .codec(let codec, let level) = policy.compression { (options.codec, options.compressionLevel) = (codec, level) }
         let limit = min(policy.batchBytesMax, Self.bytesMax)
         var builder = try makeBuilder(options, at: now, omission: nil)

@@ -28,7 +28,8 @@ struct DeadLetterTargets {
     /// Finds a topic that accepts dead letters, and creates it if that is enabled.
     func find(_ name: String, for source: String, done: @escaping (Result<TopicRecord, Obstacle>) -> Void) {
         let fail = { (reason: String) in done(.failure(Obstacle(reason: "topic \(name) \(reason)"))) }
-        let (prefix, enable) = (ShareDeliveryConfigs.deadLetterPrefix, TopicConfigs.deadLetterGroupEnable)
+        let prefix = ShareDeliveryConfigs.deadLetterPrefix
+        let enable = TopicConfigs.deadLetterGroupEnable
         guard name.hasPrefix(cluster.settings[prefix]) else {
             return fail("does not start with \(cluster.settings[prefix]) (\(prefix.name))")
         }

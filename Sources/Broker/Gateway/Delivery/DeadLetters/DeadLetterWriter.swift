@@ -44,8 +44,10 @@ final class DeadLetterWriter {
     /// Starts an attempt if one is due. Call it while records are archiving.
     func advance() {
         guard phase != .writing, nextAttempt ?? .origin <= targets.runtime.now else { return }
-        (phase, skipsArchive) = (.writing, false)
-        let (state, name) = (leader.state, leader.settings.deadLetterTopic)
+        phase = .writing
+        skipsArchive = false
+        let state = leader.state
+        let name = leader.settings.deadLetterTopic
         let offsets = state.archivingOffsets(max: Self.lettersMax)
         guard !name.isEmpty else { return archive(state.deadLetterWrite?.offsets ?? offsets) }
         if let write = state.deadLetterWrite, let topic = targets.cluster.metadata.topic(id: write.topicID) {
@@ -99,7 +101,8 @@ final class DeadLetterWriter {
     private func compose(
         _ offsets: [Int64], for topic: TopicRecord, isBegun: Bool, then: @escaping (DeadLetterWriter, DeadLetterBatch) -> Void
     ) {
-        let (state, metadata) = (leader.state, targets.cluster.metadata)
+        let state = leader.state
+        let metadata = targets.cluster.metadata
         // The name may already belong to a new topic.
         guard let source = metadata.topics[leader.partition.topic],
             metadata.partition(source.name, leader.partition.index)?.group == leader.id
@@ -112,7 +115,8 @@ final class DeadLetterWriter {
         let next = step { (writer, found: Result<[Record?], StorageError>) in
             switch found {
             case .failure(let error):
-                let (reason, localStart) = ("the failed records cannot be read: \(error.cause)", writer.leader.partition.localStart)
+                let reason = "the failed records cannot be read: \(error.cause)"
+                let localStart = writer.leader.partition.localStart
                 let local = writer.leader.state.archivingOffsets(from: localStart, max: Self.lettersMax)
                 guard !isBegun, offsets.first ?? .max < localStart, !local.isEmpty else {
                     return writer.fail(reason, remedy: Self.sourceRemedy)
@@ -138,7 +142,8 @@ final class DeadLetterWriter {
                     writer.begin(candidates, to: topic)
                 })
         }
-        (producer, searchStart) = ((id, epoch + 1), 0)
+        producer = (id, epoch + 1)
+        searchStart = 0
         var batch = candidates
         batch.trimToFit()
         let write = DeadLetterWrite(
@@ -183,7 +188,8 @@ final class DeadLetterWriter {
     /// Also call it when the leader stops.
     func noteSuccess() {
         if trouble != nil { targets.problems.set(problemKey, nil) }
-        (phase, trouble) = (.idle, nil)
+        phase = .idle
+        trouble = nil
         pause.reset()
     }
 

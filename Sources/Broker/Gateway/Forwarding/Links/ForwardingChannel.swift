@@ -36,7 +36,9 @@ final class ForwardingChannel: ChannelEnd {
     }
 
     init(on link: ForwardingLink, for connection: Connection) {
-        (id, self.link, connections) = (link.makeChannelID(), link, connection.coreConnections)
+        id = link.makeChannelID()
+        self.link = link
+        connections = connection.coreConnections
         share = connection.memory.share
         link.add(self, as: id)
         let client = ForwardedClient(
@@ -96,7 +98,8 @@ final class ForwardingChannel: ChannelEnd {
 
     /// Closes the channel, and drops its pending requests.
     func close(isByClient: Bool = false, hasFetched: Bool = false) {
-        (bytesUnanswered, unsent) = (0, [])
+        bytesUnanswered = 0
+        unsent = []
         link.take()?.close(id, isByClient: isByClient, hasFetched: hasFetched)
         pending.removeAll()
     }
@@ -121,7 +124,8 @@ final class ForwardingChannel: ChannelEnd {
 
     func ended(_ ending: ChannelEnding) {
         var inDoubt = if case .neverConnected = ending { 0 } else { pending.count - unsent.count }
-        (bytesUnanswered, unsent) = (0, [])
+        bytesUnanswered = 0
+        unsent = []
         link = nil
         while let request = pending.popFirst() {
             request.done(ForwardedReply(response: nil, isInDoubt: inDoubt > 0))

@@ -60,7 +60,12 @@ final class ForwardingLink {
     private var waiting: [ForwardingChannel] = []
 
     init(_ key: Key, id: UInt64, token: UInt64, windowBytes: Int, peer: ForwardingPeers.Peer, owner: ForwardingLinks, at now: Instant) {
-        (self.key, self.id, self.token, self.peer, self.owner, heardAt) = (key, id, token, peer, owner, now)
+        self.key = key
+        self.id = id
+        self.token = token
+        self.peer = peer
+        self.owner = owner
+        heardAt = now
         stream = ReliableStream(windowBytes: windowBytes)
     }
 

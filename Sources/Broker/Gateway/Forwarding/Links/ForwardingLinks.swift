@@ -30,7 +30,8 @@ package final class ForwardingLinks {
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, peers: any PeerLinks,
         inboxes: [Inbox<GatewayCore>], forwardingPeers: ForwardingPeers, connections: CoreConnections
     ) {
-        (self.runtime, self.connections) = (runtime, connections)
+        self.runtime = runtime
+        self.connections = connections
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.metadataCell = metadataCell

@@ -97,7 +97,8 @@ struct ReliableStream {
         var packetBytes = 0
         // A message that is larger than the window is sent alone.
         while sentCount < queue.count, sentBytes < windowBytes {
-            let (message, bytes) = (queue[sentCount], queue[sentCount].byteEstimate)
+            let message = queue[sentCount]
+            let bytes = queue[sentCount].byteEstimate
             if segments.isEmpty || packetBytes + bytes > Self.packetBytesMax {
                 segments.append(emptySegment(.plain))
                 packetBytes = 0
@@ -107,7 +108,8 @@ struct ReliableStream {
         }
         if mustProbe { segments.append(emptySegment(.probe)) }
         if let reply, reply == .gap || segments.isEmpty { segments.append(emptySegment(reply)) }
-        (mustProbe, reply) = (false, nil)
+        mustProbe = false
+        reply = nil
         if !segments.isEmpty { bytesToAcknowledge = 0 }
         return segments
     }

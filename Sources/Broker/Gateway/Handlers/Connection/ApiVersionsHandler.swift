@@ -20,7 +20,9 @@ struct ApiVersionsHandler: RequestHandler {
         self.cluster = cluster
         served = routes.map { route in
             .with {
-                ($0.apiKey, $0.minVersion, $0.maxVersion) = (route.apiKey.rawValue, route.versions.lowerBound, route.versions.upperBound)
+                $0.apiKey = route.apiKey.rawValue
+                $0.minVersion = route.versions.lowerBound
+                $0.maxVersion = route.versions.upperBound
             }
         }
     }
@@ -76,7 +78,8 @@ struct ApiVersionsHandler: RequestHandler {
     /// Reports the cluster's feature level as a Kafka feature (KIP-584), the group version, and the transaction version, from which
     /// clients choose their protocol.
     private static func addFeatures(to response: inout ApiVersionsResponse, _ image: MetadataImage) {
-        let (known, level) = (FeatureLevel.known, image.featureLevel.rawValue)
+        let known = FeatureLevel.known
+        let level = image.featureLevel.rawValue
         response.supportedFeatures = [
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
             .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },

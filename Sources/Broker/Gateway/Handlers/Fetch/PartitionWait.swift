@@ -49,7 +49,8 @@ final class PartitionWait {
     ///   - mayFollow: see `ReadRequest.mayFollow`.
     ///   - committedOnly: see `ReadRequest.committedOnly`.
     func start(at positions: [Int: [Position]], mayFollow: Bool, committedOnly: Bool) {
-        let (home, ticket) = (partitions.runtime.inbox, fetchWaits.issueTicket(for: self))
+        let home = partitions.runtime.inbox
+        let ticket = fetchWaits.issueTicket(for: self)
         state = .active(ticket)
         for (owner, positions) in positions.sorted(by: { $0.key < $1.key }) {
             partitions.on(owner) { (client, done: @escaping ([Registration]?) -> Void) in

@@ -86,7 +86,8 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
                 slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
         }
         // A retry is not held. A later request may have sent its release already.
-        let (first, again) = (heartbeat.operation(mayHold: mayHold), heartbeat.operation(mayHold: false))
+        let first = heartbeat.operation(mayHold: mayHold)
+        let again = heartbeat.operation(mayHold: false)
         coordinatorClient.onGroup(group, for: request, again: again, first) { [disconnects] result in
             if let session = request.connection.groupSession, session.held?.slot == request.slot { session.held = nil }
             switch result {
@@ -104,7 +105,8 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     /// A closing client sends its leave once, to the coordinator that it knows. So it is served even if the connection has closed, and a
     /// node that is no longer the coordinator forwards it as a LeaveGroup.
     private func leave(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
-        let (version, client) = (request.version, request.groupSession.client)
+        let version = request.version
+        let client = request.groupSession.client
         // librdkafka sends its leave without waiting for the held heartbeat, so that one has not timed out.
         request.groupSession.hasRepeatedHeartbeat = false
         disconnects.forgetMembers([message.memberId], of: message.groupId, in: request.groupSession)

@@ -76,7 +76,8 @@ struct DescribeGroupsHandler: RequestHandler {
         var group = described.group
         guard described.topics.allSatisfy({ access.shows(.topic, $0) }) else {
             return .with {
-                ($0.groupId, $0.errorCode) = (group.groupId, .topicAuthorizationFailed)
+                $0.groupId = group.groupId
+                $0.errorCode = .topicAuthorizationFailed
                 $0.errorMessage = "The group has topics that the client may not describe."
             }
         }

@@ -11,7 +11,9 @@ package struct GroupLeave: Sendable {
     package var client: GroupClient
 
     package init(_ message: LeaveGroupRequest, version: Int16, client: GroupClient) {
-        (self.message, self.version, self.client) = (message, version, client)
+        self.message = message
+        self.version = version
+        self.client = client
     }
 }
 

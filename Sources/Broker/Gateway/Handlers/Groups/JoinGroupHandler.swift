@@ -43,7 +43,8 @@ struct JoinGroupHandler: RequestHandler {
     }
 
     private func perform(_ message: JoinGroupRequest, _ request: Request) {
-        let (version, group) = (request.version, message.groupId)
+        let version = request.version
+        let group = message.groupId
         let client = disconnects.noteMember(message.memberId, of: group, on: request)
         coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
             groups.join(message, version: version, from: client, reply: reply, &decision)
@@ -62,7 +63,8 @@ struct JoinGroupHandler: RequestHandler {
 
     private static func failure(_ message: JoinGroupRequest, _ code: ErrorCode, _ version: Int16) -> JoinGroupResponse {
         .with {
-            ($0.errorCode, $0.memberId) = (code, message.memberId)
+            $0.errorCode = code
+            $0.memberId = message.memberId
             if version < 7 { $0.protocolName = "" }
         }
     }

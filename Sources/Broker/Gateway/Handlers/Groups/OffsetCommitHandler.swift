@@ -23,7 +23,8 @@ struct OffsetCommitHandler: RequestHandler {
         guard access.allowsCommit(for: message.groupId, in: message.generationIdOrMemberEpoch) else {
             return .refused(failure(message, .groupAuthorizationFailed))
         }
-        let (isByID, names) = (access.request.version >= 10, access.metadata.topicNames)
+        let isByID = access.request.version >= 10
+        let names = access.metadata.topicNames
         let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
         return .without(withheld) { response, withheld in
             response.topics += failure(.with { $0.topics = withheld }, .topicAuthorizationFailed).topics

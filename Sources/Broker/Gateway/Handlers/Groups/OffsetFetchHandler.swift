@@ -42,7 +42,8 @@ struct OffsetFetchHandler: RequestHandler {
             Self.failure(asked[position], .policyViolation, version)
         } ask: { position, done in
             guard !isTooMuch else { return done(Self.failure(asked[position], .policyViolation, version)) }
-            var (group, refused) = (asked[position], [OffsetFetchResponse.OffsetFetchResponseTopics]())
+            var group = asked[position]
+            var refused: [OffsetFetchResponse.OffsetFetchResponseTopics] = []
             let access = accessControl.access(of: request)
             guard access.allows(.describe, on: .group, group.groupId) else {
                 return done(Self.failure(group, .groupAuthorizationFailed, version))
@@ -52,7 +53,8 @@ struct OffsetFetchHandler: RequestHandler {
             if var topics = group.topics {
                 refused += access.withhold(from: &topics, .describe, on: .topic, name: \.name).map { topic in
                     .with {
-                        ($0.name, $0.topicId) = (topic.name, topic.topicId)
+                        $0.name = topic.name
+                        $0.topicId = topic.topicId
                         $0.partitions = topic.partitionIndexes.map { Self.failure($0, .topicAuthorizationFailed) }
                     }
                 }

@@ -41,7 +41,8 @@ struct MetadataHandler: RequestHandler {
         guard request.context.take(work: named.count) else { return Self.refuse(named, .policyViolation, request) }
         var seen: Set<TopicKey> = []
         var asked = named.filter { seen.insert(TopicKey(id: $0.topicId, name: $0.name.map(Name.init))).inserted }
-        let (access, names) = (accessControl.access(of: request), cluster.metadata.topicNames)
+        let access = accessControl.access(of: request)
+        let names = cluster.metadata.topicNames
         var withheld = access.withhold(from: &asked, .describe, on: .topic) { $0.topicId.isZero ? $0.name : names[$0.topicId] }
         var missing = missingTopics(asked)
         let makesTopics = !missing.isEmpty && message.allowAutoTopicCreation && topicCreator.autoCreatesTopics
@@ -64,7 +65,9 @@ struct MetadataHandler: RequestHandler {
     private static func add(_ withheld: [MetadataRequest.MetadataRequestTopic], to response: inout MetadataResponse) {
         response.topics += withheld.map { topic in
             .with {
-                ($0.name, $0.topicId, $0.errorCode) = (topic.topicId.isZero ? topic.name : nil, topic.topicId, .topicAuthorizationFailed)
+                $0.name = topic.topicId.isZero ? topic.name : nil
+                $0.topicId = topic.topicId
+                $0.errorCode = .topicAuthorizationFailed
             }
         }
     }

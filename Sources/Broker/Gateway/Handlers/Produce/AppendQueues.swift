@@ -29,7 +29,9 @@ package final class AppendQueues: CorePart {
     package private(set) var delayedCount = 0
 
     init(runtime: CoreRuntime, engine: any StorageEngine, budget: NodeBudget, limits: ConnectionLimits) {
-        (self.runtime, self.engine, self.budget) = (runtime, engine, budget)
+        self.runtime = runtime
+        self.engine = engine
+        self.budget = budget
         // One request may be larger than the whole budget.
         budgetBytes = max(budget.bytesMax, limits.requestBytesInFlightMax, limits.frameBytesMax)
     }

@@ -90,7 +90,8 @@ final class PendingProduce {
     }
 
     private func validateDeferred() {
-        let (batches, targets) = (deferred.map(\.batch), deferred.map(\.target))
+        let batches = deferred.map(\.batch)
+        let targets = deferred.map(\.target)
         deferred = []
         let validation = WorkerValidation(
             batches, of: request, handler: handler, outlivesConnection: acks == 0
@@ -175,7 +176,10 @@ final class PendingProduce {
     }
 
     private func append(_ validated: BatchVerdict, to target: Target) {
-        let (group, place, appendTime, holdsUntil) = (target.group, target.place, target.appendTime, target.holdsUntil)
+        let group = target.group
+        let place = target.place
+        let appendTime = target.appendTime
+        let holdsUntil = target.holdsUntil
         let batch: RecordBatch
         switch validated {
         case .accepted(let valid), .schemaUnknown(let valid): batch = valid
@@ -219,7 +223,8 @@ final class PendingProduce {
 
     /// Rejects a batch whose schema cannot be looked up now, with an error after which every client retries.
     private func postpone(_ batch: AppendBatch, for target: Target) {
-        let (group, place) = (target.group, target.place)
+        let group = target.group
+        let place = target.place
         handler.partitions.post(to: handler.localNode.owner(of: group)) { $0.engine.noteRejected(batch, in: group) }
         // A node that is cut off has lost the partition too. After NOT_ENOUGH_REPLICAS a client would not look for the new leader.
         guard handler.liveCluster.leader(of: group)?.node == handler.localNode.id else {

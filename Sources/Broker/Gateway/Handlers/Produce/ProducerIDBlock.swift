@@ -33,7 +33,10 @@ package final class ProducerIDBlock {
 
     init(cluster: ClusterState, controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
         self.cluster = cluster
-        (self.controllerClient, self.clock, self.node, self.mutant) = (controllerClient, clock, node, mutant)
+        self.controllerClient = controllerClient
+        self.clock = clock
+        self.node = node
+        self.mutant = mutant
     }
 
     func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
@@ -58,7 +61,8 @@ package final class ProducerIDBlock {
     private func requestBlock() {
         guard !isRequesting else { return }
         isRequesting = true
-        let (node, mutant) = (node, mutant)
+        let node = node
+        let mutant = mutant
         let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
         controllerClient.perform { image in
             let first = max(1, Self.base(in: image) + lowest, image.nextProducerID)

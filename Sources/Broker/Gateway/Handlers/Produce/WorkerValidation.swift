@@ -80,7 +80,8 @@ final class WorkerValidation {
     func start() { runJob(isLarge: false) }
 
     private func runJob(isLarge: Bool) {
-        let (batches, version) = (batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax), request.version)
+        let batches = batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax)
+        let version = request.version
         let bytesLeft = request.connection.coreConnections.limits.requestDecompressedBytesMax - decompressedBytes
         handler.workers.run(for: request, isLarge: isLarge) { [isRegistryCurrent] in
             var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)

@@ -26,7 +26,9 @@ struct DeleteRecordsHandler: RequestHandler {
                     $0.name = topic.name
                     $0.partitions = topic.partitions.map { partition in
                         .with {
-                            ($0.partitionIndex, $0.errorCode, $0.lowWatermark) = (partition.partitionIndex, .topicAuthorizationFailed, -1)
+                            $0.partitionIndex = partition.partitionIndex
+                            $0.errorCode = .topicAuthorizationFailed
+                            $0.lowWatermark = -1
                         }
                     }
                 }

@@ -17,7 +17,8 @@ extension PartitionAcknowledgements {
     }
 
     private static func parse(_ batches: [Batch], allowsRenewal: Bool, isFromNode: Bool) -> [RecordAcknowledgement]? {
-        var (records, previous) = ([RecordAcknowledgement](), Int64(-1))
+        var records: [RecordAcknowledgement] = []
+        var previous = Int64(-1)
         for (first, last, types) in batches {
             // As in Kafka, a batch may begin with the last offset of the one before. The partition rejects that offset as not acquired.
             guard previous <= first, first <= last, last < .max - 1, types.count == 1 || types.count == last - first + 1 else { return nil }

@@ -49,7 +49,9 @@ final class PendingShareFetch: LongPoll {
     private var failures: [Int: ShareFailure] = [:]
 
     init(_ message: ShareFetchRequest, _ exchange: ShareExchange, _ shares: ShareRequests) {
-        (self.exchange, self.shares, builder) = (exchange, shares, ShareResponseBuilder(exchange, shares))
+        self.exchange = exchange
+        self.shares = shares
+        builder = ShareResponseBuilder(exchange, shares)
         partitions = exchange.epoch == ShareSessions.finalEpoch || message.isRenewAck ? [] : exchange.session.partitions
         deadline = shares.runtime.now + .milliseconds(partitions.isEmpty || message.maxRecords == 0 ? 0 : max(0, message.maxWaitMs))
         let connection = exchange.request.connection
@@ -100,14 +102,16 @@ final class PendingShareFetch: LongPoll {
     }
 
     func endLongPoll() {
-        (deadline, wantedBacklog) = (min(deadline, shares.runtime.now), nil)
+        deadline = min(deadline, shares.runtime.now)
+        wantedBacklog = nil
         if case .awaitingBacklog(let wait) = state { wait.end() } else { advance() }
     }
 
     func abandon() {
         if case .done = state { return }
         // The channels close with the connection.
-        (state, asked) = (.collecting(grants: claim.close()), [])
+        state = .collecting(grants: claim.close())
+        asked = []
         advance()
     }
 

@@ -35,8 +35,12 @@ final class ShareBacklogWait {
         for bytesMin: Int, in partitions: [SharedPartition], until deadline: Instant, _ exchange: ShareExchange, _ shares: ShareRequests,
         done: @escaping () -> Void
     ) {
-        (self.bytesMin, self.partitions, self.deadline) = (bytesMin, partitions, deadline)
-        (self.exchange, self.shares, self.done) = (exchange, shares, done)
+        self.bytesMin = bytesMin
+        self.partitions = partitions
+        self.deadline = deadline
+        self.exchange = exchange
+        self.shares = shares
+        self.done = done
     }
 
     func end() { done.take()?() }
@@ -44,7 +48,8 @@ final class ShareBacklogWait {
     func poll() {
         guard done != nil else { return }
         guard shares.runtime.now < deadline else { return end() }
-        var (local, remote) = ([RaftGroupID](), [NodeID: [SharedPartition]]())
+        var local: [RaftGroupID] = []
+        var remote = [NodeID: [SharedPartition]]()
         for partition in partitions {
             switch shares.server(of: partition, for: exchange.request) {
             case .nobody: return end()
@@ -97,7 +102,8 @@ final class ShareBacklogWait {
     private func askOtherNodes(_ byNode: [NodeID: [SharedPartition]]) {
         guard !hasAskedOtherNodes else { return }
         hasAskedOtherNodes = true
-        let (nothing, wait) = (FetchAllowance(records: 0, bytes: 0), max(.zero, deadline - shares.runtime.now))
+        let nothing = FetchAllowance(records: 0, bytes: 0)
+        let wait = max(.zero, deadline - shares.runtime.now)
         for (node, partitions) in byNode.sorted(by: { $0.key < $1.key }) {
             ShareForwarder(exchange: exchange, node: node).fetch(partitions, within: nothing, wait: wait, bytesMin: bytesMin) {
                 [weak self] _ in self?.end()
@@ -110,7 +116,8 @@ final class ShareBacklogWait {
     private static func measure(_ leader: SharePartitionLeader?, enough: Int, done: @escaping (Backlog) -> Void) {
         guard let leader else { return done(Backlog(bytes: enough)) }
         leader.prepareToDeliver()
-        let (bounds, committedOnly) = (leader.backlogWatchers.bounds, leader.settings.committedOnly)
+        let bounds = leader.backlogWatchers.bounds
+        let committedOnly = leader.settings.committedOnly
         guard bounds.next < bounds.end else { return done(Backlog(bytes: 0, bounds: bounds)) }
         guard bounds.next >= leader.partition.localStart else { return done(Backlog(bytes: enough)) }
         leader.reader.measure(from: bounds.next, bytesMax: min(enough, measuredBytesMax), committedOnly: committedOnly) { result in

@@ -18,7 +18,8 @@ struct ShareFetchHandler: RequestHandler {
     }
 
     func handle(_ message: ShareFetchRequest, _ request: Request) {
-        var (added, parts) = ([SharedPartition](), [PartitionAcknowledgements]())
+        var added: [SharedPartition] = []
+        var parts: [PartitionAcknowledgements] = []
         for topic in message.topics {
             for named in topic.partitions {
                 let partition = SharedPartition(topicID: topic.topicId, index: named.partitionIndex)

@@ -15,13 +15,16 @@ struct ShareForwarder {
 
     func acknowledge(_ parts: [PartitionAcknowledgements], done: @escaping ([ShareFailure?]) -> Void) {
         var message = ShareAcknowledgeRequest()
-        (message.groupId, message.memberId, message.isRenewAck) = (exchange.group.text, exchange.holder.member.text, true)
+        message.groupId = exchange.group.text
+        message.memberId = exchange.holder.member.text
+        message.isRenewAck = true
         message.topics = parts.map { part in
             var partition = ShareAcknowledgeRequest.Partition()
             partition.partitionIndex = part.partition.index
             partition.acknowledgementBatches = (part.records ?? []).map { records in
                 .with {
-                    ($0.firstOffset, $0.lastOffset) = (records.offsets.lowerBound, records.offsets.upperBound - 1)
+                    $0.firstOffset = records.offsets.lowerBound
+                    $0.lastOffset = records.offsets.upperBound - 1
                     $0.acknowledgeTypes = [records.kind.rawValue]
                 }
             }
@@ -44,10 +47,14 @@ struct ShareForwarder {
         done: @escaping ([Result<Acquisition, ShareFailure>]) -> Void
     ) {
         var message = ShareFetchRequest()
-        (message.groupId, message.memberId) = (exchange.group.text, exchange.holder.member.text)
-        (message.maxWaitMs, message.maxBytes) = (Int32(clamping: wait.milliseconds), Int32(clamping: allowance.bytes))
-        (message.maxRecords, message.batchSize) = (Int32(clamping: allowance.records), Int32(clamping: allowance.rangeSize))
-        (message.shareAcquireMode, message.minBytes) = (allowance.isStrict ? 1 : 0, Int32(clamping: bytesMin))
+        message.groupId = exchange.group.text
+        message.memberId = exchange.holder.member.text
+        message.maxWaitMs = Int32(clamping: wait.milliseconds)
+        message.maxBytes = Int32(clamping: allowance.bytes)
+        message.maxRecords = Int32(clamping: allowance.records)
+        message.batchSize = Int32(clamping: allowance.rangeSize)
+        message.shareAcquireMode = allowance.isStrict ? 1 : 0
+        message.minBytes = Int32(clamping: bytesMin)
         message.topics = partitions.map { partition in
             .with { ($0.topicId, $0.partitions) = (partition.topicID, [.with { $0.partitionIndex = partition.index }]) }
         }

@@ -51,10 +51,15 @@ final class ShareRequests {
         fetchWaits: FetchWaits, groupGate: GroupGate
     ) {
         self.groupGate = groupGate
-        (runtime, localNode, cluster, self.leaders, self.sessions) = (
-            leaders.runtime, leaders.localNode, leaders.cluster, leaders, sessions
-        )
-        (self.liveCluster, self.accessControl, self.quotas, self.fetchWaits) = (liveCluster, accessControl, quotas, fetchWaits)
+        runtime = leaders.runtime
+        localNode = leaders.localNode
+        cluster = leaders.cluster
+        self.leaders = leaders
+        self.sessions = sessions
+        self.liveCluster = liveCluster
+        self.accessControl = accessControl
+        self.quotas = quotas
+        self.fetchWaits = fetchWaits
         leaders.receiveReport = { [weak self] fetch, position, report in self?.fetches[fetch]?.receive(report, at: position) }
     }
 

@@ -39,7 +39,8 @@ struct ShareResponseBuilder {
 
     func makeFetchResponse() -> ShareFetchResponse {
         var response = ShareFetchResponse()
-        (response.errorMessage, response.topics) = (nil, topics)
+        response.errorMessage = nil
+        response.topics = topics
         response.acquisitionLockTimeoutMs = ShareDeliverySettings.lockMilliseconds(of: exchange.group, in: shares.cluster)
         for (topicPlace, topic) in topics.enumerated() {
             for (place, result) in topic.partitions.enumerated()
@@ -47,7 +48,8 @@ struct ShareResponseBuilder {
                 let hint = shares.leaderHint(
                     for: SharedPartition(topicID: topic.topicId, index: result.partitionIndex), to: exchange.request)
                 response.topics[topicPlace].partitions[place].currentLeader = .with {
-                    ($0.leaderId, $0.leaderEpoch) = (hint?.node.nodeId ?? -1, hint?.epoch ?? -1)
+                    $0.leaderId = hint?.node.nodeId ?? -1
+                    $0.leaderEpoch = hint?.epoch ?? -1
                 }
                 if let node = hint?.node, !response.nodeEndpoints.contains(where: { $0.nodeId == node.nodeId }) {
                     response.nodeEndpoints.append(node)
@@ -60,7 +62,8 @@ struct ShareResponseBuilder {
     func makeAcknowledgeResponse() -> ShareAcknowledgeResponse {
         let fetch = makeFetchResponse()
         var response = ShareAcknowledgeResponse()
-        (response.errorMessage, response.acquisitionLockTimeoutMs) = (nil, fetch.acquisitionLockTimeoutMs)
+        response.errorMessage = nil
+        response.acquisitionLockTimeoutMs = fetch.acquisitionLockTimeoutMs
         response.nodeEndpoints = fetch.nodeEndpoints.map { node in
             .with { ($0.nodeId, $0.host, $0.port, $0.rack) = (node.nodeId, node.host, node.port, node.rack) }
         }
@@ -68,7 +71,8 @@ struct ShareResponseBuilder {
             let partitions: [ShareAcknowledgeResponse.Partition] = topic.partitions.map { result in
                 .with {
                     $0.partitionIndex = result.partitionIndex
-                    ($0.errorCode, $0.errorMessage) = (result.acknowledgeErrorCode, result.acknowledgeErrorMessage)
+                    $0.errorCode = result.acknowledgeErrorCode
+                    $0.errorMessage = result.acknowledgeErrorMessage
                     $0.currentLeader.leaderId = result.currentLeader.leaderId
                     $0.currentLeader.leaderEpoch = result.currentLeader.leaderEpoch
                 }
@@ -89,7 +93,10 @@ struct ShareResponseBuilder {
             places[partition] = place
             topics[topic].partitions.append(
                 .with {
-                    ($0.partitionIndex, $0.errorMessage, $0.acknowledgeErrorMessage, $0.records) = (partition.index, nil, nil, ByteBuffer())
+                    $0.partitionIndex = partition.index
+                    $0.errorMessage = nil
+                    $0.acknowledgeErrorMessage = nil
+                    $0.records = ByteBuffer()
                 })
         }
         change(&topics[topic].partitions[place])

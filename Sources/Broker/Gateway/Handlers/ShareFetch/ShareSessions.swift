@@ -52,7 +52,8 @@ final class ShareSessions: Sendable {
     init(_ limits: Limits, staticConfigs: [String: String]) {
         budget = ShareBudget(bytesMax: limits.memory.shareGroups)
         nodeLimit = (ShareDeliveryConfigs.sessionsMax.value(in: staticConfigs), ShareDeliveryConfigs.sessionsMax.name)
-        (groupSessionsMax, partitionsMax) = (limits.shares.groupSessionsMax, limits.connections.requestWorkMax)
+        groupSessionsMax = limits.shares.groupSessionsMax
+        partitionsMax = limits.connections.requestWorkMax
     }
 
     /// Opens, replaces, continues or closes a session, as the epoch says.

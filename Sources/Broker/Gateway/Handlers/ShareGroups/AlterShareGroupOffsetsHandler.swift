@@ -57,8 +57,11 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     }
 
     private func reset(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
-        let (metadata, catalog, client) = (cluster.metadata, cluster.groupCatalog, request.groupSession.client)
-        var (offsets, topics) = ([GroupTopicPartition: Int64](), [KafkaUUID: AssignedTopic]())
+        let metadata = cluster.metadata
+        let catalog = cluster.groupCatalog
+        let client = request.groupSession.client
+        var offsets = [GroupTopicPartition: Int64]()
+        var topics = [KafkaUUID: AssignedTopic]()
         for asked in message.topics {
             guard let topic = catalog.topic(named: asked.topic) else { continue }
             for partition in asked.partitions where (0..<topic.partitionCount).contains(partition.partitionIndex) {
@@ -113,8 +116,11 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         guard message.topics.isEmpty, message.redrives.reduce(0, { $0 + $1.offsets.count }) <= Self.redrivenMax else {
             return request.respond(Self.failure(.invalidRequest, "A redrive has no Topics, and at most \(Self.redrivenMax) offsets."))
         }
-        let (access, metadata) = (accessControl.access(of: request), cluster.metadata)
-        var (response, calls, places) = (Response(), [ShareStateRequest](), [Int]())
+        let access = accessControl.access(of: request)
+        let metadata = cluster.metadata
+        var response = Response()
+        var calls: [ShareStateRequest] = []
+        var places: [Int] = []
         for asked in message.redrives {
             var entry = Response.Redrive.with { ($0.topic, $0.partitionIndex) = (asked.topic, asked.partitionIndex) }
             if !access.allows(.read, on: .topic, asked.topic) {

@@ -63,7 +63,9 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
         _ asked: DescribeShareGroupOffsetsRequest.Group, having own: [AssignedTopic], for request: Request,
         _ done: @escaping (Response.Group) -> Void
     ) {
-        let (metadata, access, ownIDs) = (cluster.metadata, accessControl.access(of: request), Set(own.map(\.id)))
+        let metadata = cluster.metadata
+        let access = accessControl.access(of: request)
+        let ownIDs = Set(own.map(\.id))
         let wanted: [(name: String, partitions: [Int32])] =
             asked.topics?.map { ($0.topic, $0.partitions) }
             ?? own.filter { metadata.topicNames[$0.id] != nil && access.shows(.topic, $0.name) }.map {
@@ -74,7 +76,8 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
         let ranges = asked.includeDelivery ? min(max(0, asked.unfinishedMax), Int32(max(1, Self.rangesMax / max(1, count)))) : 0
         let operation = ShareStateOperation.describe(from: max(0, asked.unfinishedFrom), rangesMax: ranges)
         var group = Response.Group.with { ($0.groupId, $0.errorMessage) = (asked.groupId, nil) }
-        var (calls, places) = ([ShareStateRequest](), [(topic: Int, partition: Int)]())
+        var calls: [ShareStateRequest] = []
+        var places = [(topic: Int, partition: Int)]()
         for (name, partitions) in wanted {
             let isAllowed = access.allows(.describe, on: .topic, name)
             var topic = Response.Topic.with { ($0.topic, $0.topicId) = (name, isAllowed ? metadata.topics[name]?.id ?? .zero : .zero) }
@@ -85,7 +88,8 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
                 }
                 var partition = Response.Partition.with { ($0.partitionIndex, $0.startOffset, $0.errorMessage) = (index, -1, nil) }
                 if !isAllowed {
-                    (partition.errorCode, partition.errorMessage) = (.topicAuthorizationFailed, ErrorCode.topicAuthorizationFailed.message)
+                    partition.errorCode = .topicAuthorizationFailed
+                    partition.errorMessage = ErrorCode.topicAuthorizationFailed.message
                 }
                 topic.partitions.append(partition)
             }
@@ -129,9 +133,13 @@ extension DescribeShareGroupOffsetsResponse.Partition {
             (acquiredCount, waitingCount, archivingCount, failedCount) = (state.acquired, state.waiting, state.archiving, state.failed)
             unfinished = state.unfinished.map { range in
                 .with {
-                    ($0.firstOffset, $0.lastOffset, $0.state) = (range.firstOffset, range.lastOffset, range.state.rawValue)
-                    ($0.deliveryCount, $0.memberId) = (range.deliveryCount, range.memberID)
-                    ($0.dueTimestamp, $0.blockedBy) = (range.dueTimestamp, range.blockedBy)
+                    $0.firstOffset = range.firstOffset
+                    $0.lastOffset = range.lastOffset
+                    $0.state = range.state.rawValue
+                    $0.deliveryCount = range.deliveryCount
+                    $0.memberId = range.memberID
+                    $0.dueTimestamp = range.dueTimestamp
+                    $0.blockedBy = range.blockedBy
                 }
             }
         }

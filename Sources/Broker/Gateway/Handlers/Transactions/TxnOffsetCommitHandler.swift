@@ -31,7 +31,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
             return refusal(.transactionalIdAuthorizationFailed)
         }
         guard access.allowsCommit(for: message.groupId, in: message.generationId) else { return refusal(.groupAuthorizationFailed) }
-        let (isByID, names) = (access.request.version >= 6, access.metadata.topicNames)
+        let isByID = access.request.version >= 6
+        let names = access.metadata.topicNames
         let withheld = access.withhold(from: &message.topics, .read, on: .topic) { isByID ? names[$0.topicId] : $0.name }
         return .without(withheld) { response, withheld in
             response.topics += topics(withheld) { _, _ in .topicAuthorizationFailed }
@@ -69,7 +70,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
         }
         let producer = ProducerIdentity(id: message.producerId, epoch: message.producerEpoch)
         let client = disconnects.noteMember(message.memberId, of: message.groupId, on: request)
-        let (commit, version) = (known, request.version)
+        let commit = known
+        let version = request.version
         transactionJoiner.enter(TransactionJoin(message.transactionalId, producer, [shard], adds: request.version >= 5)) { answer in
             guard case .success(let number) = answer else {
                 guard case .failure(let error) = answer else { return }
@@ -105,7 +107,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
     ) -> [Topic] {
         asked.map { topic in
             .with {
-                ($0.name, $0.topicId) = (topic.name, topic.topicId)
+                $0.name = topic.name
+                $0.topicId = topic.topicId
                 $0.partitions = topic.partitions.map { partition in
                     .with {
                         $0.partitionIndex = partition.partitionIndex

@@ -31,9 +31,13 @@ struct AclLine: Encodable {
     var host: String
 
     init(_ rule: AccessRule) {
-        (permission, operation) = ("\(rule.permission)", "\(rule.operation)")
-        (resourceType, resource, isPrefix) = ("\(rule.resource.type)", rule.resource.name.text, rule.resource.isPrefix)
-        (principal, host) = (rule.principal.text, rule.host.text)
+        permission = "\(rule.permission)"
+        operation = "\(rule.operation)"
+        resourceType = "\(rule.resource.type)"
+        resource = rule.resource.name.text
+        isPrefix = rule.resource.isPrefix
+        principal = rule.principal.text
+        host = rule.host.text
     }
 
     static func show(_ acls: [AccessRule], as output: OutputFormat) throws {
@@ -70,7 +74,9 @@ struct ListAcls: AsyncParsableCommand {
     func run() async throws {
         let filters = resources.patterns.map { pattern in
             var filter = RuleFilter()
-            (filter.type, filter.name, filter.names) = (pattern.type, pattern.name, pattern.isPrefix ? .prefixed : .match)
+            filter.type = pattern.type
+            filter.name = pattern.name
+            filter.names = pattern.isPrefix ? .prefixed : .match
             return filter
         }
         let acls = try await cluster.withClient { client in

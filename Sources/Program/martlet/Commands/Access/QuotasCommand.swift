@@ -159,7 +159,8 @@ struct RemoveQuotas: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The quotas to remove. Default: all.", valueName: "quota")) var quotas: [String] = []
 
     func run() async throws {
-        let (entity, named) = (options.entity, quotas)
+        let entity = options.entity
+        let named = quotas
         let removed = try await cluster.withClient { client in try await QuotaAdmin.remove(named, of: entity, client) }
         guard !removed.isEmpty else { throw ValidationError("\(entity) has no such quota: see martlet quotas list") }
         for name in removed { Console.line("removed: \(entity): \(name)") }

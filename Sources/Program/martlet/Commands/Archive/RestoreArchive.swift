@@ -54,8 +54,14 @@ struct RestoreArchive: AsyncParsableCommand {
 
     private var request: RestoreRequest {
         var request = RestoreRequest()
-        (request.topics, request.newName, request.replicationFactor, request.ownerEpoch) = (topics, newName, replicationFactor, ownerEpoch)
-        (request.isDryRun, request.isReadOnly, request.isLatest, request.takesOver) = (dryRun, readOnly, latest, takeOver)
+        request.topics = topics
+        request.newName = newName
+        request.replicationFactor = replicationFactor
+        request.ownerEpoch = ownerEpoch
+        request.isDryRun = dryRun
+        request.isReadOnly = readOnly
+        request.isLatest = latest
+        request.takesOver = takeOver
         let single: [RestoreRequest.Loss: Bool] = [.gaps: skipGaps, .oldPoint: allowOldPoint, .incomplete: allowIncomplete]
         request.accepted = Set(RestoreRequest.Loss.allCases.filter { acceptLoss || single[$0] == true })
         return request

@@ -47,7 +47,8 @@ struct VerifyArchive: AsyncParsableCommand {
                     if !topics.isEmpty { throw ArchiveProblem("\(entry.topic.name) does not use tiered storage") }
                     continue
                 }
-                let (epoch, ends) = (inventory.owner?.epoch ?? 0, inventory.point(for: entry.topic).ends ?? [])
+                let epoch = inventory.owner?.epoch ?? 0
+                let ends = inventory.point(for: entry.topic).ends ?? []
                 var bytes: Int64 = 0
                 for history in try entry.histories(ownerEpoch: epoch, in: store) {
                     let index = Int(history.place.partition)
@@ -81,7 +82,9 @@ struct VerifyArchive: AsyncParsableCommand {
         _ bytes: inout Int64
     ) throws -> [String] {
         let place = history.place
-        var (problems, lost, rest) = ([String](), Set<ArchivedName>(), history.objects[...])
+        var problems: [String] = []
+        var lost = Set<ArchivedName>()
+        var rest = history.objects[...]
         while !rest.isEmpty {
             var room = bytesMax
             let next = rest.prefix { object in

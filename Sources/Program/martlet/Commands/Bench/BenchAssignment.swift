@@ -30,8 +30,13 @@ struct BenchAssignment: ParsableCommand {
     func run() throws {
         MemoryTuning.apply()
         var options = AssignmentBench.Options()
-        (options.assignor, options.members, options.partitions, options.topics) = (assignor, members, partitions, topics)
-        (options.topicsPerMember, options.racks, options.runs) = (topicsPerMember, racks, runs)
+        options.assignor = assignor
+        options.members = members
+        options.partitions = partitions
+        options.topics = topics
+        options.topicsPerMember = topicsPerMember
+        options.racks = racks
+        options.runs = runs
         var bench = try AssignmentBench(options)
         try Console.json(bench.run())
     }

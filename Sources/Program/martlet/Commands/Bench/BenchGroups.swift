@@ -52,11 +52,13 @@ struct BenchGroups: AsyncParsableCommand {
         var options = GroupsOptions()
         options.members = members
         options.groups = groups
-        (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
+        options.groupProtocol = member.groupProtocol
+        options.partitions = member.partitions
         if let heartbeat { options.heartbeatInterval = .milliseconds(heartbeat) }
         if let sessionTimeout { options.sessionTimeout = .milliseconds(sessionTimeout) }
         options.measured = .seconds(max(0, seconds))
-        (options.changes, options.bystanders) = (changes, bystanders)
+        options.changes = changes
+        options.bystanders = bystanders
         options.offsetGroups = offsetGroups
         options.offsets = offsets
         options.lists = lists

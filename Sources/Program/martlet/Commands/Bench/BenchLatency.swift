@@ -28,9 +28,15 @@ struct BenchLatency: AsyncParsableCommand {
     func run() async throws {
         MemoryTuning.apply()
         var options = LatencyBench.Options()
-        (options.topic, options.partitions, options.replicationFactor) = (topic, partitions, replicationFactor)
-        (options.rate, options.seconds, options.warmUpSeconds) = (rate, seconds, warmUp)
-        (options.recordBytes, options.lingerMs, options.serverPID) = (recordBytes, linger, serverPid)
+        options.topic = topic
+        options.partitions = partitions
+        options.replicationFactor = replicationFactor
+        options.rate = rate
+        options.seconds = seconds
+        options.warmUpSeconds = warmUp
+        options.recordBytes = recordBytes
+        options.lingerMs = linger
+        options.serverPID = serverPid
         options.client = try await cluster.checkedClient()
         let report = try await LatencyBench(options, bootstrap: try cluster.addresses()).run()
         try Console.json(report)

@@ -32,9 +32,17 @@ struct BenchQueue: AsyncParsableCommand {
     func run() async throws {
         MemoryTuning.apply()
         var options = QueueBenchOptions()
-        (options.topic, options.partitions, options.workers, options.keys) = (topic, partitions, workers, keys)
-        (options.records, options.recordBytes, options.batchRecords) = (records, recordBytes, batchRecords)
-        (options.rate, options.releases, options.threads, options.serverPID) = (rate, release, threads, serverPid)
+        options.topic = topic
+        options.partitions = partitions
+        options.workers = workers
+        options.keys = keys
+        options.records = records
+        options.recordBytes = recordBytes
+        options.batchRecords = batchRecords
+        options.rate = rate
+        options.releases = release
+        options.threads = threads
+        options.serverPID = serverPid
         options.client = try await cluster.checkedClient()
         try Console.json(try await QueueBench(options, bootstrap: try cluster.addresses()).run())
     }

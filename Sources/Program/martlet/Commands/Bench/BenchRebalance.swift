@@ -51,7 +51,8 @@ struct BenchRebalance: AsyncParsableCommand {
         if let stormMembers {
             var options = StormOptions()
             if let software { options.software = software }
-            (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
+            options.groupProtocol = member.groupProtocol
+            options.partitions = member.partitions
             options.members = stormMembers
             options.neighbours = neighbours
             if let heartbeat { options.heartbeatInterval = .milliseconds(heartbeat) }
@@ -64,7 +65,8 @@ struct BenchRebalance: AsyncParsableCommand {
         }
         if let software { client.software = software }
         var options = RebalanceOptions()
-        (options.groupProtocol, options.partitions) = (member.groupProtocol, member.partitions)
+        options.groupProtocol = member.groupProtocol
+        options.partitions = member.partitions
         options.members = members
         options.rounds = rounds
         options.heartbeatInterval = heartbeat.map { .milliseconds($0) }

@@ -45,7 +45,8 @@ struct ClusterChoice: Hashable, Sendable {
         var properties = ClientProperties()
         if let commandConfig {
             let file = try ClientPropertiesFile(path: commandConfig)
-            (properties, notes) = (try file.properties(), file.warnings)
+            properties = try file.properties()
+            notes = file.warnings
         } else if let name = profile ?? implied {
             properties = try store.read(name)
         }

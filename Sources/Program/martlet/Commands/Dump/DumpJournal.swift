@@ -66,13 +66,21 @@ struct DumpJournal: AsyncParsableCommand {
         switch line.item {
         case .flush(let sequence, let bytes, let records, let oldest):
             result.kind = "flush"
-            (result.sequence, result.bytes, result.records, result.oldestSegment) = (sequence, bytes, records, oldest)
+            result.sequence = sequence
+            result.bytes = bytes
+            result.records = records
+            result.oldestSegment = oldest
         case .hardState(let group, let state):
             result.kind = "hardState"
-            (result.group, result.term, result.vote) = (group.rawValue, state.term.rawValue, state.vote?.description)
+            result.group = group.rawValue
+            result.term = state.term.rawValue
+            result.vote = state.vote?.description
         case .entries(let group, let first, let last, let bytes):
             result.kind = "entries"
-            (result.group, result.first, result.last, result.bytes) = (group.rawValue, "\(first)", "\(last)", Int64(bytes))
+            result.group = group.rawValue
+            result.first = "\(first)"
+            result.last = "\(last)"
+            result.bytes = Int64(bytes)
         case .released(let group, let position): (result.kind, result.group, result.last) = ("released", group.rawValue, "\(position)")
         case .restarted(let group, let position): (result.kind, result.group, result.last) = ("restarted", group.rawValue, "\(position)")
         case .removed(let group): (result.kind, result.group) = ("removed", group.rawValue)

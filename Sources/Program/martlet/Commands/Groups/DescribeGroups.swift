@@ -57,12 +57,21 @@ struct DescribeGroups: AsyncParsableCommand {
         var awaited: PartitionsByTopic?
 
         init(_ described: GroupDescription.Member) {
-            (member, instance, client, host) = (described.id, described.instanceID, described.clientID, described.host)
-            (topics, assigned) = (described.topics, described.assigned.map(PartitionsByTopic.init))
+            member = described.id
+            instance = described.instanceID
+            client = described.clientID
+            host = described.host
+            topics = described.topics
+            assigned = described.assigned.map(PartitionsByTopic.init)
             guard let wanted = described.target else { return }
-            (type, epoch, away) = (described.type, described.epoch, described.isAway)
-            (rack, expression, target) = (described.rack, described.expression, PartitionsByTopic(wanted))
-            (revoking, awaited) = (PartitionsByTopic(described.revoking), PartitionsByTopic(described.awaited))
+            type = described.type
+            epoch = described.epoch
+            away = described.isAway
+            rack = described.rack
+            expression = described.expression
+            target = PartitionsByTopic(wanted)
+            revoking = PartitionsByTopic(described.revoking)
+            awaited = PartitionsByTopic(described.awaited)
         }
     }
 

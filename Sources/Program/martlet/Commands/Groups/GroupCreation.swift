@@ -19,7 +19,8 @@ struct GroupCreation {
     init?(of description: GroupDescription, create: Bool?, _ client: KafkaClient) async throws(KafkaClientError) {
         if description.exists { return nil }
         if create == false { throw await GroupMessages.notFound(description.id, client) }
-        (group, isIntended) = (description.id, create == true)
+        group = description.id
+        isIntended = create == true
         guard !isIntended else { return }
         do throws(KafkaClientError) {
             suggestion = try await GroupMessages.suggestion(for: group, client)

@@ -47,7 +47,8 @@ struct ListUnfinished: AsyncParsableCommand {
 
     /// A response may have fewer rows than were requested.
     private func completed(_ first: QueuePartition, _ admin: ShareGroupAdmin) async throws -> QueuePartition {
-        var (partition, rows) = (first, first.unfinished ?? [])
+        var partition = first
+        var rows = first.unfinished ?? []
         while rows.count <= max, let last = rows.last {
             let next = try await admin.partitions([first.place], unfinishedMax: Int32(max + 1 - rows.count), from: last.lastOffset + 1)
                 .first

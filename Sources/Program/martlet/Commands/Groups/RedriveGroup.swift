@@ -49,9 +49,17 @@ struct RedriveGroup: AsyncParsableCommand {
 
     func run() async throws {
         var options = DeadLetterRedrive.Options()
-        (options.deadLetterTopic, options.bounds, options.copyTopic) = (deadLetterTopic, try bounds(), copyExpiredTo)
-        (options.topics, options.offsets, options.key, options.text) = (topics, Set(offsets), key.first, contains.first)
-        (options.max, options.rate, options.isForced, options.executes) = (max, rate, force, execute)
+        options.deadLetterTopic = deadLetterTopic
+        options.bounds = try bounds()
+        options.copyTopic = copyExpiredTo
+        options.topics = topics
+        options.offsets = Set(offsets)
+        options.key = key.first
+        options.text = contains.first
+        options.max = max
+        options.rate = rate
+        options.isForced = force
+        options.executes = execute
         try await cluster.withClient { client in
             let redrive = DeadLetterRedrive(of: group, options, client)
             do {

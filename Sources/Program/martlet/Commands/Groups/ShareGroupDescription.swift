@@ -15,8 +15,11 @@ struct ShareGroupDescription: Encodable {
     private let ageMs: Int64?
 
     init(_ described: GroupDescription, withMembers: Bool, withOffsets: Bool, _ client: KafkaClient) async throws {
-        (group, state, type) = (described.id, described.state, described.type)
-        (generation, coordinator) = (described.generation, described.coordinator)
+        group = described.id
+        state = described.state
+        type = described.type
+        generation = described.generation
+        coordinator = described.coordinator
         members = withMembers ? described.members.map(DescribeGroups.Member.init) : nil
         partitions = withOffsets ? try await ShareGroupAdmin(client, group: described.id).partitions() : nil
         (lag, ageMs) = (partitions?.lag, partitions?.ageMs)

@@ -109,9 +109,13 @@ struct MirrorLinkOptions: ParsableArguments {
     func changes(local: [BrokerAddress]) throws -> LinkUpdate {
         func list(_ patterns: [String]) -> [String]? { patterns.isEmpty ? nil : NamePatterns.split(patterns).filter { !$0.isEmpty } }
         var changes = LinkUpdate()
-        (changes.topics, changes.excludedTopics) = (list(topics), list(excludeTopics))
-        (changes.groups, changes.excludedGroups) = (list(groups), list(excludeGroups))
-        (changes.copiesAcls, changes.copiesQuotas, changes.forwardsWrites) = (acls, quotas, readOnly.map { !$0 })
+        changes.topics = list(topics)
+        changes.excludedTopics = list(excludeTopics)
+        changes.groups = list(groups)
+        changes.excludedGroups = list(excludeGroups)
+        changes.copiesAcls = acls
+        changes.copiesQuotas = quotas
+        changes.forwardsWrites = readOnly.map { !$0 }
         if let rate {
             guard let bytes = rate == "0" ? 0 : ByteSize(rate)?.bytes else {
                 throw ValidationError("--rate \(rate): expected bytes a second, such as 50MiB, or 0 for no limit")
@@ -130,7 +134,8 @@ struct MirrorLinkOptions: ParsableArguments {
             throw ValidationError(
                 "\(commandConfig) is for the cluster that copies, but here --command-config describes the source: use --local-config")
         }
-        (changes.bootstrap, changes.security) = (source.addresses, source.security)
+        changes.bootstrap = source.addresses
+        changes.security = source.security
         return changes
     }
 }
@@ -152,7 +157,8 @@ struct LinkAccess {
             Console.note("the link stops when this token expires: with a token endpoint and client credentials, it renews tokens itself")
         }
         addresses = (given ?? inFile)?.addresses.map { SourceAddress(host: $0.host, port: $0.port) }
-        (addressesInFile, security) = (inFile?.addresses ?? [], settings.security)
+        addressesInFile = inFile?.addresses ?? []
+        security = settings.security
     }
 }
 
@@ -162,7 +168,9 @@ enum NamePatterns {
     static func split(_ arguments: [String]) -> [String] {
         var patterns: [String] = []
         for argument in arguments {
-            var (pattern, depth, isEscaped) = ("", 0, false)
+            var pattern = ""
+            var depth = 0
+            var isEscaped = false
             for character in argument {
                 if character == " ", pattern.isEmpty { continue }
                 if character == ",", depth == 0, !isEscaped {

@@ -33,7 +33,9 @@ struct PromoteMirror: AsyncParsableCommand {
 
     func run() async throws {
         var options = PromotionOptions()
-        (options.isDryRun, options.isForced, options.ignoresClients) = (!execute, force, ignoreClients)
+        options.isDryRun = !execute
+        options.isForced = force
+        options.ignoresClients = ignoreClients
         try await output.run(.promote(link: link, topics: NamePatterns.split(topics), options: options), on: cluster, isDryRun: !execute)
     }
 }

@@ -100,9 +100,9 @@ struct ListProfiles: ParsableCommand {
             var line = Line(profile: name, current: name == current, file: try store.path(of: name))
             do {
                 let properties = try store.read(name)
-                (line.bootstrap, line.securityProtocol, line.user) = (
-                    properties[.bootstrap], properties.securityProtocol, properties[.user]
-                )
+                line.bootstrap = properties[.bootstrap]
+                line.securityProtocol = properties.securityProtocol
+                line.user = properties[.user]
             } catch {
                 line.error = ErrorText.message(for: error)
             }

@@ -127,7 +127,8 @@ struct Consume: AsyncParsableCommand {
 
     private func checkArguments() throws {
         if let max = max ?? count, max < 1 { throw ValidationError("--max \(max): expected 1 or more") }
-        let (window, choice) = (try window(), try choice())
+        let window = try window()
+        let choice = try choice()
         _ = try layout()
         try checkShareGroup(window, choice)
         if follow, window.until != nil || stopsAtEnd { throw ValidationError("--follow excludes --until and -e") }
@@ -164,15 +165,19 @@ struct Consume: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (window, choice) = (try window(), try choice())
+        let window = try window()
+        let choice = try choice()
         let layout = try layout()
         let printer = RecordPrinter(layout, max: max ?? count, decoding: try RecordDecoding(decoding, for: layout))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
         try await cluster.withClient(failingOver: true) { client in
             var options = ConsumerOptions()
-            (options.readsCommitted, options.retryTimeout) = (isolation == .committed || readCommitted, client.options.retryTimeout)
-            (options.recordsMax, options.fetchBytesMax, options.partitionBytesMax) = (.max, 8 << 20, 8 << 20)
+            options.readsCommitted = isolation == .committed || readCommitted
+            options.retryTimeout = client.options.retryTimeout
+            options.recordsMax = .max
+            options.fetchBytesMax = 8 << 20
+            options.partitionBytesMax = 8 << 20
             // As much as a node accepts by default.
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true

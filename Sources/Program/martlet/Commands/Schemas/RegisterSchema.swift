@@ -40,9 +40,11 @@ struct SchemaFileOptions: ParsableArguments {
     private static func reference(_ text: String) throws -> JSONValue {
         let parts = text.split(separator: "=", maxSplits: 1)
         guard parts.count == 2 else { throw ValidationError("--reference \(text): expected NAME=SUBJECT or NAME=SUBJECT:VERSION") }
-        var (subject, version) = (parts[1], -1)
+        var subject = parts[1]
+        var version = -1
         if let colon = subject.lastIndex(of: ":"), let number = Int(subject[colon...].dropFirst()) {
-            (subject, version) = (subject[..<colon], number)
+            subject = subject[..<colon]
+            version = number
         }
         return JSONValue(members: [
             "name": .string(String(parts[0])), "subject": .string(String(subject)), "version": .literal(String(version)),

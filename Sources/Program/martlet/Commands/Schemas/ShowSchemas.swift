@@ -143,7 +143,8 @@ struct DiffSchemas: AsyncParsableCommand {
         while !rest.isEmpty {
             let same = rest.prefix { $0.old == $0.new }.map { " " + ($0.new ?? "") }
             let changed = rest.dropFirst(same.count).prefix { $0.old != $0.new }
-            let (head, tail) = (rest.startIndex == 0 ? 0 : Self.contextLines, changed.isEmpty ? 0 : Self.contextLines)
+            let head = rest.startIndex == 0 ? 0 : Self.contextLines
+            let tail = changed.isEmpty ? 0 : Self.contextLines
             var lines = same
             if same.count > head + tail + 1 {
                 lines.replaceSubrange(head..<same.count - tail, with: ["@@ \(same.count - head - tail) unchanged lines"])

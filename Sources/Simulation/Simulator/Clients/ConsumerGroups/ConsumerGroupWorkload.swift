@@ -106,7 +106,8 @@ final class ConsumerGroupWorkload: SimulatedClient {
 
     /// Creates the topic. If it exists, deletes it or adds a partition, or leaves it alone if `deletes` is nil.
     private func change(_ name: String, deletes: Bool?, _ world: SimulatedWorld) {
-        let (id, replicas) = (KafkaUUID.random(using: &random), world.nodes.map(\.configuration.id))
+        let id = KafkaUUID.random(using: &random)
+        let replicas = world.nodes.map(\.configuration.id)
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
             gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                 guard let controller = core.controller, controller.isLeading else { return }
@@ -135,7 +136,8 @@ final class ConsumerGroupWorkload: SimulatedClient {
         try awaitConvergence(world)
 
         // Nothing else changes now, so only the new topic itself can cause its assignment.
-        let (name, end) = ("\(Self.prefix)3", world.queue.now + Self.convergenceMax)
+        let name = "\(Self.prefix)3"
+        let end = world.queue.now + Self.convergenceMax
         while world.committed(.metadata).metadata.topics[name] == nil {
             guard world.queue.now < end else { throw SimulationFailure(.liveness, "the topic \(name) cannot be created") }
             change(name, deletes: nil, world)

@@ -115,7 +115,9 @@ final class ConsumerProcess: SimulatedClient {
         let isClassic = mix.wantsClassic(at: world.queue.now) ?? random.chance(0.5)
         let started: any SimulatedGroupProtocol =
             isClassic ? SimulatedClassicConsumer(self, view) : SimulatedHeartbeatConsumer(self, view)
-        (member, history.views[index], isRequesting) = (started, view, false)
+        member = started
+        history.views[index] = view
+        isRequesting = false
         return started
     }
 
@@ -170,13 +172,15 @@ final class ConsumerProcess: SimulatedClient {
         _ partition: ConsumedPartition, epoch: Int32, isStale: Bool, _ member: any SimulatedGroupProtocol, _ link: ClientLink,
         _ world: SimulatedWorld
     ) {
-        let (offsets, view) = (history.offsets, member.view)
+        let offsets = history.offsets
+        let view = member.view
         guard let place = offsets.places.firstIndex(where: { $0.consumed == partition }) else { return }
         isRequesting = true
         let commit = offsets.beginCommit([place], generation: epoch, member: view.memberID, at: world.queue.now)
         var request = offsets.request(commit)
         request.groupInstanceId = instance
-        let (admittedAt, displacedBy) = (view.admittedAt, view.displacedBy)
+        let admittedAt = view.admittedAt
+        let displacedBy = view.displacedBy
         link.ask(request, member.isClassic ? 7...9 : 9...9, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard let response else { return finishRequest(of: view, .requestTimedOut) }
             let code = response.topics.first?.partitions.first?.errorCode ?? .unknownServerError

@@ -54,7 +54,8 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
     func step(_ link: ClientLink?, _ world: SimulatedWorld) {
         if case .revoking(let until) = state, world.queue.now >= until {
             if !isCooperative { view.assigned = [] }
-            (view.owned, state) = (view.assigned, .joining)
+            view.owned = view.assigned
+            state = .joining
         }
         guard let link, !isRequesting else { return }
         switch state {
@@ -92,9 +93,13 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
 
     private func join(_ link: ClientLink, _ world: SimulatedWorld) {
         var request = JoinGroupRequest()
-        (request.groupId, request.memberId, request.groupInstanceId) = (process.history.name, view.memberID, view.instance)
+        request.groupId = process.history.name
+        request.memberId = view.memberID
+        request.groupInstanceId = view.instance
         let timeout = Int32(ConsumerView.timeout.milliseconds)
-        (request.sessionTimeoutMs, request.rebalanceTimeoutMs, request.protocolType) = (timeout, timeout, "consumer")
+        request.sessionTimeoutMs = timeout
+        request.rebalanceTimeoutMs = timeout
+        request.protocolType = "consumer"
         let metadata = isCooperative ? layout.subscription(owned: view.owned, generation: view.epoch) : layout.places.subscription
         request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, metadata) }]
         joinSentAt = world.queue.now
@@ -141,8 +146,12 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
 
     private func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
         var request = SyncGroupRequest()
-        (request.groupId, request.generationId, request.memberId) = (process.history.name, view.epoch, view.memberID)
-        (request.groupInstanceId, request.protocolType, request.protocolName) = (view.instance, "consumer", Self.protocolName)
+        request.groupId = process.history.name
+        request.generationId = view.epoch
+        request.memberId = view.memberID
+        request.groupInstanceId = view.instance
+        request.protocolType = "consumer"
+        request.protocolName = Self.protocolName
         request.assignments = assignments
         ask(request, 3...5, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
             try member.synced(response, world)
@@ -163,8 +172,10 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         let sentAt = world.queue.now
         nextBeat = sentAt + Self.beatPause
         var request = HeartbeatRequest()
-        (request.groupId, request.generationId) = (process.history.name, view.epoch)
-        (request.memberId, request.groupInstanceId) = (view.memberID, view.instance)
+        request.groupId = process.history.name
+        request.generationId = view.epoch
+        request.memberId = view.memberID
+        request.groupInstanceId = view.instance
         ask(request, 3...4, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
             guard response.errorCode == .none else { return try member.handle(response.errorCode, in: "Heartbeat", world) }
             try member.process.history.accepted(member.view, epoch: member.view.epoch, sentAt: sentAt, world)
@@ -180,7 +191,8 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
             try process.history.rejected(view, code, in: request, world)
             view.reset()
             if code == .unknownMemberId { view.memberID = "" }
-            (state, wasAssignedByServer) = (.joining, nil)
+            state = .joining
+            wasAssignedByServer = nil
         default: throw process.history.failure("a fatal error: the \(request) of \(view.name) returns \(code)")
         }
     }

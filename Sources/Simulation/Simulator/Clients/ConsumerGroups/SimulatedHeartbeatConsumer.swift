@@ -67,14 +67,18 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         let now = world.queue.now
         if let revokedAt, now >= revokedAt {
             view.owned = view.assigned
-            (self.revokedAt, sendsOwned, nextBeat) = (nil, true, now)
+            self.revokedAt = nil
+            sendsOwned = true
+            nextBeat = now
         }
         if let open {
             if !isJava, let interval, now >= open.sentAt + interval { abandon(world) }
             return
         }
         if !process.finishing, timedOut == nil, process.random.chance(0.003) {
-            (subscription, sendsSubscription, nextBeat) = (Self.drawSubscription(process), true, now)
+            subscription = Self.drawSubscription(process)
+            sendsSubscription = true
+            nextBeat = now
         }
         guard let link, now >= nextBeat else { return }
         link.introduce(as: isJava ? "apache-kafka-java" : "librdkafka", version: isJava ? "4.3.0" : "2.16.0", world)
@@ -108,7 +112,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
 
     private func shortRequest() -> ConsumerGroupHeartbeatRequest {
         .with {
-            ($0.groupId, $0.memberId, $0.memberEpoch) = (process.history.name, view.memberID, view.epoch)
+            $0.groupId = process.history.name
+            $0.memberId = view.memberID
+            $0.memberEpoch = view.epoch
             if isJava { $0.instanceId = view.instance }
         }
     }
@@ -116,7 +122,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
     private func nextRequest() -> ConsumerGroupHeartbeatRequest {
         var request = shortRequest()
         if sendsAll {
-            (request.instanceId, request.serverAssignor) = (view.instance, process.history.assignor)
+            request.instanceId = view.instance
+            request.serverAssignor = process.history.assignor
             request.rebalanceTimeoutMs = Int32(ConsumerView.timeout.milliseconds)
         }
         if sendsAll || sendsSubscription {
@@ -128,7 +135,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
                 .with { ($0.topicId, $0.partitions) = (topic, view.owned.filter { $0.topic == topic }.map(\.index).sorted()) }
             }
         }
-        (sendsAll, sendsOwned) = (false, false)
+        sendsAll = false
+        sendsOwned = false
         return request
     }
 
@@ -191,7 +199,10 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         case .unknownMemberId where view.admittedAt != nil, .fencedMemberEpoch where view.admittedAt != nil:
             try process.history.rejected(view, response.errorCode, in: "ConsumerGroupHeartbeat", world)
             view.reset()
-            (revokedAt, revoked, owesAcknowledgement, hasLostAssignment) = (nil, nil, false, false)
+            revokedAt = nil
+            revoked = nil
+            owesAcknowledgement = false
+            hasLostAssignment = false
             (sendsAll, nextBeat, lastCoordinator) = (true, world.queue.now, nil)
         // The consumer dies, and its supervisor starts it again.
         case .unreleasedInstanceId where process.mayHavePredecessor: process.exit(world)
@@ -201,7 +212,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
 
     private func accept(_ response: ConsumerGroupHeartbeatResponse, to open: OpenRequest, _ world: SimulatedWorld) throws(SimulationFailure)
     {
-        let (now, before, epochBefore) = (world.queue.now, view.assigned, view.epoch)
+        let now = world.queue.now
+        let before = view.assigned
+        let epochBefore = view.epoch
         guard response.memberEpoch > 0, response.heartbeatIntervalMs > 0 else {
             throw process.history.failure("\(view.name) gets epoch \(response.memberEpoch) and interval \(response.heartbeatIntervalMs)")
         }
@@ -218,7 +231,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
             owesAcknowledgement = !assigned.isSuperset(of: owned)
         }
         if let taken = before.subtracting(assigned).min() {
-            (revoked, owesAcknowledgement) = ((taken, epochBefore, view.epoch), true)
+            revoked = (taken, epochBefore, view.epoch)
+            owesAcknowledgement = true
         }
         if !owesAcknowledgement { view.confirm(requestSentAt: open.sentAt) }
         try process.history.assign(assigned, to: view, sentAt: open.sentAt, world)

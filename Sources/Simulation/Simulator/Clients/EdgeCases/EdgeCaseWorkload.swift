@@ -72,7 +72,8 @@ final class EdgeCaseWorkload: SimulatedClient {
     }
 
     private func createTopics(_ world: SimulatedWorld) {
-        let (topics, replicas) = ([keyed, odd], world.nodes.map(\.configuration.id))
+        let topics = [keyed, odd]
+        let replicas = world.nodes.map(\.configuration.id)
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
             gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                 guard let controller = core.controller, controller.isLeading else { return }
@@ -88,7 +89,8 @@ final class EdgeCaseWorkload: SimulatedClient {
 
     private func start(_ keyed: TopicRecord, _ odd: TopicRecord, _ world: SimulatedWorld) {
         hasStarted = true
-        let (cases, nodes) = (world.profile.edgeCases, world.nodes.count)
+        let cases = world.profile.edgeCases
+        let nodes = world.nodes.count
         if cases.contains(.transactions) {
             let state = KeyedState(group: keyed.partitions[0].group)
             self.state = state

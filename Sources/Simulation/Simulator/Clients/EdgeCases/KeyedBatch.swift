@@ -21,8 +21,10 @@ struct KeyedBatch {
 
     var encoded: AppendBatch {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch) = (producer.id, producer.epoch)
-        (options.baseSequence, options.isTransactional) = (sequence, transaction != nil)
+        options.producerID = producer.id
+        options.producerEpoch = producer.epoch
+        options.baseSequence = sequence
+        options.isTransactional = transaction != nil
         var builder = RecordBatchBuilder(options)
         do throws(RecordsError) {
             for change in changes {
@@ -32,7 +34,8 @@ struct KeyedBatch {
             var batch = AppendBatch(
                 bytes: try builder.finish(), recordCount: Int32(changes.count), maxTimestamp: timestamp, producerID: producer.id,
                 producerEpoch: producer.epoch, baseSequence: sequence)
-            (batch.isTransactional, batch.transaction) = (transaction != nil, transaction)
+            batch.isTransactional = transaction != nil
+            batch.transaction = transaction
             return batch
         } catch {
             violated("a small batch can be built: \(error)")

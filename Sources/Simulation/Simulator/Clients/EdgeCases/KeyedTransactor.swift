@@ -162,7 +162,8 @@ final class KeyedTransactor: SimulatedClient {
         guard unwritten.isEmpty else { return step = .write }
         guard deposed == nil, !finishing else { return step = .end(commits: true) }
         if random.chance(producer?.epoch == .max - 1 ? 0.15 : 0.04) {
-            (step, freezesNext) = (.abandon, true)
+            step = .abandon
+            freezesNext = true
             // Late enough that a restarted timeout would show.
             notBefore += Int64.random(in: 0...1_500_000_000, using: &random)
         } else if random.chance(0.2) {

@@ -58,7 +58,9 @@ final class OddInputProducer: SimulatedClient {
     }
 
     private func beginRound(at now: Int64) {
-        let (epoch, number, sequence) = (2 * round, UInt64(round) + 1, Int32(round))
+        let epoch = 2 * round
+        let number = UInt64(round) + 1
+        let sequence = Int32(round)
         let newcomers = Self.firstID + 2 + Int64(round) * Self.newcomersPerRound
         round += 1
         func batch(of id: Int64, epoch: Int16 = 0, sequence: Int32 = 0, at timestamp: Int64, in transaction: UInt64? = nil) -> KeyedBatch {

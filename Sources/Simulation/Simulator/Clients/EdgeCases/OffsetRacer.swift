@@ -73,7 +73,9 @@ final class OffsetRacer: SimulatedClient {
         rounds += 1
         let first = Int.random(in: 0...1, using: &random)
         let commits = [random.chance(0.8), random.chance(0.8)]
-        (expected, candidates, isOrderUnknown) = (current, [], false)
+        expected = current
+        candidates = []
+        isOrderUnknown = false
         for id in [first, 1 - first] + (random.chance(0.3) ? [first] : []) {
             nextOffset += 1
             steps.append(.write(id, offset: nextOffset))
@@ -105,7 +107,8 @@ final class OffsetRacer: SimulatedClient {
             case _ where reported.isOfCoordinator: links.forgetCoordinator()
             // A clock that was set has made the transaction time out, or a late InitProducerId has fenced it.
             case .producerFenced, .invalidProducerEpoch, .invalidTxnState, .transactionAbortable, .invalidProducerIdMapping:
-                (steps, isOrderUnknown) = ([.initialize(0), .initialize(1), .fetch], true)
+                steps = [.initialize(0), .initialize(1), .fetch]
+                isOrderUnknown = true
                 candidates.append(current)
             default: throw SimulationFailure(.safety, "client \(index) is told \(reported) when it asks for \(Message.apiKey)")
             }
@@ -115,7 +118,10 @@ final class OffsetRacer: SimulatedClient {
 
     private func initialize(_ id: Int, _ world: SimulatedWorld) {
         let request = InitProducerIdRequest.with {
-            ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (coordinators[id].group, 60_000, -1, -1)
+            $0.transactionalId = coordinators[id].group
+            $0.transactionTimeoutMs = 60_000
+            $0.producerId = -1
+            $0.producerEpoch = -1
         }
         ask(request, 5, of: coordinators[id], world) {
             $0.errorCode
@@ -126,8 +132,10 @@ final class OffsetRacer: SimulatedClient {
 
     private func write(_ offset: Int64, by id: Int, _ world: SimulatedWorld) {
         let request = TxnOffsetCommitRequest.with {
-            ($0.transactionalId, $0.groupId) = (coordinators[id].group, group.group)
-            ($0.producerId, $0.producerEpoch) = (producers[id].id, producers[id].epoch)
+            $0.transactionalId = coordinators[id].group
+            $0.groupId = group.group
+            $0.producerId = producers[id].id
+            $0.producerEpoch = producers[id].epoch
             $0.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.committedOffset = offset }]) }]
         }
         ask(request, 5, of: group, world) {
@@ -138,8 +146,10 @@ final class OffsetRacer: SimulatedClient {
 
     private func end(_ id: Int, commits: Bool, _ world: SimulatedWorld) {
         let request = EndTxnRequest.with {
-            ($0.transactionalId, $0.committed) = (coordinators[id].group, commits)
-            ($0.producerId, $0.producerEpoch) = (producers[id].id, producers[id].epoch)
+            $0.transactionalId = coordinators[id].group
+            $0.committed = commits
+            $0.producerId = producers[id].id
+            $0.producerEpoch = producers[id].epoch
         }
         ask(request, 5, of: coordinators[id], world) {
             $0.errorCode

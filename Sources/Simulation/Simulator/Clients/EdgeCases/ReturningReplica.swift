@@ -66,7 +66,8 @@ final class ReturningReplica: SimulatedClient {
     }
 
     private func advance(isOff: Bool, _ world: SimulatedWorld) {
-        let (node, now) = (world.nodes[victim], world.queue.now)
+        let node = world.nodes[victim]
+        let now = world.queue.now
         func enter(_ next: Stage, for time: ClosedRange<Int64>) { (stage, due) = (next, now + Int64.random(in: time, using: &random)) }
         func restart() {
             node.staysDown = false

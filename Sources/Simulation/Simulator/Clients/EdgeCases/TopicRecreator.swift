@@ -58,7 +58,10 @@ final class TopicRecreator: SimulatedClient {
             (topicID, round, next) = (id, round + 1, .fetch(expected: -1))
             return
         }
-        let (name, old, new, replicas) = (Self.topic, topicID, KafkaUUID.random(using: &random), world.nodes.map(\.configuration.id))
+        let name = Self.topic
+        let old = topicID
+        let new = KafkaUUID.random(using: &random)
+        let replicas = world.nodes.map(\.configuration.id)
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
             gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                 guard let controller = core.controller, controller.isLeading else { return }
@@ -87,7 +90,8 @@ final class TopicRecreator: SimulatedClient {
     private func fetch(expecting expected: Int64, _ world: SimulatedWorld) {
         guard let topicID, let link = links.toCoordinator(world) else { return }
         var group = OffsetFetchRequest.OffsetFetchRequestGroup()
-        (group.groupId, group.topics) = (links.group, [.with { ($0.topicId, $0.partitionIndexes) = (topicID, [0]) }])
+        group.groupId = links.group
+        group.topics = [.with { ($0.topicId, $0.partitionIndexes) = (topicID, [0]) }]
         isRequesting = true
         link.ask(OffsetFetchRequest.with { $0.groups = [group] }, 10...10, world) {
             [unowned self] (response, world) throws(SimulationFailure) in

@@ -13,8 +13,10 @@ extension AppendBatch {
         _ records: [String], by producer: ProducerIdentity, sequence: Int32, in transaction: UInt64, at now: Int64
     ) -> AppendBatch {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch) = (producer.id, producer.epoch)
-        (options.baseSequence, options.isTransactional) = (sequence, true)
+        options.producerID = producer.id
+        options.producerEpoch = producer.epoch
+        options.baseSequence = sequence
+        options.isTransactional = true
         var builder = RecordBatchBuilder(options)
         let timestamp = SimulatedClock.epoch + now / 1_000_000
         do throws(RecordsError) {
@@ -22,7 +24,8 @@ extension AppendBatch {
             var batch = AppendBatch(
                 bytes: try builder.finish(), recordCount: Int32(records.count), maxTimestamp: timestamp, producerID: producer.id,
                 producerEpoch: producer.epoch, baseSequence: sequence)
-            (batch.isTransactional, batch.transaction) = (true, transaction)
+            batch.isTransactional = true
+            batch.transaction = transaction
             return batch
         } catch {
             violated("a small batch can be built: \(error)")

@@ -71,7 +71,8 @@ enum TransactionCall: Sendable {
             case .end(let name, let producer, let commits, let raisesEpoch):
                 transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: answered, &decision)
             case .describe(let name):
-                let (term, time) = (shard.replica.term, decision.wallTime)
+                let term = shard.replica.term
+                let time = decision.wallTime
                 transactions.describe(
                     name, reply: { done($0.map { .described(ObservedTransaction(transaction: $0, term: term, time: time)) }) }, &decision
                 )

@@ -23,7 +23,9 @@ final class LateReader: SimulatedClient {
     static func isNeeded(_ profile: Profile) -> Bool { profile.limits.recordLog.abortedPerSegment < RecordLogLimits().abortedPerSegment }
 
     init(index: Int, group: RaftGroupID, random: SeededRandom) {
-        (self.index, self.group, self.random) = (index, group, random)
+        self.index = index
+        self.group = group
+        self.random = random
         link = LeaderLink(client: index, group: group)
     }
 

@@ -31,7 +31,9 @@ final class GroupAdmin: SimulatedClient {
 
     /// Adds the admins of the profile, each with an ``OffsetHistorian`` if the profile has them.
     static func add(to world: SimulatedWorld) {
-        let (places, nodes, traffic) = (world.places, world.profile.nodes, world.profile.traffic.groups)
+        let places = world.places
+        let nodes = world.profile.nodes
+        let traffic = world.profile.traffic.groups
         for _ in 0..<traffic.admins {
             world.add { GroupAdmin(index: $0, place: places[0], operationsMax: traffic.operationsMax, nodes: nodes, random: $1) }
             if traffic.checksHistory { world.add { OffsetHistorian(index: $0, world: world, random: $1) } }
@@ -105,9 +107,11 @@ final class GroupAdmin: SimulatedClient {
         let offset = nextOffset
         nextOffset += 1
         var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
-        (partition.partitionIndex, partition.committedOffset) = (place.partition, offset)
+        partition.partitionIndex = place.partition
+        partition.committedOffset = offset
         var request = OffsetCommitRequest()
-        (request.groupId, request.retentionTimeMs) = (links.group, retention ?? -1)
+        request.groupId = links.group
+        request.retentionTimeMs = retention ?? -1
         request.topics = [.with { ($0.name, $0.partitions) = (place.topic, [partition]) }]
         ask(request, retention == nil ? 0...9 : 2...4, link, world) {
             $0.topics.first?.partitions.first?.errorCode

@@ -78,7 +78,8 @@ final class GroupLinks {
         else { return }
         isRequesting = true
         requestedAt = world.queue.now
-        let (group, number) = (group, groupNumber)
+        let group = group
+        let number = groupNumber
         let isBatch = random.chance(0.5)
         let request = FindCoordinatorRequest.with {
             $0.keyType = kind.rawValue

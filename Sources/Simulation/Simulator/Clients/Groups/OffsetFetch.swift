@@ -77,11 +77,14 @@ extension GroupHistory {
     /// The OffsetCommit request for a commit. It identifies topics by name.
     func request(_ commit: Commit) -> OffsetCommitRequest {
         var request = OffsetCommitRequest()
-        (request.groupId, request.generationIdOrMemberEpoch, request.memberId) = (name, commit.generation, commit.member)
+        request.groupId = name
+        request.generationIdOrMemberEpoch = commit.generation
+        request.memberId = commit.member
         request.topics = commit.partitions.map { number in
             let place = places[number]
             var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
-            (partition.partitionIndex, partition.committedOffset) = (place.partition, commit.value)
+            partition.partitionIndex = place.partition
+            partition.committedOffset = commit.value
             return .with { ($0.name, $0.partitions) = (place.topic, [partition]) }
         }
         return request

@@ -35,7 +35,9 @@ final class OffsetHistorian: SimulatedClient {
 
     /// Small limits, so that samples are taken and entries are dropped within seconds.
     static func adjust(_ limits: inout GroupLimits) {
-        (limits.historyInterval, limits.historySamplesMax, limits.historyEventsMax) = (.milliseconds(300), 3, 6)
+        limits.historyInterval = .milliseconds(300)
+        limits.historySamplesMax = 3
+        limits.historyEventsMax = 6
     }
 
     init(index: Int, world: SimulatedWorld, random: SeededRandom) {
@@ -77,7 +79,8 @@ final class OffsetHistorian: SimulatedClient {
     private func abandon() {
         names += 1
         links.group = "history-\(index)-\(names)"
-        (events, isAnchored) = ([], false)
+        events = []
+        isAnchored = false
     }
 
     // MARK: - Changes
@@ -101,7 +104,8 @@ final class OffsetHistorian: SimulatedClient {
         // Any offset but the current one, since a commit that changes nothing is no event.
         let new = (offset + Int64.random(in: 1..<1000, using: &random)) % 1000
         var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
-        (partition.partitionIndex, partition.committedOffset) = (place.partition, new)
+        partition.partitionIndex = place.partition
+        partition.committedOffset = new
         var request = OffsetCommitRequest()
         request.groupId = links.group
         request.topics = [.with { ($0.name, $0.partitions) = (place.topic, [partition]) }]
@@ -127,7 +131,8 @@ final class OffsetHistorian: SimulatedClient {
 
     private func read(_ link: ClientLink, _ world: SimulatedWorld) {
         var group = OffsetFetchRequest.OffsetFetchRequestGroup()
-        (group.groupId, group.includeHistory) = (links.group, true)
+        group.groupId = links.group
+        group.includeHistory = true
         isRequesting = true
         link.ask(OffsetFetchRequest.with { $0.groups = [group] }, 8...10, world) {
             [unowned self] (response, world) throws(SimulationFailure) in

@@ -80,15 +80,22 @@ final class OffsetKeeper: SimulatedClient {
     private func abandon() {
         names += 1
         links.group = "kept-\(index)-\(names)"
-        (state, memberID, generation, committed, isMissed) = (.joining, "", -1, nil, false)
+        state = .joining
+        memberID = ""
+        generation = -1
+        committed = nil
+        isMissed = false
     }
 
     // MARK: - Membership
 
     private func join(_ link: ClientLink, _ world: SimulatedWorld) {
         var request = JoinGroupRequest()
-        (request.groupId, request.memberId) = (links.group, memberID)
-        (request.sessionTimeoutMs, request.rebalanceTimeoutMs, request.protocolType) = (3000, 3000, "consumer")
+        request.groupId = links.group
+        request.memberId = memberID
+        request.sessionTimeoutMs = 3000
+        request.rebalanceTimeoutMs = 3000
+        request.protocolType = "consumer"
         request.protocols = [.with { ($0.name, $0.metadata) = ("range", [place].subscription) }]
         ask(request, 4...9, link, world) {
             $0.errorCode
@@ -103,8 +110,11 @@ final class OffsetKeeper: SimulatedClient {
 
     private func sync(_ link: ClientLink, _ world: SimulatedWorld) {
         var request = SyncGroupRequest()
-        (request.groupId, request.generationId, request.memberId) = (links.group, generation, memberID)
-        (request.protocolType, request.protocolName) = ("consumer", "range")
+        request.groupId = links.group
+        request.generationId = generation
+        request.memberId = memberID
+        request.protocolType = "consumer"
+        request.protocolName = "range"
         let assignment = GroupAssignment(generation: generation, partitions: [place.partition]).bytes
         request.assignments = [.with { ($0.memberId, $0.assignment) = (memberID, assignment) }]
         ask(request, 1...5, link, world) {
@@ -131,9 +141,12 @@ final class OffsetKeeper: SimulatedClient {
         let offset = (committed?.offset ?? 0) + 1
         committed = nil
         var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
-        (partition.partitionIndex, partition.committedOffset) = (place.partition, offset)
+        partition.partitionIndex = place.partition
+        partition.committedOffset = offset
         var request = OffsetCommitRequest()
-        (request.groupId, request.generationIdOrMemberEpoch, request.memberId) = (links.group, generation, memberID)
+        request.groupId = links.group
+        request.generationIdOrMemberEpoch = generation
+        request.memberId = memberID
         request.retentionTimeMs = Int64.random(in: 0...300, using: &random)
         request.topics = [.with { ($0.name, $0.partitions) = (place.topic, [partition]) }]
         ask(request, 2...4, link, world) {

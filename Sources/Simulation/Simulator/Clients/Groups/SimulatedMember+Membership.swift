@@ -11,8 +11,12 @@ extension SimulatedMember {
     func join(_ link: ClientLink, _ world: SimulatedWorld) {
         isRequesting = true
         var request = JoinGroupRequest()
-        (request.groupId, request.memberId, request.groupInstanceId) = (history.name, memberID, instance)
-        (request.sessionTimeoutMs, request.rebalanceTimeoutMs, request.protocolType) = (sessionTimeout, rebalanceTimeout, "consumer")
+        request.groupId = history.name
+        request.memberId = memberID
+        request.groupInstanceId = instance
+        request.sessionTimeoutMs = sessionTimeout
+        request.rebalanceTimeoutMs = rebalanceTimeout
+        request.protocolType = "consumer"
         request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, history.places.subscription) }]
         let newest = history.newest
         let versions: ClosedRange<Int16> = instance != nil ? 5...9 : isOld ? 0...3 : 4...9
@@ -62,11 +66,16 @@ extension SimulatedMember {
     func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
         isRequesting = true
         var request = SyncGroupRequest()
-        (request.groupId, request.generationId, request.memberId) = (history.name, generation, memberID)
-        (request.groupInstanceId, request.protocolType, request.protocolName) = (instance, "consumer", Self.protocolName)
+        request.groupId = history.name
+        request.generationId = generation
+        request.memberId = memberID
+        request.groupInstanceId = instance
+        request.protocolType = "consumer"
+        request.protocolName = Self.protocolName
         request.assignments = assignments
         let newest = history.newest
-        let (asked, node) = (world.queue.now, link.peer?.node)
+        let asked = world.queue.now
+        let node = link.peer?.node
         let versions: ClosedRange<Int16> = instance != nil ? 3...5 : isOld ? 0...2 : 1...5
         link.ask(request, versions, world) { [unowned self, life, memberID, generation] (response, world) throws(SimulationFailure) in
             let isCurrent = life == self.life

@@ -136,8 +136,11 @@ final class SimulatedMember: SimulatedClient {
         // Close any connections that the previous process left open.
         links.hangUp(world)
         life.number += 1
-        (isRequesting, isBeating) = (false, false)
-        (memberID, generation, owned) = ("", -1, [])
+        isRequesting = false
+        isBeating = false
+        memberID = ""
+        generation = -1
+        owned = []
         heardBy = nil
         resumption = nil
         state = .joining
@@ -232,9 +235,13 @@ final class SimulatedMember: SimulatedClient {
 
     private func beat(_ link: ClientLink, _ world: SimulatedWorld) {
         isBeating = true
-        let (asked, node) = (world.queue.now, link.peer?.node)
+        let asked = world.queue.now
+        let node = link.peer?.node
         let request = HeartbeatRequest.with {
-            ($0.groupId, $0.generationId, $0.memberId, $0.groupInstanceId) = (history.name, generation, memberID, instance)
+            $0.groupId = history.name
+            $0.generationId = generation
+            $0.memberId = memberID
+            $0.groupInstanceId = instance
         }
         link.ask(request, instance == nil ? 0...4 : 3...4, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
             guard life == self.life else { return }

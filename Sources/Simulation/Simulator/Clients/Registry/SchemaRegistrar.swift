@@ -50,7 +50,10 @@ final class SchemaRegistrar: SimulatedClient {
     }
 
     private init(index: Int, _ history: SchemaHistory, nodes: Int, random: SeededRandom) {
-        (self.index, self.history, self.nodes, self.random) = (index, history, nodes, random)
+        self.index = index
+        self.history = history
+        self.nodes = nodes
+        self.random = random
         cluster = ClusterLinks(client: index, topics: [], nodes: nodes, random: self.random.fork())
     }
 
@@ -95,7 +98,9 @@ final class SchemaRegistrar: SimulatedClient {
         isRight: @escaping (JSONValue) throws(SimulationFailure) -> Bool
     ) {
         let request = DescribeClusterRequest.with {
-            ($0.registryMethod, $0.registryTarget, $0.registryBody) = (method, target, ByteBuffer(string: body))
+            $0.registryMethod = method
+            $0.registryTarget = target
+            $0.registryBody = ByteBuffer(string: body)
         }
         isRequesting = true
         link.ask(request, 0...2, world) { [unowned self, isOwed = owed != nil] (response, world) throws(SimulationFailure) in

@@ -34,7 +34,10 @@ final class ShareGroupOperator: SimulatedClient {
     let isIdle = true
 
     init(index: Int, topic: TopicRecord, history: OperatedHistory, random: SeededRandom) {
-        (self.index, self.topic, self.history, self.random) = (index, topic, history, random)
+        self.index = index
+        self.topic = topic
+        self.history = history
+        self.random = random
     }
 
     /// It goes on after the faults, so that every run has each action.
@@ -61,7 +64,8 @@ final class ShareGroupOperator: SimulatedClient {
             offsets = rejected.suffix(3).map(\.offset)
             operation = .redrive(offsets: offsets ?? [], isDryRun: false, isForced: false)
         }
-        let (revival, reply) = (OperatedHistory.Revival(partition: partition, offsets: offsets, sent: world.queue.now), Reply())
+        let revival = OperatedHistory.Revival(partition: partition, offsets: offsets, sent: world.queue.now)
+        let reply = Reply()
         history.revivals.append(revival)
         pending.append((revival, reply))
         let request = ShareStateRequest(group: group, partition: topic.partitions[Int(partition)].group, operation: operation)

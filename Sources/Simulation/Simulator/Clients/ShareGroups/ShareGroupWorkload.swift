@@ -70,7 +70,8 @@ final class ShareGroupWorkload: SimulatedClient {
             let chosen = history === operated?.workers ? ShareGroupOperator.settings : values
             return .setGroupConfigs(group: history.group, chosen.map { ConfigUpdate(name: $0, value: $1) })
         }
-        let (id, nodes) = (KafkaUUID.random(using: &random), world.nodes.map(\.configuration.id))
+        let id = KafkaUUID.random(using: &random)
+        let nodes = world.nodes.map(\.configuration.id)
         for gateway in world.nodes.compactMap({ $0.alive?.node.gateway }) {
             gateway.inboxes[gateway.owner(of: .metadata)].post { core in
                 guard let controller = core.controller, controller.isLeading else { return }
@@ -178,7 +179,8 @@ final class ShareGroupWorkload: SimulatedClient {
     /// The records of the most complete replica.
     static func records(of group: RaftGroupID, _ world: SimulatedWorld) throws(SimulationFailure) -> [Record] {
         guard let partition = world.replicas(of: group).max(by: { $0.highWatermark < $1.highWatermark }) else { return [] }
-        var (records, offset) = ([Record](), partition.logStart)
+        var records: [Record] = []
+        var offset = partition.logStart
         do {
             while offset < partition.highWatermark {
                 var gathered = WireBytes()

@@ -36,7 +36,10 @@ final class SimulatedWorker: SimulatedClient {
     let isIdle = true
 
     init(index: Int, topic: TopicRecord, history: DeliveryHistory, nodes: Int, random: SeededRandom) {
-        (self.index, self.topic, self.history, self.random) = (index, topic, history, random)
+        self.index = index
+        self.topic = topic
+        self.history = history
+        self.random = random
         coordinator = GroupLinks(client: index, group: history.group, nodes: nodes, random: self.random.fork())
         leaders = ClusterLinks(client: index, topics: [topic.name], nodes: nodes, random: self.random.fork())
         sessions = Array(repeating: Session(), count: nodes)
@@ -86,9 +89,10 @@ final class SimulatedWorker: SimulatedClient {
     private func sendHeartbeat(_ world: SimulatedWorld) {
         guard world.queue.now >= nextHeartbeat, let link = coordinator.toCoordinator(world) else { return }
         var request = ShareGroupHeartbeatRequest()
-        (request.groupId, request.memberId, request.memberEpoch, request.subscribedTopicNames) = (
-            history.group, member, memberEpoch, [topic.name]
-        )
+        request.groupId = history.group
+        request.memberId = member
+        request.memberEpoch = memberEpoch
+        request.subscribedTopicNames = [topic.name]
         request.rackId = nil
         nextHeartbeat = .max
         link.ask(request, 1...1, world) { [unowned self] (response, world) throws(SimulationFailure) in
@@ -118,9 +122,12 @@ final class SimulatedWorker: SimulatedClient {
     }
 
     private func acknowledge(at node: Int, _ link: ClientLink, _ world: SimulatedWorld) {
-        let (done, closes) = (takeProcessed(at: node, world), random.chance(0.03))
+        let done = takeProcessed(at: node, world)
+        let closes = random.chance(0.03)
         var request = ShareAcknowledgeRequest()
-        (request.groupId, request.memberId, request.shareSessionEpoch) = (history.group, member, closes ? -1 : sessions[node].epoch)
+        request.groupId = history.group
+        request.memberId = member
+        request.shareSessionEpoch = closes ? -1 : sessions[node].epoch
         let partitions = Set(done.map(\.partition)).sorted().map { index in
             var partition = ShareAcknowledgeRequest.Partition()
             partition.partitionIndex = index
@@ -138,11 +145,17 @@ final class SimulatedWorker: SimulatedClient {
     }
 
     private func fetch(_ led: [Int32], at node: Int, _ link: ClientLink, _ world: SimulatedWorld) {
-        let (done, all, isStrict) = (takeProcessed(at: node, world), topic.partitions.indices.map { Int32($0) }, random.chance(0.5))
+        let done = takeProcessed(at: node, world)
+        let all = topic.partitions.indices.map { Int32($0) }
+        let isStrict = random.chance(0.5)
         var request = ShareFetchRequest()
-        (request.groupId, request.memberId, request.shareSessionEpoch) = (history.group, member, sessions[node].epoch)
-        (request.maxWaitMs, request.maxRecords) = (Int32.random(in: 0...300, using: &random), Int32.random(in: 1...6, using: &random))
-        (request.maxBytes, request.shareAcquireMode) = (random.chance(0.2) ? 100 : 1 << 20, isStrict ? 1 : 0)
+        request.groupId = history.group
+        request.memberId = member
+        request.shareSessionEpoch = sessions[node].epoch
+        request.maxWaitMs = Int32.random(in: 0...300, using: &random)
+        request.maxRecords = Int32.random(in: 1...6, using: &random)
+        request.maxBytes = random.chance(0.2) ? 100 : 1 << 20
+        request.shareAcquireMode = isStrict ? 1 : 0
         let partitions = Set(led + done.map(\.partition)).sorted().map { index in
             var partition = ShareFetchRequest.Partition()
             partition.partitionIndex = index
@@ -153,7 +166,8 @@ final class SimulatedWorker: SimulatedClient {
         }
         request.topics = [.with { ($0.topicId, $0.partitions) = (topic.id, partitions) }]
         request.forgottenTopicsData = [.with { ($0.topicId, $0.partitions) = (topic.id, all.filter { !led.contains($0) }) }]
-        let (requested, limit) = (all.map { moment($0, world) }, isStrict ? Int(request.maxRecords) : .max)
+        let requested = all.map { moment($0, world) }
+        let limit = isStrict ? Int(request.maxRecords) : .max
         link.ask(request, isStrict ? 2...2 : 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard try continues(at: node, after: response?.errorCode), let results = response?.topics.flatMap(\.partitions) else { return }
             for record in done {
@@ -176,7 +190,8 @@ final class SimulatedWorker: SimulatedClient {
             return false
         }
         guard code.isNone else { throw failure("gets \(code)") }
-        (sessions[node].epoch, sessions[node].isRequesting) = (sessions[node].epoch + 1, false)
+        sessions[node].epoch = sessions[node].epoch + 1
+        sessions[node].isRequesting = false
         return true
     }
 

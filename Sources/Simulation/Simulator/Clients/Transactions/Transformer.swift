@@ -129,7 +129,10 @@ final class Transformer: SimulatedClient {
     private func initialize(_ world: SimulatedWorld) {
         let timeout: Int32 = [300, 5000].randomElement(using: &random) ?? 300
         let request = InitProducerIdRequest.with {
-            ($0.transactionalId, $0.transactionTimeoutMs, $0.producerId, $0.producerEpoch) = (loop.name, timeout, -1, -1)
+            $0.transactionalId = loop.name
+            $0.transactionTimeoutMs = timeout
+            $0.producerId = -1
+            $0.producerEpoch = -1
         }
         ask(request, 0...5, of: transactions, world) {
             $0.errorCode
@@ -188,7 +191,9 @@ final class Transformer: SimulatedClient {
 
     private func addPartitions(_ world: SimulatedWorld) {
         let request = AddPartitionsToTxnRequest.with {
-            ($0.v3AndBelowTransactionalId, $0.v3AndBelowProducerId, $0.v3AndBelowProducerEpoch) = (loop.name, producer.id, producer.epoch)
+            $0.v3AndBelowTransactionalId = loop.name
+            $0.v3AndBelowProducerId = producer.id
+            $0.v3AndBelowProducerEpoch = producer.epoch
             $0.v3AndBelowTopics = [.with { ($0.name, $0.partitions) = (topic.name, unwritten) }]
         }
         ask(request, 0...3, of: transactions, world) { response in
@@ -222,16 +227,19 @@ final class Transformer: SimulatedClient {
 
     private func produce(to partition: Int32, at now: Int64) -> ProduceRequest {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (
-            producer.id, producer.epoch, sequence, true
-        )
+        options.producerID = producer.id
+        options.producerEpoch = producer.epoch
+        options.baseSequence = sequence
+        options.isTransactional = true
         var builder = RecordBatchBuilder(options)
         do throws(RecordsError) {
             let value = loop.record(number, in: topic.partitions[Int(partition)].group)
             try builder.append(key: nil, value: ByteBuffer(string: value), timestamp: SimulatedClock.epoch + now / 1_000_000)
             let batch = try builder.finish()
             return .with { request in
-                (request.transactionalId, request.acks, request.timeoutMs) = (loop.name, -1, 3000)
+                request.transactionalId = loop.name
+                request.acks = -1
+                request.timeoutMs = 3000
                 request.topicData = [
                     .with { data in
                         (data.name, data.partitionData) = (topic.name, [.with { ($0.index, $0.records) = (partition, .bytes(batch)) }])
@@ -245,7 +253,10 @@ final class Transformer: SimulatedClient {
 
     private func addOffsets(_ world: SimulatedWorld) {
         let request = AddOffsetsToTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.groupId) = (loop.name, producer.id, producer.epoch, loop.name)
+            $0.transactionalId = loop.name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
+            $0.groupId = loop.name
         }
         ask(request, 0...4, of: transactions, world) {
             $0.errorCode
@@ -256,7 +267,10 @@ final class Transformer: SimulatedClient {
 
     private func commitOffset(_ world: SimulatedWorld) {
         let request = TxnOffsetCommitRequest.with {
-            ($0.transactionalId, $0.groupId, $0.producerId, $0.producerEpoch) = (loop.name, loop.name, producer.id, producer.epoch)
+            $0.transactionalId = loop.name
+            $0.groupId = loop.name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
             $0.topics = [.with { ($0.name, $0.partitions) = (topic.name, [.with { $0.committedOffset = Int64(number) + 1 }]) }]
         }
         ask(request, isOld ? 0...4 : 5...5, of: groups, world) {
@@ -270,7 +284,10 @@ final class Transformer: SimulatedClient {
 
     private func end(commits: Bool, _ world: SimulatedWorld) {
         let request = EndTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (loop.name, producer.id, producer.epoch, commits)
+            $0.transactionalId = loop.name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
+            $0.committed = commits
         }
         ask(request, isOld ? 0...4 : 5...5, of: transactions, world) {
             $0.errorCode

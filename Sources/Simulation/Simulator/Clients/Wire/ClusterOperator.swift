@@ -139,7 +139,8 @@ final class ClusterOperator: SimulatedClient {
         var request = IncrementalAlterConfigsRequest()
         request.resources = states.sorted { $0.key < $1.key }.map { node, state in
             .with {
-                ($0.resourceType, $0.resourceName) = (4, "\(node)")
+                $0.resourceType = 4
+                $0.resourceName = "\(node)"
                 $0.configs = [.with { ($0.name, $0.configOperation, $0.value) = ("node.state", state == nil ? 1 : 0, state) }]
             }
         }

@@ -30,11 +30,14 @@ struct FetchSessionClient {
     /// Builds the next request with the partitions that changed, or with all partitions for a new session.
     mutating func ask(_ wanted: [(number: Int, place: PartitionPlace, told: Told)]) -> FetchRequest {
         var request = FetchRequest()
-        (request.sessionId, request.sessionEpoch) = (id, epoch)
+        request.sessionId = id
+        request.sessionEpoch = epoch
         let known = epoch == 0 ? [:] : told
         for (number, place, new) in wanted where known[number] != new {
             var partition = FetchRequest.FetchPartition()
-            (partition.partition, partition.fetchOffset, partition.partitionMaxBytes) = (place.partition, new.offset, new.bytesMax)
+            partition.partition = place.partition
+            partition.fetchOffset = new.offset
+            partition.partitionMaxBytes = new.bytesMax
             partition.currentLeaderEpoch = new.epoch
             request.topics.append(.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) })
         }
@@ -71,6 +74,8 @@ struct FetchSessionClient {
 
     /// Records that the session ended because it has no partitions left.
     mutating func ended() {
-        (id, epoch, told) = (0, 0, [:])
+        id = 0
+        epoch = 0
+        told = [:]
     }
 }

@@ -118,7 +118,9 @@ final class IdempotentProducer: SimulatedClient {
         guard ahead < window || world.profile.traffic.hasWindowPerConnection, queue.batches.isEmpty || !queue.isStranger else { return }
         let count = Int32.random(in: 1...Int32(world.profile.recordsMax), using: &random)
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch, options.baseSequence) = (identity.id, identity.epoch, queue.nextSequence)
+        options.producerID = identity.id
+        options.producerEpoch = identity.epoch
+        options.baseSequence = queue.nextSequence
         var builder = RecordBatchBuilder(options)
         made += 1
         do throws(RecordsError) {

@@ -35,8 +35,13 @@ struct KeptAcls: KeptRules {
         done: @escaping (ErrorCode?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         let wanted = CreateAclsRequest.AclCreation.with {
-            ($0.resourceType, $0.resourceName, $0.resourcePatternType) = (2, topic(rule), 3)
-            ($0.principal, $0.host, $0.operation, $0.permissionType) = ("\(guest)", "*", 8, 3)
+            $0.resourceType = 2
+            $0.resourceName = topic(rule)
+            $0.resourcePatternType = 3
+            $0.principal = "\(guest)"
+            $0.host = "*"
+            $0.operation = 8
+            $0.permissionType = 3
         }
         link.ask(CreateAclsRequest.with { $0.creations = [wanted] }, 1...3, world) { (response, world) throws(SimulationFailure) in
             try done(response?.results.first?.errorCode, world)
@@ -48,8 +53,13 @@ struct KeptAcls: KeptRules {
         done: @escaping (ErrorCode?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         let filter = DeleteAclsRequest.DeleteAclsFilter.with {
-            ($0.resourceTypeFilter, $0.resourceNameFilter, $0.patternTypeFilter) = (2, topic(rule), 3)
-            ($0.principalFilter, $0.hostFilter, $0.operation, $0.permissionType) = (nil, nil, 1, 1)
+            $0.resourceTypeFilter = 2
+            $0.resourceNameFilter = topic(rule)
+            $0.patternTypeFilter = 3
+            $0.principalFilter = nil
+            $0.hostFilter = nil
+            $0.operation = 1
+            $0.permissionType = 1
         }
         link.ask(DeleteAclsRequest.with { $0.filters = [filter] }, 1...3, world) { (response, world) throws(SimulationFailure) in
             if let result = response?.filterResults.first, result.errorCode.isNone, result.matchingAcls.count != 1 {
@@ -63,7 +73,8 @@ struct KeptAcls: KeptRules {
         _ rule: Int, _ link: ClientLink, _ world: SimulatedWorld, done: @escaping (Bool?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         let request = DescribeTopicPartitionsRequest.with {
-            ($0.topics, $0.responsePartitionLimit) = ([.with { $0.name = topic(rule) }], 10)
+            $0.topics = [.with { $0.name = topic(rule) }]
+            $0.responsePartitionLimit = 10
         }
         link.ask(request, 0...0, world) { (response, world) throws(SimulationFailure) in
             let code = response?.topics.first?.errorCode
@@ -114,7 +125,8 @@ struct KeptQuotas: KeptRules {
     ) {
         // The topic does not exist, so the request's only effect is to use up the quota.
         let request = ProduceRequest.with {
-            ($0.acks, $0.timeoutMs) = (1, 1000)
+            $0.acks = 1
+            $0.timeoutMs = 1000
             $0.topicData = [
                 .with {
                     $0.name = "nowhere"

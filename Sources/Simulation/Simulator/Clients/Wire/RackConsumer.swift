@@ -55,14 +55,18 @@ final class RackConsumer: SimulatedClient {
     // MARK: - Reading
 
     private func fetch(_ number: Int, _ world: SimulatedWorld) {
-        let (place, offset, replica) = (positions[number].place, positions[number].offset, positions[number].replica)
+        let place = positions[number].place
+        let offset = positions[number].offset
+        let replica = positions[number].replica
         guard let guess = cluster.leader(of: place.topic, place.partition), let leader = guess.node else { return }
         guard let link = cluster.link(to: replica ?? leader, world), link.openCount < 5 else {
             if random.chance(0.2) { positions[number].replica = nil }
             return
         }
         var partition = FetchRequest.FetchPartition()
-        (partition.partition, partition.fetchOffset, partition.currentLeaderEpoch) = (place.partition, offset, guess.epoch)
+        partition.partition = place.partition
+        partition.fetchOffset = offset
+        partition.currentLeaderEpoch = guess.epoch
         partition.partitionMaxBytes = finishing ? 1 << 20 : Int32.random(in: 0...20_000, using: &random)
         var request = FetchRequest()
         request.topics = [.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) }]
@@ -84,7 +88,8 @@ final class RackConsumer: SimulatedClient {
     private func received(
         _ response: FetchResponse.PartitionData, _ number: Int, from replica: Int?, _ world: SimulatedWorld
     ) throws(SimulationFailure) {
-        let (place, offset) = (positions[number].place, positions[number].offset)
+        let place = positions[number].place
+        let offset = positions[number].offset
         switch response.errorCode {
         case .none: break
         case .offsetOutOfRange:
@@ -126,7 +131,8 @@ final class RackConsumer: SimulatedClient {
             guard let response = response?.topics.first?.partitions.first, response.errorCode == .none else {
                 return cluster.forgetLeader(of: place.topic, place.partition)
             }
-            (positions[number].offset, positions[number].isLost) = (max(positions[number].offset, response.offset), false)
+            positions[number].offset = max(positions[number].offset, response.offset)
+            positions[number].isLost = false
         }
         link.flush(world)
     }

@@ -225,7 +225,8 @@ final class SessionConsumer: SimulatedClient {
             guard let node = cluster.leader(of: place.topic, place.partition)?.node, let link = cluster.link(to: node, world),
                 link.openCount < 5
             else { continue }
-            let (trimmed, requestedAt) = (world.model(place.group).trimmed, world.queue.now)
+            let trimmed = world.model(place.group).trimmed
+            let requestedAt = world.queue.now
             let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
             let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
             let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }

@@ -140,7 +140,9 @@ final class TopicAdmin: SimulatedClient {
         let partitions = Int.random(in: 1...2, using: &random)
         let bytesMax = [nil, Traffic.messageBytesLeast].randomElement(using: &random) ?? nil
         var topic = CreateTopicsRequest.CreatableTopic()
-        (topic.name, topic.numPartitions, topic.replicationFactor) = (name, Int32(partitions), Int16(world.profile.nodes))
+        topic.name = name
+        topic.numPartitions = Int32(partitions)
+        topic.replicationFactor = Int16(world.profile.nodes)
         topic.configs = [.with { ($0.name, $0.value) = ("message.timestamp.after.max.ms", "\(Int64.max)") }]
         if let bytesMax { topic.configs.append(.with { ($0.name, $0.value) = ("max.message.bytes", "\(bytesMax)") }) }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 2000) }
@@ -160,7 +162,9 @@ final class TopicAdmin: SimulatedClient {
         isRequesting = true
         operations += 1
         let topic = CreateTopicsRequest.CreatableTopic.with {
-            ($0.name, $0.numPartitions, $0.replicationFactor) = (topics[number].name, 1, Int16(world.profile.nodes))
+            $0.name = topics[number].name
+            $0.numPartitions = 1
+            $0.replicationFactor = Int16(world.profile.nodes)
         }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
         link.ask(request, 1...7, world) { [unowned self] (response, _) throws(SimulationFailure) in
@@ -199,7 +203,9 @@ final class TopicAdmin: SimulatedClient {
     private func grow(_ number: Int, _ world: SimulatedWorld) {
         let count = (topics[number].living?.partitions.count ?? 1) + Int.random(in: 0...1, using: &random)
         let topic = CreatePartitionsRequest.CreatePartitionsTopic.with {
-            ($0.name, $0.count, $0.assignments) = (topics[number].name, Int32(count), nil)
+            $0.name = topics[number].name
+            $0.count = Int32(count)
+            $0.assignments = nil
         }
         let request = CreatePartitionsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 2000) }
         ask(request, 0...3, of: number, world) {

@@ -44,7 +44,9 @@ struct TopicUse {
 
     private func fetch(from offset: Int64, upTo end: Int64, _ link: ClientLink, _ world: SimulatedWorld, _ done: @escaping Done) {
         var asked = FetchRequest.FetchPartition()
-        (asked.partition, asked.fetchOffset, asked.partitionMaxBytes) = (partition, offset, 1 << 20)
+        asked.partition = partition
+        asked.fetchOffset = offset
+        asked.partitionMaxBytes = 1 << 20
         let fetchTopic = FetchRequest.FetchTopic.with { ($0.topicId, $0.partitions) = (id, [asked]) }
         let request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (0, 0, [fetchTopic]) }
         let requestedAt = world.queue.now

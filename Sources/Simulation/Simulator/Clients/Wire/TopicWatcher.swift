@@ -42,7 +42,9 @@ final class TopicWatcher: SimulatedClient {
         isRequesting = true
         let invoked = world.queue.now
         let topic = CreateTopicsRequest.CreatableTopic.with {
-            ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, Int16(world.profile.nodes))
+            $0.name = name
+            $0.numPartitions = 1
+            $0.replicationFactor = Int16(world.profile.nodes)
         }
         let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
         link.ask(request, 1...7, world) { [unowned self] (response, world) throws(SimulationFailure) in

@@ -91,7 +91,9 @@ final class WireClient: SimulatedClient {
 
     private func requestEnd(_ world: SimulatedWorld) {
         var asked = ListOffsetsRequest.ListOffsetsPartition()
-        (asked.partitionIndex, asked.timestamp, asked.currentLeaderEpoch) = (place.partition, -1, leader.epoch)
+        asked.partitionIndex = place.partition
+        asked.timestamp = -1
+        asked.currentLeaderEpoch = leader.epoch
         let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [asked]) }
         let end = world.model(place.group).acknowledgedEnd
         let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }
@@ -202,7 +204,9 @@ final class WireClient: SimulatedClient {
     private func fetch(_ world: SimulatedWorld) {
         let asked = position
         var partition = FetchRequest.FetchPartition()
-        (partition.partition, partition.fetchOffset, partition.currentLeaderEpoch) = (place.partition, asked, leader.epoch)
+        partition.partition = place.partition
+        partition.fetchOffset = asked
+        partition.currentLeaderEpoch = leader.epoch
         partition.partitionMaxBytes = Int32.random(in: 0...20_000, using: &random)
         let topic = FetchRequest.FetchTopic.with { ($0.topic, $0.partitions) = (place.topic, [partition]) }
         var request = FetchRequest()

@@ -17,7 +17,9 @@ final class CheckpointingReader: MovingApplication {
     private var validatedEpoch: Int32?
 
     init(_ name: String, of partition: PairedPartition, _ pair: ClusterPair) {
-        (client, self.partition, self.pair) = (RoamingClient(name, in: pair.source, pair), partition, pair)
+        client = RoamingClient(name, in: pair.source, pair)
+        self.partition = partition
+        self.pair = pair
     }
 
     var position: Int64 { batches.last?.header.nextOffset ?? 0 }
@@ -38,7 +40,9 @@ final class CheckpointingReader: MovingApplication {
 
     private func validate(_ epoch: Int32, at leader: RoamingClient.Leader, _ done: @escaping () -> Void) {
         let wanted = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with {
-            ($0.partition, $0.currentLeaderEpoch, $0.leaderEpoch) = (partition.index, leader.epoch, epoch)
+            $0.partition = partition.index
+            $0.currentLeaderEpoch = leader.epoch
+            $0.leaderEpoch = epoch
         }
         let request = OffsetForLeaderEpochRequest.with {
             $0.replicaId = -1

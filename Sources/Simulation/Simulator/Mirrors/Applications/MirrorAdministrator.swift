@@ -85,7 +85,9 @@ struct MirrorAdministrator {
 
     func createTopic(_ name: String, partitions: Int32 = 1, settings: KeyValuePairs<String, String> = [:]) throws(SimulationFailure) {
         let topic = CreateTopicsRequest.CreatableTopic.with {
-            ($0.name, $0.numPartitions, $0.replicationFactor) = (name, partitions, Int16(min(3, cluster.world.nodes.count)))
+            $0.name = name
+            $0.numPartitions = partitions
+            $0.replicationFactor = Int16(min(3, cluster.world.nodes.count))
             $0.configs = settings.map { setting in .with { ($0.name, $0.value) = (setting.key, setting.value) } }
         }
         try repeatRequest(CreateTopicsRequest.with { $0.topics = [topic] }) { cluster.metadata.topics[name] != nil }
@@ -105,7 +107,8 @@ struct MirrorAdministrator {
 
     func set(_ key: String, to value: String, of name: String) throws(SimulationFailure) {
         let resource = IncrementalAlterConfigsRequest.AlterConfigsResource.with {
-            ($0.resourceType, $0.resourceName) = (2, name)
+            $0.resourceType = 2
+            $0.resourceName = name
             $0.configs = [.with { ($0.name, $0.value) = (key, value) }]
         }
         let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }

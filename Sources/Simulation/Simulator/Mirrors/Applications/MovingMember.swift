@@ -20,13 +20,18 @@ final class MovingMember: MovingApplication {
     private var hasPositions = false
 
     init(_ name: String, of group: MovingGroupHistory, isClassic: Bool, _ pair: ClusterPair) {
-        (client, self.group, self.isClassic, self.pair) = (RoamingClient(name, in: pair.source, pair), group, isClassic, pair)
+        client = RoamingClient(name, in: pair.source, pair)
+        self.group = group
+        self.isClassic = isClassic
+        self.pair = pair
     }
 
     var isClean: Bool { memberID.isEmpty }
 
     func reset() {
-        (memberID, epoch, assigned) = ("", 0, [])
+        memberID = ""
+        epoch = 0
+        assigned = []
         group.ended(client.name)
     }
 
@@ -61,7 +66,8 @@ final class MovingMember: MovingApplication {
     // MARK: - Membership
 
     private func take(_ partitions: [Int32]) {
-        (assigned, hasPositions) = (partitions, false)
+        assigned = partitions
+        hasPositions = false
         pair.note("\(client.name) on the \(client.cluster) is assigned \(partitions)")
         pair.check { () throws(SimulationFailure) in try group.began(client.name, in: "\(client.cluster)") }
     }
@@ -78,7 +84,10 @@ final class MovingMember: MovingApplication {
     private func join(_ done: @escaping () -> Void) {
         let timeout = Int32(MirrorProfile.sessionTimeout.milliseconds)
         let request = JoinGroupRequest.with {
-            ($0.groupId, $0.memberId, $0.sessionTimeoutMs, $0.rebalanceTimeoutMs) = (group.name, memberID, timeout, timeout)
+            $0.groupId = group.name
+            $0.memberId = memberID
+            $0.sessionTimeoutMs = timeout
+            $0.rebalanceTimeoutMs = timeout
             $0.protocolType = "consumer"
             $0.protocols = [.with { ($0.name, $0.metadata) = ("range", encoded()) }]
         }
@@ -108,7 +117,10 @@ final class MovingMember: MovingApplication {
         if memberID.isEmpty { memberID = "\(KafkaUUID.random(using: &pair.random))" }
         let topicID = client.cluster.metadata.topics[topic]?.id ?? .zero
         let request = ConsumerGroupHeartbeatRequest.with {
-            ($0.groupId, $0.memberId, $0.memberEpoch, $0.subscribedTopicNames) = (group.name, memberID, epoch, [topic])
+            $0.groupId = group.name
+            $0.memberId = memberID
+            $0.memberEpoch = epoch
+            $0.subscribedTopicNames = [topic]
             $0.rebalanceTimeoutMs = Int32(MirrorProfile.sessionTimeout.milliseconds)
             $0.topicPartitions = assigned.isEmpty ? [] : [.with { ($0.topicId, $0.partitions) = (topicID, assigned) }]
         }
@@ -122,7 +134,8 @@ final class MovingMember: MovingApplication {
 
     private func leave(_ done: @escaping () -> Void) {
         group.ended(client.name)
-        (epoch, assigned) = (0, [])
+        epoch = 0
+        assigned = []
         let finish = { [self] (code: ErrorCode?) in
             if code == ErrorCode.none { reset() }
             done()
@@ -145,7 +158,8 @@ final class MovingMember: MovingApplication {
 
     private func fetchPositions(_ done: @escaping () -> Void) {
         let request = OffsetFetchRequest.with {
-            ($0.groupId, $0.requireStable) = (group.name, true)
+            $0.groupId = group.name
+            $0.requireStable = true
             $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic, assigned) }]
         }
         send(request, version: 7, code: \.errorCode) { [self, before = group.committed] response in
@@ -156,7 +170,8 @@ final class MovingMember: MovingApplication {
             hasPositions = true
             for position in found {
                 let partition = PairedPartition(topic: topic, index: position.partitionIndex)
-                let (floor, end) = (before[partition], client.cluster.log(partition).end)
+                let floor = before[partition]
+                let end = client.cluster.log(partition).end
                 pair.check { () throws(SimulationFailure) in
                     try group.checkFetched(position.committedOffset, of: partition, floor: floor?.offset, end: end)
                 }
@@ -170,11 +185,15 @@ final class MovingMember: MovingApplication {
     private func commit(_ partition: PairedPartition, _ done: @escaping () -> Void) {
         let log = client.cluster.log(partition)
         let position = OffsetCommitRequest.OffsetCommitRequestPartition.with {
-            ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (partition.index, log.end, group.name)
+            $0.partitionIndex = partition.index
+            $0.committedOffset = log.end
+            $0.committedMetadata = group.name
             $0.committedLeaderEpoch = log.batches.last?.header.partitionLeaderEpoch ?? -1
         }
         let request = OffsetCommitRequest.with {
-            ($0.groupId, $0.memberId, $0.generationIdOrMemberEpoch) = (group.name, memberID, epoch)
+            $0.groupId = group.name
+            $0.memberId = memberID
+            $0.generationIdOrMemberEpoch = epoch
             $0.topics = [.with { ($0.name, $0.partitions) = (topic, [position]) }]
         }
         let code = { (response: OffsetCommitResponse) in response.topics.first?.partitions.first?.errorCode ?? .unknownServerError }

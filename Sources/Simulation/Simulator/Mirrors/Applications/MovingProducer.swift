@@ -26,7 +26,10 @@ final class MovingProducer: MovingApplication {
     private var unacknowledged: [Batch] = []
 
     init(_ name: String, to partitions: [PairedPartition], _ pair: ClusterPair) {
-        (client, self.pair, self.partitions, partition) = (RoamingClient(name, in: pair.source, pair), pair, partitions, partitions[0])
+        client = RoamingClient(name, in: pair.source, pair)
+        self.pair = pair
+        self.partitions = partitions
+        partition = partitions[0]
     }
 
     var isClean: Bool { unacknowledged.isEmpty }
@@ -65,7 +68,9 @@ final class MovingProducer: MovingApplication {
 
     private func addBatch(_ producerID: Int64) {
         var options = RecordBatchBuilder.Options()
-        (options.producerID, options.producerEpoch, options.baseSequence) = (producerID, 0, sequences[partition] ?? 0)
+        options.producerID = producerID
+        options.producerEpoch = 0
+        options.baseSequence = sequences[partition] ?? 0
         options.codec = pair.random.chance(0.2) ? .lz4 : .none
         let records = client.makeRecords()
         sequences[partition] = options.baseSequence + Int32(records.count)
@@ -156,7 +161,9 @@ final class MovingTransactor: MovingApplication {
             defer { done() }
             let response = client.response(result)
             guard succeeded(response?.errorCode), let response else { return }
-            (producer, sequences, state) = ((response.producerId, response.producerEpoch), [:], .idle)
+            producer = (response.producerId, response.producerEpoch)
+            sequences = [:]
+            state = .idle
             let owner = "\(client.name) on the \(client.cluster)"
             pair.check { () throws(SimulationFailure) in try pair.history.issued(producerID: producer.id, to: owner) }
         }
@@ -165,7 +172,9 @@ final class MovingTransactor: MovingApplication {
     private func addPartitions(at coordinator: Int32, _ done: @escaping () -> Void) {
         state = .adding
         let request = AddPartitionsToTxnRequest.with {
-            ($0.v3AndBelowTransactionalId, $0.v3AndBelowProducerId, $0.v3AndBelowProducerEpoch) = (client.name, producer.id, producer.epoch)
+            $0.v3AndBelowTransactionalId = client.name
+            $0.v3AndBelowProducerId = producer.id
+            $0.v3AndBelowProducerEpoch = producer.epoch
             $0.v3AndBelowTopics = [MirrorTopics.orders, [MirrorTopics.table]].map { topic in
                 .with { ($0.name, $0.partitions) = (topic[0].topic, topic.map(\.index)) }
             }
@@ -191,7 +200,8 @@ final class MovingTransactor: MovingApplication {
         state = .writing(batches)
         var options = RecordBatchBuilder.Options()
         (options.producerID, options.producerEpoch) = producer
-        (options.baseSequence, options.isTransactional) = (sequences[partition] ?? 0, true)
+        options.baseSequence = sequences[partition] ?? 0
+        options.isTransactional = true
         client.findLeader(of: partition) { [self] leader in
             guard let leader else { return done() }
             client.produce(records, options, to: partition, at: leader) { [self] code in
@@ -205,7 +215,10 @@ final class MovingTransactor: MovingApplication {
     private func end(commits: Bool, at coordinator: Int32, _ done: @escaping () -> Void) {
         if commits { transaction.isCommitted = nil }
         let request = EndTxnRequest.with {
-            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (client.name, producer.id, producer.epoch, commits)
+            $0.transactionalId = client.name
+            $0.producerId = producer.id
+            $0.producerEpoch = producer.epoch
+            $0.committed = commits
         }
         client.kafka.send(request, to: coordinator, versions: 3...3) { [self] result in
             if succeeded(client.response(result)?.errorCode) { (transaction.isCommitted, state, progress) = (commits, .idle, progress + 1) }

@@ -20,12 +20,16 @@ final class RoamingClient {
     private(set) var lastError = "no error"
 
     init(_ name: String, in cluster: LinkedCluster, _ pair: ClusterPair) {
-        (self.name, self.cluster, self.pair, kafka) = (name, cluster, pair, Self.connect(name, to: cluster, pair))
+        self.name = name
+        self.cluster = cluster
+        self.pair = pair
+        kafka = Self.connect(name, to: cluster, pair)
     }
 
     private static func connect(_ name: String, to cluster: LinkedCluster, _ pair: ClusterPair) -> SourceClient {
         var options = SourceOptions(bootstrap: cluster.addresses.shuffled(using: &pair.random), security: SourceSecurity(), clientID: name)
-        (options.requestTimeout, options.connectTimeout) = (.milliseconds(pair.random.pick(1000, 4000)), .milliseconds(500))
+        options.requestTimeout = .milliseconds(pair.random.pick(1000, 4000))
+        options.connectTimeout = .milliseconds(500)
         options.backOff = .milliseconds(20)...(.milliseconds(200))
         return SourceClient(options, connector: pair.network.applicationConnector, runtime: pair.runtime)
     }
@@ -96,12 +100,15 @@ final class RoamingClient {
         findLeader(of: partition) { [self] leader in
             guard let leader else { return done(nil) }
             let wanted = FetchRequest.FetchPartition.with {
-                ($0.partition, $0.currentLeaderEpoch, $0.fetchOffset, $0.partitionMaxBytes) = (
-                    partition.index, leader.epoch, offset, 1 << 20
-                )
+                $0.partition = partition.index
+                $0.currentLeaderEpoch = leader.epoch
+                $0.fetchOffset = offset
+                $0.partitionMaxBytes = 1 << 20
             }
             let request = FetchRequest.with {
-                ($0.maxWaitMs, $0.minBytes, $0.isolationLevel) = (200, 1, isCommitted ? 1 : 0)
+                $0.maxWaitMs = 200
+                $0.minBytes = 1
+                $0.isolationLevel = isCommitted ? 1 : 0
                 $0.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }]
             }
             kafka.send(request, to: leader.broker, versions: 12...12) { [self] result in
@@ -132,12 +139,15 @@ final class RoamingClient {
         var data = ProduceRequest.PartitionProduceData()
         do throws(RecordsError) {
             for new in records { try builder.append(key: new.key, value: new.value, timestamp: new.timestamp, headers: new.headers) }
-            (data.index, data.records) = (partition.index, RecordData(try builder.finish()))
+            data.index = partition.index
+            data.records = RecordData(try builder.finish())
         } catch {
             violated("a small batch can be built: \(error)")
         }
         let request = ProduceRequest.with {
-            ($0.acks, $0.timeoutMs, $0.transactionalId) = (-1, 3000, options.isTransactional ? name : nil)
+            $0.acks = -1
+            $0.timeoutMs = 3000
+            $0.transactionalId = options.isTransactional ? name : nil
             $0.topicData = [.with { ($0.name, $0.partitionData) = (partition.topic, [data]) }]
         }
         kafka.send(request, to: leader.broker, for: .produce, versions: 11...11) { [self] result in
@@ -197,7 +207,8 @@ final class Deployment {
         case .stop where application.isClean, .kill:
             application.reset()
             application.client.close()
-            (pending, isRunning) = (nil, false)
+            pending = nil
+            isRunning = false
             return
         case .restart(let cluster) where application.isClean:
             application.reset()

@@ -61,7 +61,8 @@ final class ApplicationHistory {
         let excused = interrupted.union(endangered.map(\.label))
         var hasTorn = false
         for transaction in transactions {
-            let (shown, hidden) = (transaction.labels.filter(visible.contains), transaction.labels.filter { !visible.contains($0) })
+            let shown = transaction.labels.filter(visible.contains)
+            let hidden = transaction.labels.filter { !visible.contains($0) }
             if let label = shown.first(where: { transaction.isCommitted == false || interrupted.contains($0) }) {
                 throw SimulationFailure(.safety, "\(label) is visible, although its transaction was aborted")
             }

@@ -35,7 +35,8 @@ struct LoggedBatch {
 
     /// The committed batches of a replica.
     static func read(_ replica: Partition, from start: Int64 = 0) throws(SimulationFailure) -> [LoggedBatch] {
-        var (batches, offset) = ([LoggedBatch](), max(start, replica.logStart))
+        var batches: [LoggedBatch] = []
+        var offset = max(start, replica.logStart)
         while offset < replica.highWatermark {
             let bytes: ByteBuffer
             do throws(StorageError) {

@@ -8,7 +8,9 @@ struct CopyCheck {
     private let cluster: LinkedCluster
 
     init(_ pair: ClusterPair, _ partition: PairedPartition, in cluster: LinkedCluster) {
-        (self.pair, self.partition, self.cluster) = (pair, partition, cluster)
+        self.pair = pair
+        self.partition = partition
+        self.cluster = cluster
     }
 
     func check(_ batch: LoggedBatch, after log: BatchHistory) throws(SimulationFailure) {
@@ -25,7 +27,8 @@ struct CopyCheck {
         }
         let origin = pair.other(than: cluster)
         guard cluster.phase(of: partition.topic)?.followsSource ?? false, origin.isObserved else { return }
-        let (original, end) = (origin.log(partition), log.batches.last?.header.nextOffset ?? 0)
+        let original = origin.log(partition)
+        let end = log.batches.last?.header.nextOffset ?? 0
         if let fault = Self.fault(in: batch, after: end, copiedFrom: original, isCompacted: partition == MirrorTopics.table) {
             throw SimulationFailure(.safety, "\(place): \(fault)")
         }
@@ -57,7 +60,8 @@ struct CopyCheck {
 
     /// Whether compaction can have turned `whole` into `batch`.
     private static func isRemainder(_ batch: LoggedBatch, of whole: LoggedBatch) -> Bool {
-        let (one, other) = (batch.header, whole.header)
+        let one = batch.header
+        let other = whole.header
         return (one.lastOffset, one.partitionLeaderEpoch, one.isTransactional) == (
             other.lastOffset, other.partitionLeaderEpoch, other.isTransactional
         )

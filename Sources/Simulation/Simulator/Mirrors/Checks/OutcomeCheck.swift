@@ -19,14 +19,16 @@ struct OutcomeCheck {
     func checkRecords(_ partitions: [PairedPartition], in cluster: LinkedCluster) throws(SimulationFailure) -> Bool {
         var visible: Set<String> = []
         for partition in partitions {
-            let (log, isCompacted) = (cluster.log(partition), partition == MirrorTopics.table)
+            let log = cluster.log(partition)
+            let isCompacted = partition == MirrorTopics.table
             try pair.wait(for: "the end of a transaction in \(partition) on the \(cluster)") { log.openTransactions.isEmpty }
             let other = pair.other(than: cluster).log(partition)
             try pair.history.checkRecords(of: partition, in: log) {
                 log.mayLack($0, isCompacted: isCompacted) || isCompacted && other.mayLack($0, isCompacted: true)
             }
             let served = try readCommitted(partition, in: cluster)
-            let (expected, got) = (log.committedRecords, Set(served))
+            let expected = log.committedRecords
+            let got = Set(served)
             let missing = expected.first { !got.contains($0) && !log.mayLack($0, isCompacted: isCompacted) }
             if let wrong = missing?.offset ?? got.subtracting(expected).map(\.offset).min() {
                 let verb = missing == nil ? "gets" : "misses"
@@ -78,13 +80,16 @@ struct OutcomeCheck {
 
     /// Reads to the end as a client does, with the last stable offset and the list of aborted transactions.
     private func readCommitted(_ partition: PairedPartition, in cluster: LinkedCluster) throws(SimulationFailure) -> [Record] {
-        let (log, client) = (cluster.log(partition), RoamingClient("auditor", in: cluster, pair))
+        let log = cluster.log(partition)
+        let client = RoamingClient("auditor", in: cluster, pair)
         defer { client.close() }
-        var (offset, records) = (log.start, [Record]())
+        var offset = log.start
+        var records: [Record] = []
         try pair.wait(every: .milliseconds(5)) { () throws(SimulationFailure) in
             guard offset < log.end else { return nil }
             let data = try client.result { client.fetch(partition, from: offset, isCommitted: true, done: $0) }
-            var (upcoming, aborting) = (data?.abortedTransactions ?? [], Set<Int64>())
+            var upcoming = data?.abortedTransactions ?? []
+            var aborting = Set<Int64>()
             for batch in try LoggedBatch.all(in: data?.records?.buffer ?? ByteBuffer()) {
                 let header = batch.header
                 aborting.formUnion(upcoming.filter { $0.firstOffset <= header.lastOffset }.map(\.producerId))

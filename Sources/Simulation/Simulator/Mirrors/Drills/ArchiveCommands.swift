@@ -22,7 +22,8 @@ struct ArchiveCommands {
 
     func restore(_ topics: [String]) throws(SimulationFailure) {
         var request = RestoreRequest()
-        (request.topics, request.takesOver) = (topics, true)
+        request.topics = topics
+        request.takesOver = true
         try drive("restore") { ClusterRestore(request, $0, using: &pair.random) }
     }
 

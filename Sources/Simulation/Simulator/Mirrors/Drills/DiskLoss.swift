@@ -26,7 +26,9 @@ struct DiskLoss {
     func rollBackNode() throws(SimulationFailure) {
         let node = world.nodes[(try holderOfMail().index + pair.random.pick(1, 2)) % world.nodes.count]
         guard let running = node.alive?.node else { throw SimulationFailure(.liveness, "node \(node.index) has stopped") }
-        let (disk, flush, history) = (node.disk.snapshot(), running.durableFlush, running.history.ledger.current)
+        let disk = node.disk.snapshot()
+        let flush = running.durableFlush
+        let history = running.history.ledger.current
         // Only a peer that remembers a later state can notice a rollback.
         try pair.wait(for: "the peers of node \(node.index) to remember its later writes") {
             world.nodes.filter { $0 !== node }.allSatisfy { peer in
@@ -43,7 +45,8 @@ struct DiskLoss {
     /// - Parameter meanwhile: runs while the survivor is cut off from the other nodes.
     func loseMajority(meanwhile: () throws(SimulationFailure) -> Void) throws(SimulationFailure) -> DrillRecovery {
         let nodes = world.nodes.shuffled(using: &pair.random)
-        let (survivor, victims) = (nodes[0].index, Array(nodes[1...]))
+        let survivor = nodes[0].index
+        let victims = Array(nodes[1...])
         let links = victims.flatMap { [(survivor, $0.index), ($0.index, survivor)] }
         for (from, to) in links { world.network.cut(from: from, to: to) }
         try meanwhile()
@@ -107,7 +110,8 @@ struct DiskLoss {
         if let node = world.nodes.first(where: { !HistoryFaults.isIntact($0) || $0.alive?.isOpen != true }) {
             return "node \(node.index) has not recovered: \(node.alive?.node.obstacle() ?? "its history is incomplete")"
         }
-        let (image, disks) = (admin.image, Set(world.nodes.map(\.voter)))
+        let image = admin.image
+        let disks = Set(world.nodes.map(\.voter))
         let cores = world.nodes.flatMap { $0.alive?.cores ?? [] }
         var wanted: [(group: RaftGroupID, count: Int)] = ([.metadata] + image.coordinators.flatMap(\.groups)).map { ($0, disks.count) }
         wanted += image.topicNamesInOrder.flatMap { image.topics[$0]?.partitions ?? [] }.map { ($0.group, $0.replicas.count) }

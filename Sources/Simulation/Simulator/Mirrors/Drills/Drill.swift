@@ -97,7 +97,9 @@ final class Drill {
         ]
         try source.configure(deadLetters, ofGroup: DrillNames.shareGroup)
         var link = LinkSettings()
-        (link.bootstrap, link.topics, link.forwardsWrites) = (pair.source.addresses, [".*"], false)
+        link.bootstrap = pair.source.addresses
+        link.topics = [".*"]
+        link.forwardsWrites = false
         try standby.perform(.create(link: MirrorAdministrator.link, settings: link, isDryRun: false))
 
         // Both groups start at the end of the log, as they do by default. They exist once they have got a record.
@@ -120,7 +122,8 @@ final class Drill {
 
     /// Lets the applications work under the seed's faults, and then without. Each producer changes its schema meanwhile.
     private func work() throws(SimulationFailure) {
-        let (queue, wasCalm) = (pair.source.world.queue, pair.source.world.queue.isCalm)
+        let queue = pair.source.world.queue
+        let wasCalm = pair.source.world.queue.isCalm
         queue.isCalm = wasCalm && !pair.profile.sites.contains(.source)
         pair.faults.strikeSites(within: .milliseconds(500))
         try awaitCalm()

@@ -71,7 +71,8 @@ struct DrillAdmin {
     /// - Parameter group: nil for the cluster-wide settings.
     func configure(_ updates: [ConfigUpdate], ofGroup group: String? = nil) throws(SimulationFailure) {
         var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
-        (resource.resourceType, resource.resourceName) = (group == nil ? Self.brokerResource : Self.groupResource, group ?? "")
+        resource.resourceType = group == nil ? Self.brokerResource : Self.groupResource
+        resource.resourceName = group ?? ""
         resource.configs = updates.map { update in
             .with { ($0.name, $0.value, $0.configOperation) = (update.name, update.value, update.value == nil ? 1 : 0) }
         }
@@ -83,7 +84,8 @@ struct DrillAdmin {
     func read(_ partition: PairedPartition) throws(SimulationFailure) -> [Record] {
         let client = RoamingClient("auditor", in: cluster, pair)
         defer { client.close() }
-        var (offset, records) = (Int64(0), [Record]())
+        var offset = Int64(0)
+        var records: [Record] = []
         try pair.wait(every: .milliseconds(5)) { () throws(SimulationFailure) in
             let data = try client.result { client.fetch(partition, from: offset, isCommitted: false, done: $0) }
             for batch in try LoggedBatch.all(in: data?.records?.buffer ?? ByteBuffer()) {

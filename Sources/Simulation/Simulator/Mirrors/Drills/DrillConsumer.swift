@@ -27,7 +27,9 @@ final class DrillConsumer: MovingApplication {
 
     init(of partition: PairedPartition, _ ledger: DrillLedger, _ pair: ClusterPair) {
         client = RoamingClient("consumer-\(partition.topic)", in: pair.source, pair)
-        (self.partition, self.ledger, self.pair) = (partition, ledger, pair)
+        self.partition = partition
+        self.ledger = ledger
+        self.pair = pair
     }
 
     func reset() { (position, validatedEpoch, committed) = (.unknown, nil, nil) }
@@ -68,7 +70,9 @@ final class DrillConsumer: MovingApplication {
 
     private func validate(_ offset: Int64, epoch: Int32, at leader: RoamingClient.Leader, _ done: @escaping () -> Void) {
         let wanted = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with {
-            ($0.partition, $0.currentLeaderEpoch, $0.leaderEpoch) = (partition.index, leader.epoch, epoch)
+            $0.partition = partition.index
+            $0.currentLeaderEpoch = leader.epoch
+            $0.leaderEpoch = epoch
         }
         var request = OffsetForLeaderEpochRequest.with { $0.replicaId = -1 }
         request.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }]
@@ -103,7 +107,8 @@ final class DrillConsumer: MovingApplication {
     private func commit(_ done: @escaping () -> Void) {
         guard case .offset(let offset, _) = position, offset != committed else { return done() }
         let entry = OffsetCommitRequest.OffsetCommitRequestPartition.with {
-            ($0.partitionIndex, $0.committedOffset) = (partition.index, offset)
+            $0.partitionIndex = partition.index
+            $0.committedOffset = offset
         }
         var request = OffsetCommitRequest.with { $0.groupId = group }
         request.topics = [.with { ($0.name, $0.partitions) = (partition.topic, [entry]) }]

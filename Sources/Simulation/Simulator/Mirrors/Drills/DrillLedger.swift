@@ -87,7 +87,8 @@ final class DrillLedger {
     }
 
     func checkPresence(of records: [Record], in partition: PairedPartition) throws(SimulationFailure) {
-        let (present, owed) = (Set(records.map(\.label)), kept[partition, default: []] + acknowledged[partition, default: []])
+        let present = Set(records.map(\.label))
+        let owed = kept[partition, default: []] + acknowledged[partition, default: []]
         guard let label = owed.first(where: { !present.contains($0) }) else { return }
         throw SimulationFailure(.safety, "\(partition) lacks the record \(label), whose loss nobody has accepted")
     }

@@ -22,7 +22,9 @@ final class DrillProducer: MovingApplication {
 
     init(to partition: PairedPartition, _ ledger: DrillLedger, _ pair: ClusterPair) {
         client = RoamingClient("producer-\(partition.topic)", in: pair.source, pair)
-        (self.partition, self.ledger, self.pair) = (partition, ledger, pair)
+        self.partition = partition
+        self.ledger = ledger
+        self.pair = pair
     }
 
     static func labelPrefix(era: Int) -> String { "era-\(era)." }
@@ -58,7 +60,8 @@ final class DrillProducer: MovingApplication {
 
     private func produce(_ id: Int, at leader: RoamingClient.Leader, _ done: @escaping () -> Void) {
         recordCount += 1
-        let (era, label) = (ledger.era, "\(Self.labelPrefix(era: ledger.era))\(partition.topic).\(recordCount)")
+        let era = ledger.era
+        let label = "\(Self.labelPrefix(era: ledger.era))\(partition.topic).\(recordCount)"
         var value = ByteBuffer()
         value.writeMultipleIntegers(UInt8(0), Int32(id))
         value.writeRepeatingByte(0, count: Self.paddingBytes)

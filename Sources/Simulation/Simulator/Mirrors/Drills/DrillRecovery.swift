@@ -24,7 +24,8 @@ struct DrillRecovery {
     mutating func requestElections(from node: SimulatedNode) throws(SimulationFailure) {
         for name in ReplicatedState.electionNames.map(String?.some) + [nil] {
             var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 500) }
-            (request.reportsLoss, request.refusesEmptyRestart) = (true, !acceptsLoss)
+            request.reportsLoss = true
+            request.refusesEmptyRestart = !acceptsLoss
             request.topicPartitions = name.map { name in [.with { $0.topic = name }] }
             let administrator = MirrorAdministrator(of: admin.cluster, pair)
             let response = try administrator.send(request, to: node.configuration.id.rawValue, timeout: .seconds(5))

@@ -19,15 +19,20 @@ final class DrillWorker: MovingApplication {
     private var assigned: [KafkaUUID] = []
 
     init(_ ledger: DrillLedger, _ pair: ClusterPair) {
-        (client, self.ledger, self.pair) = (RoamingClient("worker", in: pair.source, pair), ledger, pair)
+        client = RoamingClient("worker", in: pair.source, pair)
+        self.ledger = ledger
+        self.pair = pair
     }
 
     func reset() { (memberEpoch, assigned) = (0, []) }
 
     func step(isStopping: Bool, done: @escaping () -> Void) {
         var request = ShareGroupHeartbeatRequest()
-        (request.groupId, request.memberId, request.memberEpoch) = (group, client.name, memberEpoch)
-        (request.subscribedTopicNames, request.rackId) = (DrillNames.partitions.map(\.topic), nil)
+        request.groupId = group
+        request.memberId = client.name
+        request.memberEpoch = memberEpoch
+        request.subscribedTopicNames = DrillNames.partitions.map(\.topic)
+        request.rackId = nil
         client.kafka.send(request, toCoordinatorOf: group, versions: 1...1) { [self] result in
             if let response = client.response(result) { take(response) }
             let topics = HealthTruth.newestImage(in: client.cluster.world).topics
@@ -54,8 +59,12 @@ final class DrillWorker: MovingApplication {
 
     private func fetch(_ partition: PairedPartition, _ id: KafkaUUID, from broker: Int32, _ done: @escaping () -> Void) {
         var request = ShareFetchRequest()
-        (request.groupId, request.memberId, request.shareSessionEpoch) = (group, client.name, 0)
-        (request.maxWaitMs, request.maxRecords, request.maxBytes) = (50, 100, 1 << 20)
+        request.groupId = group
+        request.memberId = client.name
+        request.shareSessionEpoch = 0
+        request.maxWaitMs = 50
+        request.maxRecords = 100
+        request.maxBytes = 1 << 20
         request.topics = [.with { ($0.topicId, $0.partitions) = (id, [ShareFetchRequest.Partition()]) }]
         client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
             let response = client.response(result)
@@ -75,7 +84,8 @@ final class DrillWorker: MovingApplication {
 
     /// Ends the session. If the request fails, the records come again.
     private func acknowledge(_ offsets: [Int64], in id: KafkaUUID, at broker: Int32, _ done: @escaping () -> Void) {
-        var (request, partition) = (ShareAcknowledgeRequest(), ShareAcknowledgeRequest.Partition())
+        var request = ShareAcknowledgeRequest()
+        var partition = ShareAcknowledgeRequest.Partition()
         (request.groupId, request.memberId, request.shareSessionEpoch) = (group, client.name, -1)
         partition.acknowledgementBatches = offsets.map { offset in
             let verdict: DeliveryHistory.Verdict = offset.isMultiple(of: 4) ? .reject : .accept

@@ -59,7 +59,8 @@ struct Disaster {
         for topic in status.topics {
             for reported in topic.partitions {
                 let partition = PairedPartition(topic: topic.name, index: reported.partition)
-                let (original, fork) = (source.log(partition), reported.promotionOffset)
+                let original = source.log(partition)
+                let fork = reported.promotionOffset
                 var end: Int64 = 0
                 for batch in target.log(partition).batches.prefix(while: { $0.header.baseOffset < fork }) {
                     if let fault = CopyCheck.fault(

@@ -108,7 +108,8 @@ struct PlannedMove {
 
     /// New topics, partitions, settings and log start offsets must follow.
     private func changeTopics() throws(SimulationFailure) {
-        let (admin, trimmed) = (stage.admin(source), MirrorTopics.trimmed)
+        let admin = stage.admin(source)
+        let trimmed = MirrorTopics.trimmed
         try admin.createTopic("private")
         try admin.createTopic("later")
         try admin.grow(trimmed.topic, to: 2)
@@ -151,7 +152,8 @@ struct PlannedMove {
     func reverse() throws(SimulationFailure) {
         var home = source
         for _ in 0..<pair.random.pick(1, 2) {
-            let (former, next) = (home, pair.other(than: home))
+            let former = home
+            let next = pair.other(than: home)
             try stage.moveClients([stage.producers[1]], to: next, mayLeaveGroup: true)
             try stage.apply(.stop, to: [stage.transactor])
             try stage.limitingPause { () throws(SimulationFailure) in try stage.admin(next).reverse() }

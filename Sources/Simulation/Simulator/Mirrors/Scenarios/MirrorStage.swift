@@ -30,7 +30,8 @@ final class MirrorStage {
     private var writerCount = 0
 
     init(_ pair: ClusterPair) throws(SimulationFailure) {
-        (self.pair, checks) = (pair, OutcomeCheck(pair))
+        self.pair = pair
+        checks = OutcomeCheck(pair)
         producers = [MirrorTopics.initial, [MirrorTopics.orders[0], MirrorTopics.table]].enumerated().map {
             Deployment(MovingProducer("producer-\($0)", to: $1, pair), pair)
         }
@@ -69,7 +70,9 @@ final class MirrorStage {
 
     private func createLink() throws(SimulationFailure) {
         var settings = LinkSettings()
-        (settings.bootstrap, settings.topics, settings.excludedTopics) = (source.addresses, [".*"], ["private"])
+        settings.bootstrap = source.addresses
+        settings.topics = [".*"]
+        settings.excludedTopics = ["private"]
         settings.bytesPerSecond = pair.random.pick(0, 0, 200_000)
         settings.forwardsWrites = pair.profile.scenario != .failover || pair.random.chance(0.6)
         pair.faults.begin(.creating, window: .milliseconds(100))

@@ -108,7 +108,8 @@ struct TroubledSource {
 
     private func expectPromotionToFail() throws(SimulationFailure) {
         var options = PromotionOptions()
-        (options.isDryRun, options.ignoresClients) = (false, true)
+        options.isDryRun = false
+        options.ignoresClients = true
         let reply = try stage.admin(target).attempt(.promote(link: MirrorAdministrator.link, topics: [], options: options))
         guard reply?.code != ErrorCode.none else { throw SimulationFailure(.safety, "an incomplete mirror was promoted without force") }
     }
@@ -116,8 +117,10 @@ struct TroubledSource {
     private func expectStop(
         of partition: PairedPartition, cutsLink: Bool = false, after damage: () throws(SimulationFailure) -> Void
     ) throws(SimulationFailure) {
-        let (log, isCut) = (target.log(partition), cutsLink || pair.random.chance(0.5))
-        let (start, end) = (log.start, log.end)
+        let log = target.log(partition)
+        let isCut = cutsLink || pair.random.chance(0.5)
+        let start = log.start
+        let end = log.end
         if isCut { pair.network.cut() }
         try damage()
         if isCut { pair.network.restore() }

@@ -18,7 +18,9 @@ final class ClusterPair {
     private var failure: SimulationFailure?
 
     init(_ profile: MirrorProfile, trace: Trace) {
-        (self.profile, self.trace, random) = (profile, trace, SeededRandom(seed: profile.seed))
+        self.profile = profile
+        self.trace = trace
+        random = SeededRandom(seed: profile.seed)
         note("\(profile.scenario) from \(profile.source.nodes) to \(profile.target.nodes) nodes, faults: \(profile.sites.map { "\($0)" })")
     }
 
@@ -51,7 +53,8 @@ final class ClusterPair {
         let end = (now + duration).nanoseconds
         while true {
             network.carryOutCalls()
-            let (atSource, atTarget) = (source.world.queue.nextTime, target.world.queue.nextTime)
+            let atSource = source.world.queue.nextTime
+            let atTarget = target.world.queue.nextTime
             let time = max(now.nanoseconds, min(min(atSource, atTarget), min(runtime.nextTime, end)))
             runtime.now = Instant(nanoseconds: time)
             source.advance(to: time)

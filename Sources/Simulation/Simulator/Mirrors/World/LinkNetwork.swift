@@ -23,7 +23,9 @@ final class LinkNetwork {
         var arrivals = (request: Instant.origin, response: Instant.origin)
 
         init(to node: Int, of cluster: LinkedCluster, from dialer: (LinkedCluster, NodeKey)?) {
-            (self.cluster, self.node, self.dialer) = (cluster, node, dialer)
+            self.cluster = cluster
+            self.node = node
+            self.dialer = dialer
         }
     }
 

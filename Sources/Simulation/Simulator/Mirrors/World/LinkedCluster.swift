@@ -36,7 +36,8 @@ final class LinkedCluster: CustomStringConvertible {
     var advertisedEpochs: [PairedPartition: Int32] = [:]
 
     init(_ name: String, _ profile: Profile, in pair: ClusterPair) {
-        (description, self.pair) = (name, pair)
+        description = name
+        self.pair = pair
         world = SimulatedWorld(seed: pair.random.next(), trace: Trace { [trace = pair.trace] in trace.note("\(name) \($0)") }) {
             $0 = profile
         }

@@ -44,12 +44,15 @@ struct MirrorProfile {
         profile.faultPause = .seconds(1)
         profile.misfortunes.removeAll { [.lostDisk, .wallJump, .checkpoint].contains($0) }
         profile.downMax = .milliseconds(random.pick(50, 500, 2000))
-        (profile.pauseMax, profile.cutMax, profile.traffic.fullMax) = (.milliseconds(1500), .milliseconds(1500), .milliseconds(500))
+        profile.pauseMax = .milliseconds(1500)
+        profile.cutMax = .milliseconds(1500)
+        profile.traffic.fullMax = .milliseconds(500)
         profile.delayMax = .microseconds(random.pick(200, 2000, 5000))
         profile.syncMax = .microseconds(random.pick(100, 3000, 10_000))
         profile.driftMax = random.pick(0, 500)
         profile.limits.groups.shards = random.pick(1, 2)
-        (profile.limits.groups.disconnectGrace, profile.limits.groups.unheardMin) = (sessionTimeout, sessionTimeout)
+        profile.limits.groups.disconnectGrace = sessionTimeout
+        profile.limits.groups.unheardMin = sessionTimeout
         profile.limits.raft.electionTicks = random.pick(5, 10)
         profile.limits.raft.appliedEntriesKept = random.pick(0, 256)
         profile.limits.journal.growthBytes = 4096
@@ -66,7 +69,8 @@ struct MirrorProfile {
     /// Three nodes. A few records fill an object, so they are uploaded long before the registry's would be due.
     private static func archivingCluster(using random: inout SeededRandom) -> Profile {
         var profile = cluster(nodes: 3, isFaulty: true, using: &random)
-        (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits) = (true, false)
+        profile.traffic.isArchived = true
+        profile.traffic.shrinksArchiveLimits = false
         profile.limits.archive.objectBytesMax = 3 * DrillProducer.paddingBytes
         profile.limits.archive.delayMax = .seconds(random.pick(3, 600))
         // Schema ids are unique only while the nodes' clocks differ by less than an outage lasts.
@@ -79,14 +83,22 @@ struct MirrorProfile {
         configuration.settings["group.consumer.session.timeout.ms"] = "\(sessionTimeout.milliseconds)"
         configuration.settings["group.consumer.heartbeat.interval.ms"] = "200"
         var links = configuration.limits.links
-        (links.topicInterval, links.offsetInterval, links.groupQuiet) = (.milliseconds(700), .milliseconds(500), .seconds(1))
-        (links.stallMax, links.requestTimeout, links.operationWaitMax) = (.seconds(2), .milliseconds(1500), .seconds(5))
+        links.topicInterval = .milliseconds(700)
+        links.offsetInterval = .milliseconds(500)
+        links.groupQuiet = .seconds(1)
+        links.stallMax = .seconds(2)
+        links.requestTimeout = .milliseconds(1500)
+        links.operationWaitMax = .seconds(5)
         links.holdMax = .milliseconds(300)
         configuration.limits.links = links
         var pacing = configuration.mirrorPacing
-        (pacing.queryTimeout, pacing.transferTimeout, pacing.holdMax) = (.milliseconds(1500), .milliseconds(1500), .seconds(2))
-        (pacing.roundInterval, pacing.metadataInterval) = (.milliseconds(400), .seconds(2))
-        (pacing.staleEpochMax, pacing.firstCopyMin) = (.seconds(8), .seconds(1))
+        pacing.queryTimeout = .milliseconds(1500)
+        pacing.transferTimeout = .milliseconds(1500)
+        pacing.holdMax = .seconds(2)
+        pacing.roundInterval = .milliseconds(400)
+        pacing.metadataInterval = .seconds(2)
+        pacing.staleEpochMax = .seconds(8)
+        pacing.firstCopyMin = .seconds(1)
         configuration.mirrorPacing = pacing
     }
 }

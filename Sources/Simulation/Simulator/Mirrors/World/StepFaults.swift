@@ -104,7 +104,8 @@ final class StepFaults {
     }
 
     private func strikeLink() {
-        let (network, length) = (pair.network, pair.random.duration(upTo: Self.lengthMax))
+        let network = pair.network
+        let length = pair.random.duration(upTo: Self.lengthMax)
         let fault: LinkFault = pair.random.pick(.reset, .cut, .stall, .lateRequests, .lostResponses)
         pair.note("fault: \(fault) on the link for \(length.milliseconds) ms")
         switch fault {

@@ -16,7 +16,8 @@ extension MemberLiveness {
     /// Handles the end of a shortened session.
     /// - Returns: false if the close proves nothing. The member then has its full session again.
     func absencePassed(of member: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) -> Bool {
-        let (now, sessionEnd) = (decision.now, member.lastSeen + member.sessionTimeout)
+        let now = decision.now
+        let sessionEnd = member.lastSeen + member.sessionTimeout
         guard let absence = member.absence, let loss = member.loss, !loss.isInconclusive else { return false }
         let cause = RebalanceCause(.disconnected, of: member, milliseconds: (now - absence.since).milliseconds)
         let witnesses = group.inOrder.lazy.compactMap { $0.witness(at: now) }

@@ -35,7 +35,8 @@ extension Rebalancer {
 
     /// Removes the member from the live group and fails its parked requests. Logs nothing.
     func discard(_ member: LiveMember, from group: LiveGroup, answering error: ErrorCode, _ decision: inout GroupDecision) {
-        let (join, sync) = (group.takeJoin(of: member), member.takeSync())
+        let join = group.takeJoin(of: member)
+        let sync = member.takeSync()
         group.remove(member)
         table.deadlines.forget(member.sessionArmedAt)
         table.deadlines.forget(member.holdArmedAt)

@@ -4,7 +4,8 @@ import KafkaProtocol
 
 extension ClassicReporter {
     func inspect(_ name: String, at now: Instant) -> GroupInspection? {
-        let (alive, image) = (table.live[name], table.logged(name))
+        let alive = table.live[name]
+        let image = table.logged(name)
         guard alive != nil || image != nil else { return nil }
         var inspection = GroupInspection(
             group: name, state: (alive?.phase.state ?? .empty).rawValue, generation: image?.generation ?? 0,

@@ -95,7 +95,8 @@ extension DescribeGroupsResponse.DescribedGroup {
     /// What DescribeGroups returns if there is no such classic group.
     static func dead(_ name: String, version: Int16, _ reason: String) -> Self {
         var description = Self()
-        (description.groupId, description.groupState) = (name, "Dead")
+        description.groupId = name
+        description.groupState = "Dead"
         if version >= 6 { (description.errorCode, description.errorMessage) = (.groupIdNotFound, "Group \(name) \(reason).") }
         return description
     }

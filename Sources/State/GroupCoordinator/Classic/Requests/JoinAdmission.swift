@@ -50,7 +50,8 @@ final class JoinAdmission {
         if let member = group.members[join.memberID] {
             return MemberImage.footprint(names: 0, join.protocols) - MemberImage.footprint(names: 0, member.info.protocols)
         }
-        let (clientID, instance) = (join.client.clientID, join.request.groupInstanceId)
+        let clientID = join.client.clientID
+        let instance = join.request.groupInstanceId
         // A member id is one of these names, a dash and a UUID.
         let names = (instance ?? clientID).utf8.count + 37 + clientID.utf8.count + (instance?.utf8.count ?? 0)
         let replaced = instance.flatMap { group.instances[$0] }.flatMap { group.members[$0]?.info.footprint }

@@ -117,7 +117,8 @@ package struct AssignmentJob: Equatable, Sendable {
     private func assign(
         _ topics: [AssignedTopic], _ subscribed: [TopicSubscription: [Name]], with assignor: Assignor, _ input: AssignmentInput
     ) -> [ConsumerChange.MemberTarget] {
-        var (byName, byID) = (NameTable<Int32>(), [KafkaUUID: Int32]())
+        var byName = NameTable<Int32>()
+        var byID = [KafkaUUID: Int32]()
         for (index, topic) in topics.enumerated() { (byName[topic.name], byID[topic.id]) = (Int32(index), Int32(index)) }
         var input = input
         var numbers: [TopicSubscription: Int] = [:]

@@ -22,7 +22,8 @@ struct ExpressionMatches {
         guard !patterns.isEmpty else { return }
         let sizes = Dictionary(patterns.map { ($0.expression, $0.size) }, uniquingKeysWith: max)
         let expressions = sizes.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key.text)
-        let (known, all) = (Set(membership.topics.values.map(\.name)), catalog.topicNames)
+        let known = Set(membership.topics.values.map(\.name))
+        let all = catalog.topicNames
         // The other names count all or not at all, so they need no order.
         let names = all.filter(known.contains).sorted() + all.filter { !known.contains($0) }
         var stepsLeft = stepsMax

@@ -78,7 +78,8 @@ package final class TargetPlanner {
         guard group.planning.notBefore <= decision.now else {
             return table.timers.arm(group.planning.timer, for: .target(group), at: group.planning.notBefore)
         }
-        (group.planning.checkedVersion, group.planning.replacements) = (catalog.version, 0)
+        group.planning.checkedVersion = catalog.version
+        group.planning.replacements = 0
         guard let result = begin(for: group, catalog, &decision) else { return }
         let members = group.members.count
         if members > Self.unpacedMembersMax { group.planning.notBefore = decision.now + Self.pausePerMember * members }
@@ -118,10 +119,12 @@ package final class TargetPlanner {
         guard var target = result.target else { return }
         guard hasMemory(for: target, in: group) else {
             // The group must still rebalance, so the next job leaves the further partitions out.
-            (group.planning.growthRetry, group.planning.checkedVersion) = (decision.now + Self.growthRetryPause, nil)
+            group.planning.growthRetry = decision.now + Self.growthRetryPause
+            group.planning.checkedVersion = nil
             return table.timers.arm(group.planning.timer, for: .target(group), at: decision.now)
         }
-        let (epoch, assignmentEpoch) = (group.logged.epoch, group.logged.assignmentEpoch)
+        let epoch = group.logged.epoch
+        let assignmentEpoch = group.logged.assignmentEpoch
         if state.mutant == .staleAssignmentInstalled, epoch != assignmentEpoch {
             target.epoch = epoch
         } else if result.epoch != epoch || group.planning.replacements > 0 {

@@ -51,7 +51,8 @@ final class LiveConsumer {
     /// Records a request that renews the session.
     func touch(from client: GroupClient, session: Duration, at now: Instant) {
         connection = (client.connection, client.connectedAt)
-        (absence, loss) = (nil, nil)
+        absence = nil
+        loss = nil
         lastSeen = now
         sessionDeadline = now + session
     }

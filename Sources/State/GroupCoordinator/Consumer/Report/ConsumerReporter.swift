@@ -22,13 +22,18 @@ struct ConsumerReporter {
     /// One group of ConsumerGroupDescribe. A member's assignment includes what it has yet to revoke (KAFKA-20431).
     func describe(_ name: String, _ logged: ConsumerMembership) -> ConsumerGroupDescribeResponse.DescribedGroup {
         var description = ConsumerGroupDescribeResponse.DescribedGroup()
-        (description.groupId, description.groupState) = (name, logged.state.rawValue)
-        (description.groupEpoch, description.assignmentEpoch) = (logged.epoch, logged.assignmentEpoch)
+        description.groupId = name
+        description.groupState = logged.state.rawValue
+        description.groupEpoch = logged.epoch
+        description.assignmentEpoch = logged.assignmentEpoch
         description.assignorName = assignorName(of: logged)
         description.members = logged.members.inOrder.map { id, member in
             var entry = ConsumerGroupDescribeResponse.Member()
-            (entry.memberId, entry.instanceId, entry.rackId) = (id, member.info.instanceID, member.info.rackID)
-            (entry.clientId, entry.clientHost) = (member.info.clientID, member.info.clientHost)
+            entry.memberId = id
+            entry.instanceId = member.info.instanceID
+            entry.rackId = member.info.rackID
+            entry.clientId = member.info.clientID
+            entry.clientHost = member.info.clientHost
             entry.memberEpoch = member.isAway ? HeartbeatContents.awayEpoch : member.progress.epoch
             entry.subscribedTopicNames = member.info.subscription.names.map(\.text)
             entry.subscribedTopicRegex = member.info.subscription.pattern?.expression.text ?? ""
@@ -46,8 +51,11 @@ struct ConsumerReporter {
         -> DescribeGroupsResponse.DescribedGroup
     {
         var description = DescribeGroupsResponse.DescribedGroup()
-        (description.groupId, description.groupState, description.generation) = (name, logged.state.rawValue, logged.epoch)
-        (description.protocolType, description.protocolData) = (ConsumerProtocolBytes.protocolType, assignorName(of: logged))
+        description.groupId = name
+        description.groupState = logged.state.rawValue
+        description.generation = logged.epoch
+        description.protocolType = ConsumerProtocolBytes.protocolType
+        description.protocolData = assignorName(of: logged)
         description.rebalances = logged.history.map(DescribeGroupsResponse.Rebalance.init)
         guard let group = table.live[name] else { return description }
         let members = logged.members.inOrder.map(\.value)
@@ -59,8 +67,10 @@ struct ConsumerReporter {
         }
         description.members = members.map { member in
             var entry = DescribeGroupsResponse.DescribedGroupMember()
-            (entry.memberId, entry.groupInstanceId) = (member.id, member.info.instanceID)
-            (entry.clientId, entry.clientHost) = (member.info.clientID, member.info.clientHost)
+            entry.memberId = member.id
+            entry.groupInstanceId = member.info.instanceID
+            entry.clientId = member.info.clientID
+            entry.clientHost = member.info.clientHost
             entry.memberMetadata = subscriptions[member.info.subscription] ?? ByteBuffer()
             entry.memberAssignment = group.classicAssignment(of: member)
             return entry

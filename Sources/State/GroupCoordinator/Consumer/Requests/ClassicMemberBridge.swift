@@ -54,8 +54,10 @@ struct ClassicMemberBridge {
             member.rebalanceDeadline = (decision.now + info.rebalanceTimeout, .notSynced)
             table.armExpiry(of: member, in: group)
             var response = JoinGroupResponse()
-            (response.generationId, response.memberId) = (group.logged(member).progress.epoch, id)
-            (response.protocolType, response.protocolName) = (request.protocolType, protocols.first?.name)
+            response.generationId = group.logged(member).progress.epoch
+            response.memberId = id
+            response.protocolType = request.protocolType
+            response.protocolName = protocols.first?.name
             return response
         } catch {
             return .failed(error.code, member: "")
@@ -122,7 +124,8 @@ struct ClassicMemberBridge {
         if logged.progress.epoch != group.logged.assignmentEpoch, logged.progress.revoking.isEmpty { return .failed(.rebalanceInProgress) }
         member.rebalanceDeadline = nil
         var response = SyncGroupResponse()
-        (response.protocolType, response.protocolName) = (request.protocolType, request.protocolName)
+        response.protocolType = request.protocolType
+        response.protocolName = request.protocolName
         response.assignment = group.classicAssignment(of: logged)
         _ = roster.migration.downgradeIfReady(group, &decision)
         return response

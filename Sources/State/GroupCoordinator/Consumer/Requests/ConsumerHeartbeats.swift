@@ -49,7 +49,8 @@ package final class ConsumerHeartbeats {
     private func join(
         _ contents: HeartbeatContents, from client: GroupClient, _ decision: inout GroupDecision
     ) throws(MemberRefusal) -> (LiveConsumerGroup, LiveConsumer) {
-        let (name, instance) = (contents.request.groupId, contents.request.instanceId)
+        let name = contents.request.groupId
+        let instance = contents.request.instanceId
         let id = contents.request.memberId.isEmpty ? "\(KafkaUUID.random(using: &state.random))" : contents.request.memberId
         if state.membership(of: name) == nil, state.image.groups.count >= state.limits.groupsMax {
             throw MemberRefusal(.coordinatorNotAvailable, "The coordinator has too many groups (limits.groups.groups-max).")
@@ -164,7 +165,9 @@ package final class ConsumerHeartbeats {
         _ contents: HeartbeatContents, of member: LiveConsumer, in group: LiveConsumerGroup, from client: GroupClient, mayHold: Bool,
         reply: @escaping Reply<ConsumerGroupHeartbeatResponse>, _ decision: inout GroupDecision
     ) {
-        let (now, epoch, owned) = (decision.now, contents.request.memberEpoch, contents.owned)
+        let now = decision.now
+        let epoch = contents.request.memberEpoch
+        let owned = contents.owned
         member.noteRequest(from: client)
         release(member, in: group, &decision)
         let former = member.connection
@@ -218,7 +221,9 @@ package final class ConsumerHeartbeats {
     private func proceed(with open: OpenHeartbeat, of member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
         if let end = gatheringEnd(of: open, of: member, in: group, at: decision.now) {
             var open = open
-            (open.owned, open.holdUntil, member.isAcknowledged) = (nil, end, true)
+            open.owned = nil
+            open.holdUntil = end
+            member.isAcknowledged = true
             return table.hold(.consumer(open), of: member, in: group, until: end)
         }
         let before = group.logged(member).progress
@@ -271,7 +276,9 @@ package final class ConsumerHeartbeats {
     ) {
         let progress = group.logged(member).progress
         var response = ConsumerGroupHeartbeatResponse()
-        (response.memberId, response.memberEpoch, response.heartbeatIntervalMs) = (member.id, progress.epoch, member.pace.advertise())
+        response.memberId = member.id
+        response.memberEpoch = progress.epoch
+        response.heartbeatIntervalMs = member.pace.advertise()
         if isChanged || open.wantsAssignment {
             var assignment = ConsumerGroupHeartbeatResponse.Assignment()
             assignment.topicPartitions = progress.assigned.map(\.item).byTopic.map { run in

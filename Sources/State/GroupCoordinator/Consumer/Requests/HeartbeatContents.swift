@@ -68,7 +68,9 @@ struct HeartbeatContents {
     /// The member's info after this heartbeat.
     func applied(to former: ConsumerMemberInfo?, from client: GroupClient) -> ConsumerMemberInfo {
         var info = former ?? ConsumerMemberInfo()
-        (info.clientID, info.clientHost, info.classic) = (client.clientID, client.host, nil)
+        info.clientID = client.clientID
+        info.clientHost = client.host
+        info.classic = nil
         info.instanceID = request.instanceId ?? info.instanceID
         info.rackID = request.rackId ?? info.rackID
         info.assignor = request.serverAssignor ?? info.assignor

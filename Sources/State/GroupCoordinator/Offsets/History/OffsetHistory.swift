@@ -100,7 +100,8 @@ extension OffsetHistory {
         var bytes = kept.footprint
         var dropped: [UInt32] = []
         func relativeGap(without index: Int) -> Double {
-            let (before, after) = (Double(kept[index - 1].time.milliseconds), Double(kept[index + 1].time.milliseconds))
+            let before = Double(kept[index - 1].time.milliseconds)
+            let after = Double(kept[index + 1].time.milliseconds)
             return (after - before) / (max(0, Double(now.milliseconds) - after) + Double(max(1, interval.milliseconds)))
         }
         while !kept.isEmpty, kept.count > countMax || bytes > bytesMax {
@@ -115,7 +116,8 @@ extension OffsetHistory {
     /// events: the restart of a large job must not push out the reset that preceded it.
     func excessEvents(beyond countMax: Int, bytesMax: Int) -> [UInt32] {
         let events = events
-        var (count, bytes) = (events.count, events.footprint)
+        var count = events.count
+        var bytes = events.footprint
         let certain = events.filter { $0.kind != .standalone && $0.kind != .forwardReset }
         var dropped: [UInt32] = []
         for event in events.filter({ $0.kind == .standalone }) + events.filter({ $0.kind == .forwardReset }) + certain {

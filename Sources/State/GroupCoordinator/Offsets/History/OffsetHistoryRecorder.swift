@@ -39,9 +39,12 @@ final class OffsetHistoryRecorder {
     }
 
     func resign() {
-        (consumers, pieces) = (StandaloneConsumers(), PiecewiseResets())
+        consumers = StandaloneConsumers()
+        pieces = PiecewiseResets()
         reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
-        (sweepAt, unswept, hasChanges) = (nil, [], false)
+        sweepAt = nil
+        unswept = []
+        hasChanges = false
     }
 
     /// A node that has a history knows that the cluster has the feature level, even if its metadata lags.
@@ -186,7 +189,8 @@ final class OffsetHistoryRecorder {
     /// A client is about to delete the group.
     func noteDeletion(of group: String, by client: GroupClient?, _ decision: inout GroupDecision) {
         guard isOn(decision), state.mutant != .deletionNotInHistory else { return }
-        let (former, isShort) = (history(of: group).entries.map(\.id), isShortOfMemory)
+        let former = history(of: group).entries.map(\.id)
+        let isShort = isShortOfMemory
         let moves = removals(of: offsets(of: group).changes.map(\.partition), from: group)
         if !moves.isEmpty {
             let entry = event(.groupDeleted, moves, of: group, by: client, decision)
@@ -221,7 +225,8 @@ final class OffsetHistoryRecorder {
         var entry = event
         let bytesMax = isReserved ? state.limits.historyBytesMax : eventBytesMax(of: group, adding: entry.footprint)
         if entry.footprint > bytesMax {
-            (entry.payload, entry.isIncomplete) = (HistoryPayload.event(entry.kind, [], by: client, in: state.catalog), true)
+            entry.payload = HistoryPayload.event(entry.kind, [], by: client, in: state.catalog)
+            entry.isIncomplete = true
         }
         let dropped = history(of: group).excessEvents(beyond: state.limits.historyEventsMax - 1, bytesMax: bytesMax - entry.footprint)
         // Add first: the ids of a history that has become empty start over.
@@ -267,7 +272,8 @@ final class OffsetHistoryRecorder {
 
     private func sweep(_ group: String, _ decision: inout GroupDecision) {
         guard isOn(decision) else { return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision) }
-        let (table, now) = (offsets(of: group), decision.wallTime)
+        let table = offsets(of: group)
+        let now = decision.wallTime
         if !isShortOfMemory {
             if !table.isEmpty { sample(table, of: group, &decision) }
         } else {

@@ -32,7 +32,9 @@ struct PiecewiseResets {
         var reset = resets.removeValue(forKey: Name(group)) ?? Reset(entry: entry, connection: connection, lastAt: now)
         partitionCount -= reset.partitions.count
         if reset.entry != entry { reset.partitions = [] }
-        (reset.entry, reset.connection, reset.lastAt) = (entry, connection, now)
+        reset.entry = entry
+        reset.connection = connection
+        reset.lastAt = now
         reset.partitions.formUnion(partitions)
         guard reset.partitions.count <= Self.partitionsMax else { return }
         if partitionCount + reset.partitions.count > Self.partitionsMax { self = PiecewiseResets() }

@@ -40,13 +40,15 @@ extension OffsetTable {
     /// Inserts offsets for partitions that have none yet. They may be in any order, and a partition may occur more than once.
     private mutating func insert(_ new: [GroupRecord.OffsetChange]) {
         let order = new.indices.sorted { one, other in
-            let (a, b) = (new[one].partition, new[other].partition)
+            let a = new[one].partition
+            let b = new[other].partition
             if a.topic != b.topic { return a.topic < b.topic }
             return (a.partition, one) < (b.partition, other)
         }
         var added: [Topic] = []
         for place in order {
-            let (partition, offset) = (new[place].partition, new[place].offset)
+            let partition = new[place].partition
+            let offset = new[place].offset
             if added.last?.name != partition.topic { added.append(Topic(name: partition.topic, partitions: [])) }
             added[added.count - 1].append(Entry(offset: offset, partition: partition.partition))
         }

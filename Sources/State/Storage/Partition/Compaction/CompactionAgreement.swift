@@ -47,7 +47,8 @@ package struct CompactionAgreement {
         guard let leadership = partition.leadership, partition.settings.compaction != nil,
             partition.replica.featureLevel >= FeatureLevel.compaction
         else { return }
-        let (configuration, log) = (partition.replica.configuration, partition.log)
+        let configuration = partition.replica.configuration
+        let log = partition.log
         let members = configuration.voters + configuration.outgoing + configuration.learners
         let offsets = members.map { $0.node == partition.replica.node ? log.durablyCleanedUpTo : leadership.compaction.byMember[$0] ?? 0 }
         var least = offsets.min() ?? 0

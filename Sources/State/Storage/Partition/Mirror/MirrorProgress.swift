@@ -65,9 +65,15 @@ package struct MirrorProgress: Hashable, Sendable {
         else { return nil }
         self.init(phase, version: version)
         (isDemoted, isForced, hasWrittenBack) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
-        (firstOffset, begunAt, completeAt, sourceEnd, promotionOffset, epochMin) = (first, begun, complete, end, promotion, epoch)
+        firstOffset = first
+        begunAt = begun
+        completeAt = complete
+        sourceEnd = end
+        promotionOffset = promotion
+        epochMin = epoch
         (self.stop, savedFile) = (stop.isEmpty ? nil : stop, file.isEmpty ? nil : file)
-        (divergedAt, self.aborted) = (diverged < 0 ? nil : diverged, aborted)
+        divergedAt = diverged < 0 ? nil : diverged
+        self.aborted = aborted
     }
 }
 

@@ -93,7 +93,8 @@ package struct ProducerState: Hashable, Sendable {
             epoch = end
             batches = []
         }
-        (transactionStart, transactionNumber) = (nil, 0)
+        transactionStart = nil
+        transactionNumber = 0
         outcomes = max(outcomes, serial)
         markerOffset = offset
         lastTimestamp = max(lastTimestamp, timestamp)

@@ -120,7 +120,9 @@ extension ProducerTable {
         }
         if level >= FeatureLevel.transactions {
             guard let (start, outcomes, marker) = bytes.readMultipleIntegers(as: (Int64, UInt64, Int64).self) else { return nil }
-            (state.transactionStart, state.outcomes, state.markerOffset) = (start < 0 ? nil : start, outcomes, marker)
+            state.transactionStart = start < 0 ? nil : start
+            state.outcomes = outcomes
+            state.markerOffset = marker
         }
         if level >= FeatureLevel.namedMarkers, state.transactionStart != nil {
             guard let number = bytes.readInteger(as: UInt64.self) else { return nil }

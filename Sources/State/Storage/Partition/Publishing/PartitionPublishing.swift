@@ -86,7 +86,8 @@ package struct PartitionPublishing {
         } else if !isEmpty {
             start.offset = publishedTo
         }
-        (start.generation, start.layout) = (generation, layout)
+        start.generation = generation
+        start.layout = layout
         if start == position || !logsPositions { return start }
         propose(start)
         return nil
@@ -97,7 +98,8 @@ package struct PartitionPublishing {
         guard offset > progress.publishedTo, partition.isLeading else { return }
         guard logsPositions else { return partition.proposeQuietly(PublishingCommand.notePublished(to: offset)) }
         guard var next = position else { return }
-        (next.offset, next.skipped) = (offset, skipped)
+        next.offset = offset
+        next.skipped = skipped
         propose(next)
     }
 

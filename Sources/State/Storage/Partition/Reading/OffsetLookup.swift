@@ -57,7 +57,8 @@ struct OffsetLookup {
     }
 
     private func resolve(_ query: OffsetQuery, _ done: @escaping Completion) {
-        let (localStart, archiveEnd) = (log.startOffset, partition.image.archive.endOffset)
+        let localStart = log.startOffset
+        let archiveEnd = partition.image.archive.endOffset
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:

@@ -26,7 +26,10 @@ struct ReplicaReader {
         let done: Completion
 
         init(_ request: ReadRequest, by search: LogSearch, of partition: PartitionState, mayRepeat: Bool, done: @escaping Completion) {
-            (self.request, self.search, self.mayRepeat, self.done) = (request, search, mayRepeat, done)
+            self.request = request
+            self.search = search
+            self.mayRepeat = mayRepeat
+            self.done = done
             end = partition.readableEnd(committedOnly: request.committedOnly)
             transactions = partition.image.transactions
         }
@@ -156,7 +159,8 @@ struct ReplicaReader {
 
     /// Step 2 reads the records on a worker thread.
     private func readRecords(_ read: FileRead, indexed: [AbortedSpan]) {
-        let (request, end) = (read.request, read.end)
+        let request = read.request
+        let end = read.end
         let budget = log.openSegments.map { ResponseFiles(leases: $0.readers.leases, disk: partition.environment.disk) }
         partition.runSearch(read.search) { search throws(RecordLogError) in
             let found = try search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)

@@ -63,7 +63,8 @@ package struct PartitionRetention {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
             if partition.isMirror { throw .notReady(.promotion) }
-            let (start, end) = (partition.logStart, partition.highWatermark)
+            let start = partition.logStart
+            let end = partition.highWatermark
             let target = offset == -1 ? end : offset
             guard target >= 0, target <= end else {
                 return partition.respondIfStillLeading(.failure(.offsetOutOfRange(logStart: start, logEnd: end)), to: done)

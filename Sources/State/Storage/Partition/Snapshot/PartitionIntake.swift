@@ -89,7 +89,8 @@ final class PartitionIntake: SnapshotIntake {
 
     /// The estimate takes all records to be as large as the partition's own.
     var bytesToFreeSpace: Int? {
-        let (log, missing) = (partition.log, Int64(needs?.count ?? 0))
+        let log = partition.log
+        let missing = Int64(needs?.count ?? 0)
         let dropped = min(snapshot.startOffset, log.endOffset) - log.startOffset
         guard dropped > missing else { return nil }
         return Int(log.byteCount / (log.endOffset - log.startOffset) * missing)

@@ -56,12 +56,14 @@ final class AbortIndexer {
 
     /// Replays ``AbortIndexCommand/indexAborted``.
     static func replayIndexing(in partition: PartitionState) {
-        let (before, log) = (partition.image.transactions, partition.log)
+        let before = partition.image.transactions
+        let log = partition.log
         partition.indexAborted(nextAt: log.endOffset, WriteKey())
         log.closeLastSegment(ifStartingBelow: .max)
         let files = log.abortIndexFiles(startingIn: before.indexedBelow..<partition.image.transactions.indexedBelow)
         guard !files.isEmpty else { return }
-        let (environment, end) = (partition.environment, log.endOffset)
+        let environment = partition.environment
+        let end = log.endOffset
         environment.backgroundLane.run {
             for file in files {
                 let isFinal = before.firstOpen ?? .max >= file.offsets.upperBound

@@ -111,7 +111,8 @@ struct MarkerWriter {
     private func proposeMarker(
         for end: TransactionEnd, _ known: ProducerState?, _ leadership: PartitionLeadership, _ done: @escaping Completion
     ) throws(StorageError) {
-        let (now, offset) = (partition.environment.clock.wallTime.milliseconds, leadership.appends.nextOffset)
+        let now = partition.environment.clock.wallTime.milliseconds
+        let offset = leadership.appends.nextOffset
         let command = MarkerCommand(serial: end.serial, batch: Self.marker(for: end, at: offset, epoch: leadership.epoch, timestamp: now))
         let index: LogIndex
         do throws(ProposalRefused) {

@@ -98,7 +98,8 @@ package struct PartitionTransactions: Hashable, Sendable {
             let objectEnd = archive.segment(holding: transaction.firstOffset)?.endOffset ?? .max
             return transaction.lastOffset < limit && transaction.lastOffset < objectEnd
         }
-        (indexedBelow, nextIndexedBelow) = (limit, offset)
+        indexedBelow = limit
+        nextIndexedBelow = offset
     }
 
     /// Adds back the transactions that continue past the end of a newly archived object.

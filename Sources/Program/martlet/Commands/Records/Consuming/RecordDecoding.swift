@@ -79,7 +79,9 @@ struct RecordDecoding {
     }
 
     private mutating func decode(_ printed: inout PrintedRecord, isKey: Bool) async throws {
-        let (record, name, format) = (printed.record, isKey ? "key" : "value", self.format(isKey: isKey))
+        let record = printed.record
+        let name = isKey ? "key" : "value"
+        let format = self.format(isKey: isKey)
         let wanted = EncodedField.schemaHeader(isKey: isKey).utf8
         let header = record.headers.last { $0.name.readableBytesView.elementsEqual(wanted) }?.value.map { Array($0.readableBytesView) }
         guard let bytes = isKey ? record.key : record.value,

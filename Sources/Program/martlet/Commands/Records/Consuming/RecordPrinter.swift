@@ -26,7 +26,8 @@ struct PrintedRecord {
         let fields = Record(
             offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value, headers: record.headers)
         var line = RecordLine(fields, topic: record.partition.topic, partition: record.partition.partition)
-        (line.keyError, line.valueError) = (keyError, valueError)
+        line.keyError = keyError
+        line.valueError = valueError
         return String(decoding: try encoder.encode(line).dropLast(), as: UTF8.self) + addedJSON + "}"
     }
 

@@ -24,7 +24,9 @@ struct RecordTemplate {
         case formattedTime(String)
     }
 
-    private static let (percent, open, close) = (UInt8(ascii: "%"), UInt8(ascii: "{"), UInt8(ascii: "}"))
+    private static let percent = UInt8(ascii: "%")
+    private static let open = UInt8(ascii: "{")
+    private static let close = UInt8(ascii: "}")
 
     private let parts: [Part]
 
@@ -48,7 +50,8 @@ struct RecordTemplate {
     private static func literal(_ text: some Sequence<UInt8>) -> Part { .literal(ByteBuffer(bytes: EscapedBytes.read(text))) }
 
     private static func parse(_ format: ArraySlice<UInt8>, isInHeader: Bool) throws -> [Part] {
-        var (rest, parts) = (format, [Part]())
+        var rest = format
+        var parts: [Part] = []
         while !rest.isEmpty {
             let text = rest.prefix { $0 != percent }
             if !text.isEmpty { parts.append(literal(text)) }
@@ -67,7 +70,8 @@ struct RecordTemplate {
     /// Removes the braces at the start of `rest`, and returns what is between them.
     private static func modifier(_ rest: inout ArraySlice<UInt8>) throws -> String? {
         guard rest.first == open else { return nil }
-        var (index, depth) = (rest.startIndex, 0)
+        var index = rest.startIndex
+        var depth = 0
         while index < rest.endIndex {
             if rest[index] == open { depth += 1 } else if rest[index] == close { depth -= 1 }
             if depth == 0 {
@@ -150,7 +154,8 @@ struct RecordTemplate {
 
     /// The timestamp as strftime(3) formats it in UTC; "-" if the record has none.
     private static func time(_ timestamp: Int64, as format: String) -> String {
-        var (seconds, fields) = (time_t(timestamp / 1000), tm())
+        var seconds = time_t(timestamp / 1000)
+        var fields = tm()
         guard timestamp >= 0, gmtime_r(&seconds, &fields) != nil else { return "-" }
         // No conversion grows to more than 32 times its length.
         var text = [CChar](repeating: 0, count: 32 * format.utf8.count + 1)

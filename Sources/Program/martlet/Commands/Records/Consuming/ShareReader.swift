@@ -42,7 +42,8 @@ final class ShareReader: Sendable {
         options.retryTimeout = client.options.retryTimeout
         let isNew = try await client.describeGroups([group]).first?.exists == false
         let consumer = try KafkaShareConsumer(client, group: group, topics: topics, options: options)
-        var (isDone, lastRecord) = (false, ContinuousClock.now)
+        var isDone = false
+        var lastRecord = ContinuousClock.now
         let wanted = printer.left
         // These are released at the end. Otherwise they would come back at once, and fail at the delivery limit.
         var held: [ShareRecord] = []
@@ -55,7 +56,8 @@ final class ShareReader: Sendable {
                 }
                 try await printer.print(records.map(\.record))
                 if outcome == .release { held += records } else { await consumer.acknowledge(records, as: outcome) }
-                (isDone, lastRecord) = (printer.left == 0, .now)
+                isDone = printer.left == 0
+                lastRecord = .now
                 do throws(KafkaClientError) { try await consumer.commit() } catch {
                     let problem = "some printed records may be delivered again: \(error)"
                     if isDone { throw KafkaClientError.invalid(problem) }

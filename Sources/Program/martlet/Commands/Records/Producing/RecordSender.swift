@@ -105,7 +105,8 @@ final class RecordSender {
         if let target = targets[topic], ContinuousClock.now - target.checked < Self.leadersAgeMax { return target }
         let found = try await writableTopic(topic, creating: targets[topic] == nil)
         var target = targets[topic] ?? Target(partitionCount: Int32(clamping: found.partitions.count), available: [])
-        (target.available, target.checked) = (found.keylessPartitions, .now)
+        target.available = found.keylessPartitions
+        target.checked = .now
         targets[topic] = target
         return target
     }
