@@ -104,7 +104,8 @@ package final class RegistryGate: Sendable {
 
     package func access(of caller: RegistryCaller) -> RegistryAccess {
         guard localNode.authorization != nil else { return .unrestricted }
-        let (image, principal) = (metadata.current, Name("\(caller.principal)"))
+        let image = metadata.current
+        let principal = Name("\(caller.principal)")
         let rights = authorizer.withLock { state in
             if state.version != image.aclsVersion { state = (image.aclsVersion, localNode.authorization(in: image).map { Authorizer($0) }) }
             return state.cache?.rights(of: principal, at: caller.address, by: image.acls, version: image.aclsVersion)

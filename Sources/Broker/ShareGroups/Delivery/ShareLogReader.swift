@@ -24,7 +24,8 @@ struct ShareLogReader {
         var request = ReadRequest(offset: offset, bytesMax: isSmall ? Self.smallReadBytes : Self.readBytes, atLeastOneBatch: true)
         request.committedOnly = committedOnly
         read(request, opensBatches: withKeys, done: done) { batches, end throws(RecordsError) in
-            var (window, keys) = (RecordWindow(offsets: offset..<end), [KeyedOffset]())
+            var window = RecordWindow(offsets: offset..<end)
+            var keys: [KeyedOffset] = []
             window.batches = batches.map { ($0.header.baseOffset..<$0.header.nextOffset, $0.bytes) }
             for batch in batches where withKeys {
                 try batch.forEachRecord(limit: Self.decompressedBytesMax) { record in
@@ -87,7 +88,10 @@ struct ShareLogReader {
     }
 
     private static func pick(_ offsets: ArraySlice<Int64>, from batches: [RecordBatch], room: Int?) throws(RecordsError) -> [Record?] {
-        var (picked, batches, records, room) = ([Record?](), batches[...], ArraySlice<Record>(), room)
+        var picked: [Record?] = []
+        var batches = batches[...]
+        var records = ArraySlice<Record>()
+        var room = room
         for offset in offsets where room ?? 0 >= 0 {
             while let batch = batches.first, batch.header.baseOffset <= offset {
                 batches.removeFirst()
@@ -111,7 +115,7 @@ struct ShareLogReader {
             do throws(RecordsError) {
                 var batches: [RecordBatch] = []
                 for buffer in records.buffersInMemory { batches += try RecordBatch.all(in: buffer) }
-                guard let end = batches.last?.header.nextOffset, end > request.offset else { return .failure(.overloaded) }
+                guard let end = batches.last?.header.nextOffset, end > request.offset else { return .failure(.notReady(.download)) }
                 batches.removeAll { $0.header.isControl || $0.header.recordCount == 0 || Self.isAborted($0.header, aborted) }
                 if isOnCore, opensBatches, batches.contains(where: { $0.header.codec != CompressionCodec.none }) { return nil }
                 return .success(try digest(batches, end))

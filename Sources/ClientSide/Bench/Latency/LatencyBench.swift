@@ -63,9 +63,14 @@ package struct LatencyBench: Sendable {
         guard (0...86_400).contains(options.warmUpSeconds) else { throw .invalid("--warm-up must be between 0 and 86400") }
         guard (0...10_000).contains(options.lingerMs) else { throw .invalid("--linger must be between 0 and 10000") }
         var produce = ProduceOptions()
-        (produce.topic, produce.partitions, produce.client) = (options.topic, options.partitions, options.client)
-        (produce.rate, produce.recordBytes, produce.linger) = (options.rate, options.recordBytes, .milliseconds(options.lingerMs))
-        (produce.records, produce.depth) = (Int((options.rate * (options.warmUpSeconds + options.seconds)).rounded(.up)), Self.depth)
+        produce.topic = options.topic
+        produce.partitions = options.partitions
+        produce.client = options.client
+        produce.rate = options.rate
+        produce.recordBytes = options.recordBytes
+        produce.linger = .milliseconds(options.lingerMs)
+        produce.records = Int((options.rate * (options.warmUpSeconds + options.seconds)).rounded(.up))
+        produce.depth = Self.depth
         try produce.validate()
         return produce
     }
@@ -85,13 +90,14 @@ package struct LatencyBench: Sendable {
                 "topic \(options.topic) has only \(ends.count) partitions: lower --partitions, or change --topic")
         }
         let factory = try ProduceBench(produce, bootstrap: bootstrap).factory()
-        let (meter, start, loop) = (try UseMeter(server: options.serverPID), NIODeadline.now(), group.next())
+        let meter = try UseMeter(server: options.serverPID)
+        let loop = group.next()
         let (produced, times, fetchError) = try await loop.flatSubmit { [ends] in
             measure(produce, factory, from: ends, on: loop) {
                 Links(loop: loop, options: options.client, bootstrap: bootstrap, view: view, topic: topic)
             }
         }.get()
-        let seconds = Double((NIODeadline.now() - start).nanoseconds) / 1e9
+        let seconds = meter.seconds
         return Report(
             topic: options.topic, partitions: ends.count, records: produced.records,
             recordsPerSecond: (Double(produced.records) / seconds).rounded(), latencyMs: LatencySummary(times.latencies),
@@ -106,7 +112,8 @@ package struct LatencyBench: Sendable {
         func now() -> Int64 { Int64(clamping: NIODeadline.now().uptimeNanoseconds) }
         var times = DeliveryTimes(rate: options.rate, measuredFrom: now() + Int64(options.warmUpSeconds * 1e9))
         let reader = TailReader(topic: options.topic, offsets: ends, links: links()) { times.noteRead(upTo: $1, in: $0, at: now()) }
-        let (produced, done) = (loop.makePromise(of: ProduceResult.self), loop.makePromise(of: Outcome.self))
+        let produced = loop.makePromise(of: ProduceResult.self)
+        let done = loop.makePromise(of: Outcome.self)
         let producer = ProduceWorker(
             produce, share: produce.records, rate: options.rate, partitions: ends.keys.sorted(), links: links(), factory: factory,
             producer: nil, transactions: nil, probe: nil, done: produced)
