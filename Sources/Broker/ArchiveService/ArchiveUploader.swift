@@ -8,7 +8,7 @@ import Storage
 import TieredStorage
 
 /// Runs the tiered storage jobs of the partitions that this core leads, a few at a time and the most urgent first.
-final class ArchiveUploader: CoreObserver {
+final class ArchiveUploader: FeatureObserver {
     private let context: CoreContext
     private let status: ArchiveStanding
     private let features: PartitionFeatures

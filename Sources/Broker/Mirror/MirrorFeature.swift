@@ -14,7 +14,7 @@ package struct MirrorFeature: NodeFeature {
 }
 
 /// Creates a core's ``MirrorHost`` when the cluster first has a mirrored topic.
-private final class MirrorStarter: CoreObserver {
+private final class MirrorStarter: FeatureObserver {
     private let context: CoreContext
     private let rates: MirrorRates
     private(set) var host: MirrorHost?

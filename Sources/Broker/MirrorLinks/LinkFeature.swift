@@ -43,7 +43,7 @@ package struct LinkFeature: NodeFeature {
 }
 
 /// Creates the ``LinkHost`` when the node first needs it. Runs on the home core.
-private final class LinkStarter: CoreObserver {
+private final class LinkStarter: FeatureObserver {
     private let context: CoreContext
     private var host: LinkHost?
 

@@ -27,7 +27,7 @@ struct CommittedRecords: Sendable {
     ///   - rows: nil in the format `raw`.
     init(_ read: ReadOutcome, from offset: Int64, limit: Int, rows: PublishedRows? = nil) throws {
         nextOffset = offset
-        var batches = try CommittedBatches(read, from: offset)
+        var batches = try VisibleBatches(read, from: offset)
         while let batch = try batches.next() {
             for record in try batch.records(limit: limit) where record.offset >= offset {
                 records.append(PublishedRecord(offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value))

@@ -25,7 +25,7 @@ package struct RegistryFeature: NodeFeature {
 }
 
 /// Creates the ``RegistryHost`` when the node first uses the registry. Runs on the home core.
-private final class RegistryStarter: CoreObserver {
+private final class RegistryStarter: FeatureObserver {
     private let context: CoreContext
     private(set) var host: RegistryHost?
 

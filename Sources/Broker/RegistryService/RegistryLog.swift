@@ -59,7 +59,7 @@ struct RegistryLog {
             guard offset < end else { return respond(RegistryLogPiece(records: [], next: end, end: end, epoch: epoch ?? -1)) }
             environment.readLane.run {
                 do {
-                    var found = try CommittedBatches(read, from: offset)
+                    var found = try VisibleBatches(read, from: offset)
                     var records: [RegistryLogRecord] = []
                     while let batch = try found.next() {
                         for record in try batch.records(limit: limit) where record.offset >= offset {

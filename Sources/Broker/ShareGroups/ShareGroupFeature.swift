@@ -81,7 +81,7 @@ package struct ShareGroupFeature: NodeFeature {
 }
 
 /// Reports the metrics of a core's share groups, and the unfinished records that they have lost.
-private final class ShareReporter: CoreObserver {
+private final class ShareReporter: FeatureObserver {
     private let leaders: ShareLeaders
 
     init(_ leaders: ShareLeaders) { self.leaders = leaders }

@@ -1,7 +1,7 @@
 import ClusterMetadata
 package import Coordination
 import Environment
-import GroupCoordinator
+package import GroupCoordinator
 import KafkaProtocol
 import Replication
 import TransactionCoordinator
@@ -24,9 +24,9 @@ extension Transactions: HostedLogic {
 }
 
 /// An operation of a coordinator: see `ConsumerGroups` and `Transactions`.
-typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
+package typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
     @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record, Logic.Effect>) -> Void
-typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
+package typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
 /// An operation for a coordinator shard, with its options.
 struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {

@@ -1,7 +1,7 @@
 package import ClusterMetadata
 package import Coordination
 package import KafkaProtocol
-import KafkaRecords
+package import KafkaRecords
 package import Storage
 
 // All mappings from internal errors to Kafka's error codes. They depend on the API, because clients accept a fixed list of codes for each
@@ -114,5 +114,5 @@ extension ErrorCode {
             }
     }
 
-    init(_ error: RecordsError) { self.init(rawValue: error.errorCode) }
+    package init(_ error: RecordsError) { self.init(rawValue: error.errorCode) }
 }

@@ -3,7 +3,7 @@ import Environment
 
 /// The services of all features on one core, in the order of the list of features. Confined to its core.
 final class FeatureServices: CoreService {
-    private(set) var observers: [any CoreObserver] = []
+    private(set) var observers: [any FeatureObserver] = []
     private var list = CoreServiceList([])
     private var byType: [ObjectIdentifier: any CoreService] = [:]
 
@@ -14,7 +14,7 @@ final class FeatureServices: CoreService {
         for case let service? in services {
             let previous = byType.updateValue(service, forKey: ObjectIdentifier(type(of: service)))
             invariant(previous == nil, "a core must have only one service of each type")
-            if let observer = service as? any CoreObserver { observers.append(observer) }
+            if let observer = service as? any FeatureObserver { observers.append(observer) }
         }
         return self
     }

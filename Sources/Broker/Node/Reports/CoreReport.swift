@@ -20,7 +20,7 @@ package struct CoreReport: Sendable {
     package var rebalanceSyncs: DurationHistogram
     var featureMetrics: [any Sendable]
 
-    /// The ``CoreObserver/metrics`` of this type; nil if no feature has reported them.
+    /// The ``FeatureObserver/metrics`` of this type; nil if no feature has reported them.
     package func metrics<Metrics>(_: Metrics.Type) -> Metrics? { featureMetrics.firstNonNil { $0 as? Metrics } }
 }
 

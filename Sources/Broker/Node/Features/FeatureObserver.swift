@@ -3,7 +3,7 @@ package import Raft
 package import Storage
 
 /// A feature's service that also takes part in the work of the node's own services. It implements only the requirements that it needs.
-package protocol CoreObserver: CoreService {
+package protocol FeatureObserver: CoreService {
     /// The core has opened the replicas that it found on disk, and has not had a turn yet.
     func coreOpened(_ image: MetadataImage)
 
@@ -23,7 +23,7 @@ package protocol CoreObserver: CoreService {
     var metrics: (any Sendable)? { get }
 }
 
-extension CoreObserver {
+extension FeatureObserver {
     package func coreOpened(_ image: MetadataImage) {}
 
     package func becameController(_ image: MetadataImage) {}

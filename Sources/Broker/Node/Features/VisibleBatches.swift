@@ -5,7 +5,7 @@ import NIOCore
 package import Storage
 
 /// The batches of one read that a `read_committed` consumer would see, for features that read a partition's log themselves.
-package struct CommittedBatches {
+package struct VisibleBatches {
     /// The offset after the last batch that was returned or skipped.
     package private(set) var nextOffset: Int64
     private var bytes: ByteBuffer
