@@ -61,11 +61,12 @@ package final class GatewayShared: Sendable {
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
+        self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.fetchSessions = FetchSessions(
-            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant)
+            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant
+        ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.shareSessions = ShareSessions(limits, staticConfigs: localNode.staticConfigs)
         self.problems = problems
-        self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archive,
             problems: problems, sources: [forwardingPeers, connections, limitRejections])

@@ -34,6 +34,9 @@ package final class ClusterState {
         return image
     }
 
+    /// The version of ``metadata``. It does not copy the image.
+    var metadataVersion: UInt64 { metadataCell.version }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 

@@ -35,6 +35,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     /// Only unregisters the partition. The replication core removes its Raft group and its files.
     package func remove(_ group: RaftGroupID) {
+        partitions[group]?.state.waiters.wakeWatchers()
         partitions[group] = nil
         sorted = nil
         futureEpochs.forget(group)
@@ -124,6 +125,12 @@ package final class EmbeddedEngine: StorageEngine {
     package func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
         partitions[group]?.state.waiters.remove(registration)
     }
+
+    package func startWatch(_ watch: PartitionWatch, in group: RaftGroupID, notify: @escaping @Sendable () -> Void) -> Bool {
+        partitions[group]?.reader.startWatch(watch, notify: notify) ?? false
+    }
+
+    package func cancelWatch(_ id: PartitionWatch.ID, in group: RaftGroupID) { partitions[group]?.state.waiters.removeWatcher(id) }
 
     package func shares(of group: RaftGroupID) -> PartitionShares? {
         guard let state = partitions[group]?.state, let leadership = state.leadership, !state.isToBeRestored else { return nil }

@@ -35,6 +35,11 @@ package protocol StorageEngine: AnyObject {
         forDataAt offset: Int64, in partition: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64?
     func cancelWait(_ registration: UInt64, in partition: RaftGroupID)
+    /// Calls `notify` once, on this core, when a read that found no records may get another result. That is before the producer of a new
+    /// record gets its response. `notify` must not call the engine.
+    /// - Returns: false if the result has changed already, or can change without notice. `notify` is not called then.
+    func startWatch(_ watch: PartitionWatch, in partition: RaftGroupID, notify: @escaping @Sendable () -> Void) -> Bool
+    func cancelWatch(_ id: PartitionWatch.ID, in partition: RaftGroupID)
     /// The delivery state of the partition's share groups; nil unless this replica leads and serves.
     func shares(of partition: RaftGroupID) -> PartitionShares?
 

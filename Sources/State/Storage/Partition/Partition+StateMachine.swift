@@ -11,6 +11,10 @@ extension Partition: StateMachine {
     // MARK: - Replay
 
     package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+        // A fetch that follows a producer's response must find the record, and another core may send that response before this returns.
+        state.waiters.wakeWatchers()
+        // The callbacks of the entries may start new watches.
+        defer { state.waiters.wakeWatchers() }
         state.recentAppends.note(state.log.endOffset, at: now)
         var batches = CommittedBatches()
         var applied = 0

@@ -114,6 +114,7 @@ package final class Partition {
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime
         state.log.configuration.indexIntervalBytes = settings.indexIntervalBytes
+        state.waiters.wakeWatchers()
     }
 
     /// Notes since when records have been waiting for the archive. Call it on every replica, once a second.

@@ -30,7 +30,7 @@ struct FetchSessionTests {
     }
 
     private func note(_ data: [FetchResponse.PartitionData], in session: inout FetchSession) -> [Bool] {
-        session.noteResponse(to: session.partitions.map(\.target), data) { _ in true }
+        session.noteResponse(to: session.active.map(\.target), data) { _ in true }
     }
 
     @Test func onlyChangedPartitionsAreReturned() {
@@ -51,7 +51,7 @@ struct FetchSessionTests {
     @Test func partitionsThatBroughtRecordsAreReadLastNextTime() {
         var session = session((0..<6).map { target(Int32($0)) })
         _ = note([9, 0, 9, 9, 0, 0].map { makeResponse(highWatermark: 5, records: $0) }, in: &session)
-        #expect(session.partitions.map(\.target.key.partition) == [1, 4, 5, 0, 2, 3])
+        #expect(session.active.map(\.target.key.partition) == [1, 4, 5, 0, 2, 3])
     }
 
     @Test func aResponseFindsItsPartitionsAfterAnotherRequestHasChangedTheSession() {
@@ -60,15 +60,15 @@ struct FetchSessionTests {
         session.update([target(3)], forgotten: [target(0).key])
         let changes = session.noteResponse(to: targets, [10, 11, 12].map { makeResponse(highWatermark: $0) }) { $0 == 2 }
         #expect(changes == [false, true, true])
-        #expect(session.partitions.map(\.highWatermark) == [11, 12, -1])
-        #expect(session.partitions.map(\.wasKnown) == [false, true, false])
+        #expect(session.active.map(\.highWatermark) == [11, 12, -1])
+        #expect(session.active.map(\.wasKnown) == [false, true, false])
     }
 
     @Test func anIncrementalFetchMovesAddsAndForgetsPartitions() {
         var session = session([target(0), target(1), target(2)])
         session.update([target(1, offset: 8), target(3)], forgotten: [target(0).key])
-        #expect(session.partitions.map(\.target.key.partition) == [1, 2, 3])
-        #expect(session.partitions.map(\.target.offset) == [8, 0, 0])
+        #expect(session.active.map(\.target.key.partition) == [1, 2, 3])
+        #expect(session.active.map(\.target.offset) == [8, 0, 0])
     }
 
     @Test func afterTheLastEpochComesOne() {
@@ -80,7 +80,10 @@ struct FetchSessionTests {
 
     // MARK: - All sessions of a node
 
-    private func sessions() -> FetchSessions { FetchSessions(random: SeededRandom(seed: 3), sessionsMax: 1000) }
+    private func sessions() -> FetchSessions { FetchSessions(random: SeededRandom(seed: 3), sessionsMax: 1000) { _ in } }
+
+    private let conditions = FetchConditions(
+        metadataVersion: 1, connection: ConnectionID(core: 0, serial: 1), principal: .anonymous, isolationLevel: 0, rack: "")
 
     private func incremental(_ id: Int32, epoch: Int32, change: (inout FetchRequest) -> Void = { _ in }) -> FetchRequest {
         .with {
@@ -94,7 +97,7 @@ struct FetchSessionTests {
         let sessions = sessions()
         let id = try #require(sessions.open([target(0)], usesTopicIDs: false, at: .origin)).id
         func resume(_ epoch: Int32, ids: Bool = false) -> ErrorCode {
-            switch sessions.resume(incremental(id, epoch: epoch), usesTopicIDs: ids, at: .origin) {
+            switch sessions.resume(incremental(id, epoch: epoch), usesTopicIDs: ids, under: conditions, at: .origin) {
             case .success: .none
             case .failure(let code): code
             }
@@ -115,7 +118,7 @@ struct FetchSessionTests {
         #expect(sessions.open([long], usesTopicIDs: false, at: .origin) == nil)
         let id = try #require(sessions.open([target(0)], usesTopicIDs: false, at: .origin)).id
         let adding = incremental(id, epoch: 1) { $0.topics = [.with { ($0.topic, $0.partitions) = (long.key.topic, [.init()]) }] }
-        #expect(throws: ErrorCode.fetchSessionIdNotFound) { try sessions.resume(adding, usesTopicIDs: false, at: .origin).get() }
+        #expect(throws: ErrorCode.fetchSessionIdNotFound) { try sessions.resume(adding, usesTopicIDs: false, under: conditions, at: .origin).get() }
     }
 
     @Test func aSessionOfNothingEnds() throws {
@@ -129,12 +132,12 @@ struct FetchSessionTests {
                 }
             ]
         }
-        guard case .success(let left) = sessions.resume(forgets, usesTopicIDs: false, at: .origin) else {
+        guard case .success(let left) = sessions.resume(forgets, usesTopicIDs: false, under: conditions, at: .origin) else {
             Issue.record("the session is there")
             return
         }
-        #expect(left.partitions.isEmpty)
-        guard case .failure(.fetchSessionIdNotFound) = sessions.resume(incremental(id, epoch: 2), usesTopicIDs: false, at: .origin) else {
+        #expect(left.isOfEmptySession)
+        guard case .failure(.fetchSessionIdNotFound) = sessions.resume(incremental(id, epoch: 2), usesTopicIDs: false, under: conditions, at: .origin) else {
             Issue.record("the session has ended")
             return
         }
@@ -161,7 +164,7 @@ struct FetchSessionTests {
                 }
             ]
         }
-        guard case .failure(.fetchSessionIdNotFound) = sessions.resume(grows, usesTopicIDs: false, at: .origin) else {
+        guard case .failure(.fetchSessionIdNotFound) = sessions.resume(grows, usesTopicIDs: false, under: conditions, at: .origin) else {
             Issue.record("the session must not grow")
             return
         }

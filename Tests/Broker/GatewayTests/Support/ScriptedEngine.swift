@@ -9,6 +9,7 @@ final class ScriptedEngine: StorageEngine {
     private struct Partition {
         var batches: [RecordBatch] = []
         var waiters: [UInt64: (offset: Int64, notify: @Sendable () -> Void)] = [:]
+        var watchers: [(id: PartitionWatch.ID, notify: @Sendable () -> Void)] = []
         var end: Int64 { batches.last?.header.nextOffset ?? 0 }
     }
 
@@ -16,6 +17,9 @@ final class ScriptedEngine: StorageEngine {
     private var nextRegistration: UInt64 = 1
     private(set) var reads = 0
     var waiterCount: Int { partitions.values.reduce(0) { $0 + $1.waiters.count } }
+    var watcherCount: Int { partitions.values.reduce(0) { $0 + $1.watchers.count } }
+    /// The reads, and the calls that start or cancel a wait or a watch.
+    private(set) var visits = 0
     /// Called before each read, with the number of reads so far.
     var onRead: (Int) -> Void = { _ in }
 
@@ -32,6 +36,8 @@ final class ScriptedEngine: StorageEngine {
     /// Adds a batch, whose base offset must be the partition's end, and wakes who waits for it.
     func put(_ batch: ByteBuffer, in group: RaftGroupID) throws {
         partitions[group]?.batches.append(try RecordBatch(parsing: batch))
+        for watcher in partitions[group]?.watchers ?? [] { watcher.notify() }
+        partitions[group]?.watchers = []
         let end = partitions[group]?.end ?? 0
         for (id, waiter) in (partitions[group]?.waiters ?? [:]).sorted(by: { $0.key < $1.key }) where waiter.offset < end {
             partitions[group]?.waiters[id] = nil
@@ -41,6 +47,7 @@ final class ScriptedEngine: StorageEngine {
 
     func read(_ request: ReadRequest, from group: RaftGroupID, done: @escaping (Result<ReadOutcome, StorageError>) -> Void) {
         reads += 1
+        visits += 1
         onRead(reads)
         if let readFailure { return done(.failure(readFailure)) }
         guard let partition = partitions[group] else { return done(.failure(.notLeader(leader: nil))) }
@@ -61,13 +68,29 @@ final class ScriptedEngine: StorageEngine {
     func wait(
         forDataAt offset: Int64, in group: RaftGroupID, mayFollow: Bool, committedOnly: Bool, notify: @escaping @Sendable () -> Void
     ) -> UInt64? {
+        visits += 1
         guard let partition = partitions[group], partition.end <= offset else { return nil }
         defer { nextRegistration += 1 }
         partitions[group]?.waiters[nextRegistration] = (offset, notify)
         return nextRegistration
     }
 
-    func cancelWait(_ registration: UInt64, in group: RaftGroupID) { partitions[group]?.waiters[registration] = nil }
+    func cancelWait(_ registration: UInt64, in group: RaftGroupID) {
+        visits += 1
+        partitions[group]?.waiters[registration] = nil
+    }
+
+    func startWatch(_ watch: PartitionWatch, in group: RaftGroupID, notify: @escaping @Sendable () -> Void) -> Bool {
+        visits += 1
+        guard let end = partitions[group]?.end, end == watch.highWatermark, end == watch.request.offset else { return false }
+        partitions[group]?.watchers.append((watch.id, notify))
+        return true
+    }
+
+    func cancelWatch(_ id: PartitionWatch.ID, in group: RaftGroupID) {
+        visits += 1
+        partitions[group]?.watchers.removeAll { $0.id == id }
+    }
 
     func append(_ batch: AppendBatch, to partition: RaftGroupID, done: @escaping (Result<AppendOutcome, StorageError>) -> Void) {
         appended.append(batch)

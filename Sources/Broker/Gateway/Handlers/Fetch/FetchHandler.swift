@@ -62,18 +62,19 @@ final class FetchHandler: RequestHandler {
             // Both epochs mean a full fetch, which closes the session that it names.
             if message.sessionId != 0 { sessions.close(message.sessionId) }
             let targets = message.targets
-            var session: FetchSession?
+            var session: FetchSession.Selection?
             if message.sessionEpoch == Self.initialEpoch {
                 session = sessions.open(targets, usesTopicIDs: usesTopicIDs, at: runtime.now)
             }
             PendingFetch(message, targets, session: session, isFull: true, request, self).locateAndRead()
         default:
-            switch sessions.resume(message, usesTopicIDs: usesTopicIDs, at: runtime.now) {
+            let conditions = FetchConditions(message, request, metadataVersion: cluster.metadataVersion)
+            switch sessions.resume(message, usesTopicIDs: usesTopicIDs, under: conditions, at: runtime.now) {
             case .failure(let code): request.respond(FetchResponse.with { $0.errorCode = code })
             case .success(let session):
                 let targets = session.partitions.map(\.target)
-                PendingFetch(message, targets, session: targets.isEmpty ? nil : session, isFull: targets.isEmpty, request, self)
-                    .locateAndRead()
+                let isClosed = session.isOfEmptySession
+                PendingFetch(message, targets, session: isClosed ? nil : session, isFull: isClosed, request, self).locateAndRead()
             }
         }
     }

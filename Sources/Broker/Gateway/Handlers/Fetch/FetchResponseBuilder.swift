@@ -7,13 +7,15 @@ import KafkaProtocol
 struct FetchResponseBuilder {
     private typealias PartitionData = FetchResponse.PartitionData
 
-    let session: FetchSession?
+    let sessionID: Int32?
     /// Whether the response lists every partition. An incremental response lists only those that have changed.
     let isFull: Bool
     let sessions: FetchSessions
 
-    func makeResponse(from partitions: FetchedPartitions, to request: Request, metadata: @autoclosure () -> MetadataImage) -> FetchResponse
-    {
+    /// - Returns: the response, and the indices of the partitions that it omits because they have no news.
+    func makeResponse(
+        from partitions: FetchedPartitions, to request: Request, metadata: @autoclosure () -> MetadataImage
+    ) -> (response: FetchResponse, omitted: [Int]) {
         var data = partitions.data
         if request.connection.fetches.isMetadataRefreshDue, let index = partitionToRedirect(in: partitions) {
             // The error has no leader hint: the client would follow a hint instead of refreshing its metadata.
@@ -23,9 +25,11 @@ struct FetchResponseBuilder {
         for index in data.indices where !data[index].errorCode.isNone { data[index].errorCode = data[index].errorCode.known(to: request) }
         var response = FetchResponse()
         var listed: [Bool]?
-        if let session {
-            response.sessionId = session.id
-            let changed = sessions.noteResponse(in: session.id, to: partitions.targets, data) { partitions.group(at: $0) != nil }
+        if let sessionID {
+            response.sessionId = sessionID
+            let changed = sessions.change(sessionID) { session in
+                session.noteResponse(to: partitions.targets, data) { partitions.group(at: $0) != nil }
+            }
             if !isFull { listed = changed }
         }
         for index in data.indices where listed?[index] ?? true {
@@ -41,13 +45,13 @@ struct FetchResponseBuilder {
             response.responses[response.responses.count - 1].partitions.append(data[index])
         }
         if request.version >= 16 { response.nodeEndpoints = leaderEndpoints(of: partitions.data, request.context.listener, metadata) }
-        return response
+        return (response, data.indices.filter { listed?[$0] == false })
     }
 
     /// An empty response for a client above its quota. An existing session stays unchanged, and a new one is closed.
     func makeThrottledResponse() -> FetchResponse {
-        if isFull, let session { sessions.close(session.id) }
-        return .with { $0.sessionId = isFull ? 0 : session?.id ?? 0 }
+        if isFull, let sessionID { sessions.close(sessionID) }
+        return .with { $0.sessionId = isFull ? 0 : sessionID ?? 0 }
     }
 
     /// The partition that reports NOT_LEADER_OR_FOLLOWER to force a metadata refresh. One without records is preferred.

@@ -21,72 +21,123 @@ final class FetchSessions: Sendable {
         var sessions: [Int32: FetchSession] = [:]
         var partitionCount = 0
         var random: SeededRandom
+        var effects = IdlePartitions.Effects()
 
-        mutating func set(_ id: Int32, _ session: FetchSession?) {
-            partitionCount -= sessions[id]?.partitions.count ?? 0
-            partitionCount += session?.partitions.count ?? 0
-            sessions[id] = session
+        /// - Returns: nil if the session is gone.
+        mutating func change<Value>(_ id: Int32, _ body: (inout FetchSession) -> Value) -> Value? {
+            // The session is changed in place, because a copy would cost as much as all its partitions.
+            guard let index = sessions.index(forKey: id) else { return nil }
+            partitionCount -= sessions.values[index].partitionCount
+            let value = body(&sessions.values[index])
+            partitionCount += sessions.values[index].partitionCount
+            let new = sessions.values[index].idle.takeEffects()
+            effects.cancellations += new.cancellations
+            effects.wakeUps += new.wakeUps
+            return value
+        }
+
+        mutating func close(_ id: Int32) {
+            _ = change(id) { $0.idle.removeAll() }
+            partitionCount -= sessions.removeValue(forKey: id)?.partitionCount ?? 0
         }
     }
 
     private let state: Mutex<State>
+    private let cancelWatches: @Sendable ([IdlePartitions.Registration]) -> Void
 
     private let mutant: Mutant?
 
-    init(random: SeededRandom, sessionsMax: Int, mutant: Mutant? = nil) {
+    /// - Parameter cancelWatches: called on any core.
+    init(
+        random: SeededRandom, sessionsMax: Int, mutant: Mutant? = nil,
+        cancelWatches: @escaping @Sendable ([IdlePartitions.Registration]) -> Void
+    ) {
         self.sessionsMax = sessionsMax
         state = Mutex(State(random: random))
         self.mutant = mutant
+        self.cancelWatches = cancelWatches
     }
 
     /// Creates a session, or returns nil if a limit prevents it.
-    func open(_ targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant) -> FetchSession? {
+    func open(_ targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant) -> FetchSession.Selection? {
         guard targets.allSatisfy({ $0.key.topic.utf8.count <= Self.topicBytesMax }) else { return nil }
-        return state.withLock { state in
+        return withState { state in
             if state.sessions.count >= sessionsMax || state.partitionCount + targets.count > Self.partitionsMax {
                 let idlest = state.sessions.values.min { ($0.lastUsed, $0.id) < ($1.lastUsed, $1.id) }
                 guard let idlest, now - idlest.lastUsed >= Self.idleMax else { return nil }
-                state.set(idlest.id, nil)
+                state.close(idlest.id)
             }
             guard state.partitionCount + targets.count <= Self.partitionsMax else { return nil }
             var id: Int32
             repeat { id = Int32.random(in: 1 ... .max, using: &state.random) } while state.sessions[id] != nil
-            let session = FetchSession(id: id, targets: targets, usesTopicIDs: usesTopicIDs, at: now, mutant: mutant)
-            state.set(id, session)
-            return session
+            state.sessions[id] = FetchSession(id: id, targets: targets, usesTopicIDs: usesTopicIDs, at: now, mutant: mutant)
+            state.partitionCount += targets.count
+            return state.change(id) { $0.select(under: nil) }
         }
     }
 
-    func close(_ id: Int32) { state.withLock { $0.set(id, nil) } }
+    func close(_ id: Int32) { withState { $0.close(id) } }
 
     /// Begins an incremental fetch: checks the epoch and applies the changes.
-    func resume(_ message: FetchRequest, usesTopicIDs: Bool, at now: Instant) -> Result<FetchSession, ErrorCode> {
-        state.withLock { state in
-            guard var session = state.sessions[message.sessionId] else { return .failure(.fetchSessionIdNotFound) }
-            guard session.nextEpoch == message.sessionEpoch else { return .failure(.invalidFetchSessionEpoch) }
-            guard session.usesTopicIDs == usesTopicIDs else { return .failure(.fetchSessionTopicIdError) }
-            session.update(message.targets, forgotten: message.forgotten)
-            session.advanceEpoch()
-            session.lastUsed = now
-            // A session without partitions is closed.
-            state.set(session.id, session.partitions.isEmpty ? nil : session)
+    func resume(
+        _ message: FetchRequest, usesTopicIDs: Bool, under conditions: FetchConditions, at now: Instant
+    ) -> Result<FetchSession.Selection, ErrorCode> {
+        let targets = message.targets
+        let forgotten = message.forgotten
+        return withState { state in
+            let result = state.change(message.sessionId) { session -> Result<FetchSession.Selection, ErrorCode> in
+                guard session.nextEpoch == message.sessionEpoch else { return .failure(.invalidFetchSessionEpoch) }
+                guard session.usesTopicIDs == usesTopicIDs else { return .failure(.fetchSessionTopicIdError) }
+                session.update(targets, forgotten: forgotten)
+                session.advanceEpoch()
+                session.lastUsed = now
+                return .success(session.select(under: conditions))
+            }
+            guard case .success(let selection) = result else { return result ?? .failure(.fetchSessionIdNotFound) }
             guard state.partitionCount <= Self.partitionsMax, message.topics.allSatisfy({ $0.topic.utf8.count <= Self.topicBytesMax })
             else {
-                state.set(session.id, nil)
+                state.close(selection.id)
                 return .failure(.fetchSessionIdNotFound)
             }
-            return .success(session)
+            if selection.isOfEmptySession { state.close(selection.id) }
+            return .success(selection)
         }
     }
 
-    /// Records a response in its session.
-    /// - Returns: whether each partition has changed since the previous response, or nil if the session is gone.
-    func noteResponse(in id: Int32, to targets: [FetchTarget], _ data: [FetchResponse.PartitionData], exists: (Int) -> Bool) -> [Bool]? {
-        state.withLock { state in
-            // Remove the session while it is mutated, to avoid a copy. Its partition count does not change.
-            guard var session = state.sessions.removeValue(forKey: id) else { return nil }
-            defer { state.sessions[id] = session }
-            return session.noteResponse(to: targets, data, exists: exists)
+    /// Selects again for a request that has not responded yet.
+    /// - Returns: nil if the session is gone, or has a later request, whose fetch offsets may differ.
+    func reselect(after previous: FetchSession.Selection, under conditions: FetchConditions, includesIdle: Bool) -> FetchSession.Selection? {
+        withState { state in
+            guard state.sessions[previous.id]?.nextEpoch == previous.nextEpoch else { return nil }
+            return state.change(previous.id) { session in
+                if includesIdle { session.activateAll() }
+                return session.select(under: conditions)
+            }
         }
+    }
+
+    /// Calls `wakeUp` once, on any core, when a partition that a selection omits has become active, or the session is gone.
+    func waitForIdlePartitions(of selection: FetchSession.Selection, wakeUp: @escaping @Sendable () -> Void) {
+        let added: Void? = change(selection.id) {
+            $0.idle.addWaiter(epoch: selection.nextEpoch, seenVersion: selection.idleVersion, wakeUp: wakeUp)
+        }
+        if added == nil { wakeUp() }
+    }
+
+    func cancelWait(of selection: FetchSession.Selection) { change(selection.id) { $0.idle.removeWaiter(epoch: selection.nextEpoch) } }
+
+    /// Changes a session under the lock.
+    /// - Returns: nil if the session is gone.
+    @discardableResult
+    func change<Value: Sendable>(_ id: Int32, _ body: (inout FetchSession) -> Value) -> Value? { withState { $0.change(id, body) } }
+
+    private func withState<Value: Sendable>(_ body: (inout State) -> Value) -> Value {
+        let (value, effects) = state.withLock { state in
+            let value = body(&state)
+            return (value, exchange(&state.effects, with: IdlePartitions.Effects()))
+        }
+        if !effects.cancellations.isEmpty { cancelWatches(effects.cancellations) }
+        for wakeUp in effects.wakeUps { wakeUp() }
+        return value
     }
 }

@@ -3,7 +3,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// One partition of a fetch, with its fetch offset.
-struct FetchTarget: Sendable {
+struct FetchTarget: Equatable, Sendable {
     /// How a client names a partition: by topic name up to v12, by topic id from v13 on.
     struct Key: Hashable, Sendable {
         var topic: String

@@ -36,6 +36,9 @@ package final class FetchWaits {
     /// Handles a partition's notification. The ticket is unknown if its wait was cancelled in the meantime.
     func wakeWait(with ticket: Ticket, from owner: Int) { waits[ticket]?.wakeWaiter(from: owner) }
 
+    /// Handles a fetch session's notification.
+    func wakeWait(with ticket: Ticket) { waits[ticket]?.wakeWaiter() }
+
     // MARK: - By connection
 
     func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }

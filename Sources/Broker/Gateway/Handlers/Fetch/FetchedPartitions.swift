@@ -68,7 +68,7 @@ struct FetchedPartitions {
     /// Authorizes each partition and finds its Raft group.
     /// - Parameter session: its partitions are indexed like ``targets``.
     mutating func locate(
-        in metadata: MetadataImage, usesTopicIDs: Bool, session: FetchSession?, access: Access,
+        in metadata: MetadataImage, usesTopicIDs: Bool, session: FetchSession.Selection?, access: Access,
         findNearerReplicas: (PartitionRecord, MetadataImage) -> [NodeID]?
     ) {
         var previous: (key: FetchTarget.Key, topic: TopicRecord?)?
@@ -224,10 +224,12 @@ struct FetchedPartitions {
 
     /// Kafka's rule for responding without a wait: enough bytes, an error in an existing partition, a diverging epoch, a nearer replica,
     /// or no partition to wait for.
-    /// - Parameter awaited: partitions whose errors are no reason to respond.
-    func isSufficient(bytesMin: Int, awaited: Set<Int> = []) -> Bool {
+    /// - Parameters:
+    ///   - awaited: partitions whose errors are no reason to respond.
+    ///   - hasIdlePartitions: whether the fetch's session has further partitions to wait for.
+    func isSufficient(bytesMin: Int, awaited: Set<Int>, hasIdlePartitions: Bool) -> Bool {
         var bytes = 0
-        var canWait = false
+        var canWait = hasIdlePartitions
         for (index, partition) in data.enumerated() where group(at: index) != nil {
             canWait = true
             if !awaited.isEmpty, awaited.contains(index) { continue }
@@ -237,10 +239,15 @@ struct FetchedPartitions {
         return !canWait || bytes >= bytesMin
     }
 
+    /// Whether the client has read all that it may read. A partition can also lack records because they did not fit the response.
+    func isAtEnd(at index: Int) -> Bool { offsets[index] >= readableEnd(at: index) }
+
+    private func readableEnd(at index: Int) -> Int64 { isCommittedOnly ? data[index].lastStableOffset : data[index].highWatermark }
+
     /// Where to wait in a partition: at the fetch offset during a download, and otherwise at the end of the readable records.
     func waitPosition(at index: Int) -> PartitionWait.Position? {
         guard let group = group(at: index) else { return nil }
-        let end = isCommittedOnly ? data[index].lastStableOffset : data[index].highWatermark
+        let end = readableEnd(at: index)
         return PartitionWait.Position(group: group, offset: downloading.contains(index) ? offsets[index] : max(offsets[index], end))
     }
 }

@@ -66,6 +66,14 @@ final class PartitionWait {
         }
     }
 
+    /// Extends a wait that has started to the partitions that a selection omits. The waiter must call ``FetchSessions/cancelWait(of:)``
+    /// when it ends.
+    func includeIdlePartitions(of selection: FetchSession.Selection, in sessions: FetchSessions) {
+        guard case .active(let ticket) = state else { return }
+        let home = partitions.runtime.inbox
+        sessions.waitForIdlePartitions(of: selection) { home.post { $0.fetchWaits.wakeWait(with: ticket) } }
+    }
+
     /// Handles the notification of a partition on the core `owner`.
     func wakeWaiter(from owner: Int) {
         // A partition removes the registration that it notifies. If that was the core's only one, nothing is left to cancel there.
@@ -73,7 +81,7 @@ final class PartitionWait {
         wakeWaiter()
     }
 
-    private func wakeWaiter() {
+    func wakeWaiter() {
         if case .active = state { waiter?.partitionDidChange() }
     }
 

@@ -9,6 +9,7 @@ import Storage
 ///
 /// The fetch reads all its partitions. If that yields too little, it waits until a partition changes, and then reads all of them again.
 /// Records that must first be downloaded from the archive are awaited in the same way as records that have yet to be produced.
+/// The ``IdlePartitions`` of its session join the fetch only when they change.
 final class PendingFetch: LongPoll {
     private enum State {
         /// The cores that own the partitions are reading them.
@@ -36,6 +37,7 @@ final class PendingFetch: LongPoll {
     private let responseBuilder: FetchResponseBuilder
     /// Nil unless the listener is a single-address listener.
     private let leaderReads: LeaderReads?
+    private var session: FetchSession.Selection?
     private var partitions: FetchedPartitions
     private var state = State.reading(coresLeft: 0)
     private var deadline: Instant
@@ -43,14 +45,16 @@ final class PendingFetch: LongPoll {
     private var deadlineTimer: Timers.ID?
 
     init(
-        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession?, isFull: Bool, _ request: Request, _ handler: FetchHandler
+        _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession.Selection?, isFull: Bool, _ request: Request,
+        _ handler: FetchHandler
     ) {
         self.message = message
         self.request = request
         self.handler = handler
+        self.session = session
         reader = ReaderPlace(message, request)
         leaderReads = request.connection.forwarding.map { LeaderReads(message, request, in: $0) }
-        responseBuilder = FetchResponseBuilder(session: session, isFull: isFull, sessions: handler.fetchSessions)
+        responseBuilder = FetchResponseBuilder(sessionID: session?.id, isFull: isFull, sessions: handler.fetchSessions)
         partitions = FetchedPartitions(targets, isolationLevel: message.isolationLevel)
         deadline = handler.runtime.now + .milliseconds(Int64(max(0, message.maxWaitMs)))
     }
@@ -58,7 +62,7 @@ final class PendingFetch: LongPoll {
     /// Looks up the partitions and reads them. Metadata and ACLs may change during a wait, so this runs again after each one.
     func locateAndRead() {
         partitions.locate(
-            in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: responseBuilder.session,
+            in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: session,
             access: handler.accessControl.access(of: request)
         ) { partition, metadata in
             reader.mayFollow ? reader.nodes(near: partition, metadata, handler.localNode) : nil
@@ -93,11 +97,7 @@ final class PendingFetch: LongPoll {
         var readsByCore: [Int: [PartitionRead]] = [:]
         for index in partitions.targets.indices {
             guard let group = partitions.readableGroup(at: index), !isRemote(index) else { continue }
-            let target = partitions.targets[index]
-            var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
-            read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 && !reader.isSingleAddress ? target.lastFetchedEpoch : nil
-            read.request.nearer = partitions.nearerReplicas[group] ?? []
-            readsByCore[handler.localNode.owner(of: group), default: []].append(read)
+            readsByCore[handler.localNode.owner(of: group), default: []].append(makeFirstRead(at: index, from: group))
         }
         state = .reading(coresLeft: readsByCore.count)
         guard !readsByCore.isEmpty else { return readFromLeaders() }
@@ -120,6 +120,14 @@ final class PendingFetch: LongPoll {
         guard let group = partitions.readableGroup(at: index) else { violated("a partition that returned records must have a Raft group") }
         state = .refilling
         send([makeRead(at: index, from: group, bytesMax: bytesMax, atLeastOneBatch: false)], to: handler.localNode.owner(of: group))
+    }
+
+    private func makeFirstRead(at index: Int, from group: RaftGroupID) -> PartitionRead {
+        let target = partitions.targets[index]
+        var read = makeRead(at: index, from: group, bytesMax: min(Int(target.bytesMax), bytesMax), atLeastOneBatch: true)
+        read.request.lastFetchedEpoch = target.lastFetchedEpoch >= 0 && !reader.isSingleAddress ? target.lastFetchedEpoch : nil
+        read.request.nearer = partitions.nearerReplicas[group] ?? []
+        return read
     }
 
     private func makeRead(at index: Int, from group: RaftGroupID, bytesMax: Int, atLeastOneBatch: Bool) -> PartitionRead {
@@ -209,7 +217,9 @@ final class PendingFetch: LongPoll {
     private func respondOrWait() {
         let mustRespond =
             message.maxWaitMs <= 0
-            || partitions.isSufficient(bytesMin: min(Int(message.minBytes), bytesMax), awaited: leaderReads?.leaderless ?? [])
+            || partitions.isSufficient(
+                bytesMin: min(Int(message.minBytes), bytesMax), awaited: leaderReads?.leaderless ?? [],
+                hasIdlePartitions: session?.isPartial ?? false)
             || handler.runtime.now >= deadline || !request.connection.isAwaited
             || request.connection.fetches.hasOtherRequest(after: request.slot) || request.connection.fetches.isMetadataRefreshDue
         if mustRespond { loadAndRespond(expiredWait: nil) } else { waitForRecordsOrDownloads() }
@@ -229,6 +239,7 @@ final class PendingFetch: LongPoll {
         state = .waiting(wait)
         leaderReads?.wait(for: partitions, until: deadline, bytesMax: bytesMax) { [weak self] in self?.partitionDidChange() }
         wait.start(at: positionsByCore, mayFollow: reader.mayFollow, committedOnly: partitions.isCommittedOnly)
+        if let session, session.isPartial { wait.includeIdlePartitions(of: session, in: handler.fetchSessions) }
     }
 
     private func deadlinePassed() {
@@ -240,10 +251,48 @@ final class PendingFetch: LongPoll {
         if case .waiting(let wait) = state { loadAndRespond(expiredWait: wait) }
     }
 
+    // MARK: - Idle partitions
+
+    /// Replaces the partitions by those that are active now. They must be read next.
+    /// - Returns: false, with nothing changed, if the session is gone or has a later request.
+    private func reselect(after previous: FetchSession.Selection, includesIdle: Bool) -> Bool {
+        let conditions = FetchConditions(message, request, metadataVersion: handler.cluster.metadataVersion)
+        guard let next = handler.fetchSessions.reselect(after: previous, under: conditions, includesIdle: includesIdle) else { return false }
+        session = next
+        partitions = FetchedPartitions(next.partitions.map(\.target), isolationLevel: message.isolationLevel)
+        return true
+    }
+
+    /// Asks the owners of partitions without news to watch them. On a single-address listener, ``LeaderReads`` needs to see all.
+    private func proposeIdle(_ indices: [Int]) {
+        guard !indices.isEmpty, !reader.isSingleAddress, let session, let conditions = session.conditions else { return }
+        var candidatesByCore: [Int: [IdleCandidate]] = [:]
+        for index in indices where partitions.isAtEnd(at: index) {
+            guard let group = partitions.readableGroup(at: index) else { continue }
+            // A follower would reject the watch.
+            if reader.mayFollow, handler.liveCluster.leader(of: group)?.node != handler.localNode.id { continue }
+            let watch = PartitionWatch(
+                id: .init(session: session.id, epoch: session.nextEpoch), request: makeFirstRead(at: index, from: group).request,
+                highWatermark: partitions.data[index].highWatermark, logStart: partitions.data[index].logStartOffset)
+            let candidate = IdleCandidate(target: partitions.targets[index], group: group, watch: watch)
+            candidatesByCore[handler.localNode.owner(of: group), default: []].append(candidate)
+        }
+        for (owner, candidates) in candidatesByCore.sorted(by: { $0.key < $1.key }) {
+            handler.partitions.post(to: owner) { [id = session.id, sessions = handler.fetchSessions] owner in
+                IdleCandidate.makeIdle(candidates, in: id, of: sessions, under: conditions, with: owner.engine)
+            }
+        }
+    }
+
     // MARK: - Responding
 
     /// Records that are sent from files must be in the page cache, or the core would block on the disk while it sends them.
     private func loadAndRespond(expiredWait: PartitionWait?) {
+        // Only a partition in the response can make the client refresh its metadata.
+        if request.connection.fetches.isMetadataRefreshDue, let session, session.isPartial, reselect(after: session, includesIdle: true) {
+            expiredWait?.cancel()
+            return locateAndRead()
+        }
         let copies = request.connection.isForwarded
         let indices = partitions.targets.indices.filter {
             copies ? partitions.records(at: $0).isInFile : partitions.records(at: $0).isOutsidePageCache
@@ -275,7 +324,9 @@ final class PendingFetch: LongPoll {
         guard handler.quotas.takeFetched(partitions.data, for: request) else {
             return request.respond(responseBuilder.makeThrottledResponse())
         }
-        request.respond(responseBuilder.makeResponse(from: partitions, to: request, metadata: handler.cluster.metadata))
+        let (response, omitted) = responseBuilder.makeResponse(from: partitions, to: request, metadata: handler.cluster.metadata)
+        proposeIdle(omitted)
+        request.respond(response)
     }
 
     private func finish() {
@@ -285,6 +336,7 @@ final class PendingFetch: LongPoll {
         if let deadlineTimer {
             handler.runtime.cancelTimer(deadlineTimer)
             handler.fetchWaits.removeLongPoll(self, on: request.connection.id)
+            if let session, session.isPartial { handler.fetchSessions.cancelWait(of: session) }
         }
         switch previous {
         case .waiting(let wait), .loading(expiredWait: let wait?): wait.cancel()
@@ -296,6 +348,10 @@ final class PendingFetch: LongPoll {
 extension PendingFetch: PartitionWaiter {
     func partitionDidChange() {
         guard case .waiting(let wait) = state else { return }
+        if let session, session.isPartial, !reselect(after: session, includesIdle: false) {
+            // The client's next request gets the change, and its response must not wait behind this one.
+            deadline = handler.runtime.now
+        }
         wait.cancel()
         leaderReads?.cancel()
         locateAndRead()

@@ -36,6 +36,22 @@ struct ReadAdmission {
         }
     }
 
+    /// Whether a read returns ``emptyOutcome`` until the replica's log, role or settings change.
+    ///
+    /// Other results change without such an event: a follower's with time and its disk's health, a preferred replica with its progress,
+    /// and that of an offset past the end with a mirror's source.
+    func staysEmpty(_ request: ReadRequest) -> Bool {
+        guard partition.isLeading, request.nearer.isEmpty, request.offset <= partition.highWatermark,
+            request.offset >= partition.readableEnd(committedOnly: request.committedOnly)
+        else { return false }
+        do throws(StorageError) {
+            return try admit(request).divergingEpoch == nil
+        } catch {
+            // The next read reports the error.
+            return false
+        }
+    }
+
     // MARK: - The leader
 
     private func admitAsLeader(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {

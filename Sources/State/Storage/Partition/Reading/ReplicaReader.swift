@@ -73,6 +73,14 @@ struct ReplicaReader {
         return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
     }
 
+    /// See ``StorageEngine/startWatch(_:in:notify:)``.
+    func startWatch(_ watch: PartitionWatch, notify: @escaping @Sendable () -> Void) -> Bool {
+        guard admission.staysEmpty(watch.request), watch.highWatermark == partition.highWatermark, watch.logStart == partition.logStart
+        else { return false }
+        partition.waiters.addWatcher(watch.id, notify: notify)
+        return true
+    }
+
     private func wantsRecords(_ request: ReadRequest, _ outcome: ReadOutcome) -> Bool {
         outcome.divergingEpoch == nil && outcome.preferredReplica == nil && outcome.records.count == 0
             && request.offset < partition.readableEnd(committedOnly: request.committedOnly)

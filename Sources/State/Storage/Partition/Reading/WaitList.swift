@@ -1,4 +1,4 @@
-/// The fetches that wait for data in one partition. Each is notified once.
+/// The fetches that wait for data in one partition, and the fetch sessions that watch it. Each is notified once.
 struct WaitList {
     private struct Waiter {
         var registration: UInt64
@@ -9,6 +9,7 @@ struct WaitList {
     }
 
     private var waiters: [Waiter] = []
+    private var watchers: [(id: PartitionWatch.ID, notify: @Sendable () -> Void)] = []
     private var next: UInt64 = 1
 
     var isEmpty: Bool { waiters.isEmpty }
@@ -35,10 +36,26 @@ struct WaitList {
         }
     }
 
-    /// Notifies all waiters, for example after a leader change, the partition's removal, or an advance of the log start offset.
+    /// Notifies all waiters and watchers, for example after a leader change, the partition's removal, or an advance of the log start offset.
     mutating func wakeAll() {
         let all = waiters
         waiters = []
         for waiter in all { waiter.notify() }
+        wakeWatchers()
+    }
+
+    // MARK: - Watches
+
+    mutating func addWatcher(_ id: PartitionWatch.ID, notify: @escaping @Sendable () -> Void) { watchers.append((id, notify)) }
+
+    mutating func removeWatcher(_ id: PartitionWatch.ID) {
+        watchers.removeAll { $0.id == id }
+        if watchers.isEmpty { watchers = [] }
+    }
+
+    /// Call it for every change that may give a read another result. A needless call costs each watcher one read.
+    mutating func wakeWatchers() {
+        guard !watchers.isEmpty else { return }
+        for watcher in exchange(&watchers, with: []) { watcher.notify() }
     }
 }
