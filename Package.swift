@@ -302,7 +302,9 @@ let package = Package(
             "NodeFixtures",
             ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
             path: "Tests/Broker/NodeFixtures"),
-        executable("request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", bytes], path: "Tests/Broker/RequestCosts"),
+        executable(
+            "request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes],
+            path: "Tests/Broker/RequestCosts"),
         tests("AuthorizationTests", ["Authorization", "Environment", "KafkaProtocol"]),
         tests("ClusterHealthTests", ["ClusterHealth", "Environment"]),
         tests("ShareDeliveryTests", ["ShareDelivery", "Environment", "KafkaProtocol", bytes]),
