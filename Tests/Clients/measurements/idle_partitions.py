@@ -13,7 +13,6 @@ from harness.batches import batch
 from harness.cluster import Cluster
 from harness.node import binary
 from harness.wire import Wire, string
-
 from measurements.speed import cpu_seconds, running, settle
 
 FETCH = 1

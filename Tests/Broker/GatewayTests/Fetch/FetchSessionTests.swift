@@ -118,7 +118,9 @@ struct FetchSessionTests {
         #expect(sessions.open([long], usesTopicIDs: false, at: .origin) == nil)
         let id = try #require(sessions.open([target(0)], usesTopicIDs: false, at: .origin)).id
         let adding = incremental(id, epoch: 1) { $0.topics = [.with { ($0.topic, $0.partitions) = (long.key.topic, [.init()]) }] }
-        #expect(throws: ErrorCode.fetchSessionIdNotFound) { try sessions.resume(adding, usesTopicIDs: false, under: conditions, at: .origin).get() }
+        #expect(throws: ErrorCode.fetchSessionIdNotFound) {
+            try sessions.resume(adding, usesTopicIDs: false, under: conditions, at: .origin).get()
+        }
     }
 
     @Test func aSessionOfNothingEnds() throws {
@@ -137,7 +139,10 @@ struct FetchSessionTests {
             return
         }
         #expect(left.isOfEmptySession)
-        guard case .failure(.fetchSessionIdNotFound) = sessions.resume(incremental(id, epoch: 2), usesTopicIDs: false, under: conditions, at: .origin) else {
+        guard
+            case .failure(.fetchSessionIdNotFound) = sessions.resume(
+                incremental(id, epoch: 2), usesTopicIDs: false, under: conditions, at: .origin)
+        else {
             Issue.record("the session has ended")
             return
         }

@@ -51,7 +51,9 @@ struct PartitionWatchTests {
             return try #require(try client.receive(pending).responses.first?.partitions.first)
         }
 
-        func startWatch(offset: Int64 = 1, highWatermark: Int64 = 1, logStart: Int64 = 0, epoch: Int32? = nil, nearer: [NodeID] = []) -> Bool? {
+        func startWatch(offset: Int64 = 1, highWatermark: Int64 = 1, logStart: Int64 = 0, epoch: Int32? = nil, nearer: [NodeID] = [])
+            -> Bool?
+        {
             var read = ReadRequest(offset: offset, bytesMax: 1000, atLeastOneBatch: true, currentLeaderEpoch: epoch)
             read.nearer = nearer
             read.mayFollow = true

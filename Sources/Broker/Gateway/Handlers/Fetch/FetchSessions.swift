@@ -106,7 +106,8 @@ final class FetchSessions: Sendable {
 
     /// Selects again for a request that has not responded yet.
     /// - Returns: nil if the session is gone, or has a later request, whose fetch offsets may differ.
-    func reselect(after previous: FetchSession.Selection, under conditions: FetchConditions, includesIdle: Bool) -> FetchSession.Selection? {
+    func reselect(after previous: FetchSession.Selection, under conditions: FetchConditions, includesIdle: Bool) -> FetchSession.Selection?
+    {
         withState { state in
             guard state.sessions[previous.id]?.nextEpoch == previous.nextEpoch else { return nil }
             return state.change(previous.id) { session in

@@ -257,7 +257,9 @@ final class PendingFetch: LongPoll {
     /// - Returns: false, with nothing changed, if the session is gone or has a later request.
     private func reselect(after previous: FetchSession.Selection, includesIdle: Bool) -> Bool {
         let conditions = FetchConditions(message, request, metadataVersion: handler.cluster.metadataVersion)
-        guard let next = handler.fetchSessions.reselect(after: previous, under: conditions, includesIdle: includesIdle) else { return false }
+        guard let next = handler.fetchSessions.reselect(after: previous, under: conditions, includesIdle: includesIdle) else {
+            return false
+        }
         session = next
         partitions = FetchedPartitions(next.partitions.map(\.target), isolationLevel: message.isolationLevel)
         return true

@@ -36,7 +36,7 @@ struct WaitList {
         }
     }
 
-    /// Notifies all waiters and watchers, for example after a leader change, the partition's removal, or an advance of the log start offset.
+    /// Notifies all waiters and watchers, for example after a leader change, the partition's removal, or a new log start offset.
     mutating func wakeAll() {
         let all = waiters
         waiters = []
