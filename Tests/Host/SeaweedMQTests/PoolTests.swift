@@ -127,6 +127,17 @@ private struct FaultyServer {
         #expect(filer.connectionCount < 10)
     }
 
+    @Test(arguments: [("/missing", "0 entries"), ("/unlistable", "the filer cannot list /unlistable: check its log")])
+    func aFailedListingIsNotTakenForAnEmptyDirectory(directory: String, expected: String) async throws {
+        let standIn = try await StandIn()
+        defer { standIn.close() }
+        let listed = await outcome { [loop, address = standIn.filer] in
+            let pool = FilerPool(SeaweedServers(brokers: [], filers: [address]), clock: TestClock(), on: loop, .short)
+            return FilerClient(pool, on: loop).list(directory, after: "").map { "\($0.count) entries" }
+        }
+        #expect(listed == expected)
+    }
+
     @Test func aTokenIsSignedWithTheCurrentKeyAndRenewed() throws {
         final class Key: Sendable { let text = Mutex("first") }
         let key = Key()

@@ -243,6 +243,8 @@ private final class FilerRequest: ChannelInboundHandler {
 
     private static func answer(_ target: String, _ disk: StandIn.Disk) -> ByteBuffer? {
         if target.hasSuffix(".parquet") { return nil }
+        // A directory whose entries the filer's store fails to read.
+        if target == "/unlistable?metadata=true" { return ByteBuffer(string: "{}") }
         if target.hasSuffix("topic.conf") { return disk.hasTopic ? ByteBuffer(string: "{") : nil }
         if let id = target.split(separator: "=").last, target.hasPrefix("/?proxyChunkId=") {
             return disk.files.flatMap { begin, files in files.map { ("\(begin),\($0.name)", $0.content) } }.first { $0.0 == id }?.1

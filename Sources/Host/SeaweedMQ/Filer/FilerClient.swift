@@ -31,7 +31,7 @@ final class FilerClient {
     }
 
     private func listPage(_ directory: String, query: String) -> EventLoopFuture<MQListing> {
-        get("\(Self.escaped(directory))/?\(query)", ["accept": "application/json"]).flatMapThrowing { content throws -> MQListing in
+        filers.list(directory, query: query).flatMapThrowing { content throws -> MQListing in
             guard let content else { return MQListing() }
             var options = JSONDecodingOptions()
             options.ignoreUnknownFields = true

@@ -50,6 +50,26 @@ final class FilerPool {
         }
     }
 
+    /// A page of a directory's entries, as JSON; nil if the directory does not exist.
+    ///
+    /// A filer also responds with status 404 if its store fails during a listing, which must not look like an empty directory.
+    func list(_ directory: String, query: String) -> EventLoopFuture<ByteBuffer?> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let path = FilerClient.escaped(directory)
+        let headers: HTTPHeaders = ["accept": "application/json"]
+        return get("\(path)/?\(query)", headers).flatMap { page in
+            guard page == nil else { return own.value.loop.makeSucceededFuture(page) }
+            return own.value.get("\(path)?metadata=true", headers).flatMap { entry in
+                guard entry != nil else { return own.value.loop.makeSucceededFuture(nil) }
+                // The directory may have been created between the two requests.
+                return own.value.get("\(path)/?\(query)", headers).flatMapThrowing { page in
+                    guard page != nil else { throw CallFailure("the filer cannot list \(directory): check its log") }
+                    return page
+                }
+            }
+        }
+    }
+
     private func send(
         _ target: String, _ headers: HTTPHeaders, to untried: ArraySlice<Filer>, failures: [String]
     ) -> EventLoopFuture<ByteBuffer?> {

@@ -27,8 +27,8 @@ package final class FilerImportFiles: ImportFiles {
     package func warn(_ text: String) { environment.log(.warning, text) }
 
     package func list(_ directory: String, after name: String, done: @escaping ImportDone<[ImportFile]>) {
-        let target = "\(FilerClient.escaped(directory))/?limit=\(Self.entriesMax)&lastFileName=\(FilerClient.escaped(name))"
-        decode(ImportListingJSON.self, at: target, ["accept": "application/json"]) { [self] result in
+        let query = "limit=\(Self.entriesMax)&lastFileName=\(FilerClient.escaped(name))"
+        decode(ImportListingJSON.self, from: filers.list(directory, query: query), of: directory) { [self] result in
             let listing: ImportListingJSON?
             do throws(SourceFailure) { listing = try result.get() } catch { return done(.failure(error)) }
             let page = listing?.files ?? []
@@ -38,11 +38,11 @@ package final class FilerImportFiles: ImportFiles {
     }
 
     package func layout(ofTopic directory: String, done: @escaping ImportDone<ImportLayout?>) {
-        decode(ImportTopicJSON.self, at: FilerClient.escaped("\(directory)/topic.conf")) { done($0.map { $0?.layout(in: directory) }) }
+        decode(ImportTopicJSON.self, at: "\(directory)/topic.conf") { done($0.map { $0?.layout(in: directory) }) }
     }
 
     package func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
-        decode(ImportCommitJSON.self, at: FilerClient.escaped(path)) { done($0.map { $0?.commit }) }
+        decode(ImportCommitJSON.self, at: path) { done($0.map { $0?.commit }) }
     }
 
     package func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>) {
@@ -51,7 +51,7 @@ package final class FilerImportFiles: ImportFiles {
 
     private func read(_ range: Range<Int>, ofChunk id: String, after former: ByteBuffer?, done: @escaping ImportDone<ByteBuffer>) {
         let piece = range.prefix(Self.pieceBytes)
-        get("/?proxyChunkId=\(id)", ["range": "bytes=\(piece.lowerBound)-\(piece.upperBound - 1)"]) { [self] result in
+        receive(filers.get("/?proxyChunkId=\(id)", ["range": "bytes=\(piece.lowerBound)-\(piece.upperBound - 1)"])) { [self] result in
             let content: ByteBuffer?
             do throws(SourceFailure) { content = try result.get() } catch { return done(.failure(error)) }
             guard let content, content.readableBytes == piece.count else {
@@ -64,22 +64,26 @@ package final class FilerImportFiles: ImportFiles {
         }
     }
 
+    private func decode<Value: Decodable>(_ type: Value.Type, at path: String, done: @escaping ImportDone<Value?>) {
+        decode(type, from: filers.get(FilerClient.escaped(path), [:]), of: path, done: done)
+    }
+
     private func decode<Value: Decodable>(
-        _ type: Value.Type, at target: String, _ headers: HTTPHeaders = [:], done: @escaping ImportDone<Value?>
+        _ type: Value.Type, from response: EventLoopFuture<ByteBuffer?>, of path: String, done: @escaping ImportDone<Value?>
     ) {
-        get(target, headers) { result in
+        receive(response) { result in
             done(
                 result.flatMap { content in
                     Result { try content.map { try JSONDecoder().decode(type, from: Data($0.readableBytesView)) } }.mapError { _ in
-                        SourceFailure(.invalidResponse, "the filer's response to \(target) cannot be decoded")
+                        SourceFailure(.invalidResponse, "the filer's response for \(path) cannot be decoded")
                     }
                 })
         }
     }
 
     /// - Parameter done: gets nil for status 404.
-    private func get(_ target: String, _ headers: HTTPHeaders, done: @escaping ImportDone<ByteBuffer?>) {
-        filers.get(target, headers).assumeIsolated().whenComplete { [loop] result in
+    private func receive(_ response: EventLoopFuture<ByteBuffer?>, done: @escaping ImportDone<ByteBuffer?>) {
+        response.assumeIsolated().whenComplete { [loop] result in
             // A request that cannot be signed fails at once, but `done` must not run before this call has returned.
             loop.assumeIsolated().execute { done(result.mapError { SourceFailure(.unreachable, "\($0)") }) }
         }
