@@ -157,7 +157,6 @@ import Testing
         try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
         try pair.run { node.end == 1 }
         queue.layout?.columns = ["a"]
-        try pair.run(for: .seconds(2))
         queue.append(row)
         queue.append("text")
         queue.flush()
@@ -289,6 +288,48 @@ import Testing
         try pair.run { try pair.perform(.recopy(link: "old", topics: [], isDryRun: false)).code == .none }
         try pair.run { node.end == 60 }
         #expect(try values() == Array(queue.stored.suffix(60)))
+    }
+
+    @Test(arguments: [false, true])
+    func aTruncatedTopicThatHasOutgrownItsCopyStopsInsteadOfSkippingRecords(restarts: Bool) throws {
+        try link()
+        queue.logs = [:]
+        queue.killBroker(resumingAt: 0)
+        queue.publish(15)
+        queue.flush()
+        if restarts { try pair.restart(node) }
+        try pair.run { node.problems.contains(.mirrorStalled) }
+        #expect(node.end == 10)
+
+        try pair.run { try pair.perform(.recopy(link: "old", topics: [], isDryRun: false)).code == .none }
+        try pair.run { node.end == 15 }
+        #expect(try values() == Array(queue.stored.suffix(15)))
+    }
+
+    @Test(arguments: [false, true])
+    func anImportContinuesAfterACloseMessageWhetherOrNotItsFilesAreDeleted(deletes: Bool) throws {
+        try link()
+        queue.append("")
+        queue.flush()
+        try pair.run { node.end == 11 }
+        if deletes { queue.logs = [:] }
+        queue.publish(4)
+        queue.flush()
+        try pair.restart(node)
+        try pair.run { node.end == 15 }
+        #expect(try values() == queue.stored)
+    }
+
+    @Test func aPartitionReadsTheRecordTypeWithEachNewChunk() throws {
+        let partition = ImportPartition(directory: try #require(queue.layout?.directories[0]), ofTopic: SimulatedQueue.topic, files: queue)
+        var read: Result<ByteBuffer, SourceFailure>?
+        queue.layout?.columns = ["a"]
+        queue.append("\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}")
+        queue.flush()
+        partition.refresh { _ in partition.read(from: 0, bytes: 1000) { read = $0 } }
+        try pair.run { read != nil }
+        let batch = try #require(RecordBatch.all(in: read?.get() ?? ByteBuffer()).first)
+        #expect(try batch.records(limit: 1000).map(\.value) == [ByteBuffer(string: #"{"a":5}"#)])
     }
 
     @Test func aLostFilerOrChunkIsAProblemUntilItReturns() throws {

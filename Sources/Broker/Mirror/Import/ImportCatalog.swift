@@ -36,10 +36,10 @@ final class ImportCatalog {
         if let former { names[former.id] = nil }
         guard let layout else { return nil }
         let known: [ImportPartition] = former?.layout.generation == layout.generation ? former?.partitions ?? [] : []
-        let partitions: [ImportPartition] = layout.directories.enumerated().map { index, directory in
-            index < known.count && known[index].directory == directory ? known[index] : ImportPartition(directory: directory, files: files)
+        let partitions: [ImportPartition] = layout.directories.enumerated().map { index, path in
+            if index < known.count, known[index].directory == path { return known[index] }
+            return ImportPartition(directory: path, ofTopic: "\(directory)/\(name)", files: files)
         }
-        for partition in partitions { partition.columns = layout.columns }
         // FNV-1a, since the id must be the same on all nodes and in all releases.
         let hash = "\(namespace)/\(name)".utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
         let id = KafkaUUID(high: UInt64(bitPattern: layout.generation), low: hash)

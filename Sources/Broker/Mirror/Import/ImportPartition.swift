@@ -20,9 +20,10 @@ final class ImportPartition {
     private(set) var index = ImportIndex()
     /// Whether records have lost or changed their offsets. The next fetch clears it and fails, so that the mirror checks its history.
     var isRenumbered = false
-    /// The names in the topic's record type.
-    var columns: Set<String> = []
 
+    private let topicDirectory: String
+    /// The names in the topic's record type.
+    private var columns: Set<String> = []
     private let files: any ImportFiles
     private let reader: ImportChunkReader
     /// By chunk id.
@@ -38,7 +39,8 @@ final class ImportPartition {
     /// The records of earlier chunks that may recur in the span that was read last.
     private var repeats: (span: ImportIndex.Span, records: Set<ImportPiece.Identity>)?
 
-    init(directory: String, files: any ImportFiles) {
+    init(directory: String, ofTopic topicDirectory: String, files: any ImportFiles) {
+        self.topicDirectory = topicDirectory
         (self.directory, self.files, reader, grownAt) = (directory, files, ImportChunkReader(files), files.now)
     }
 
@@ -99,10 +101,19 @@ final class ImportPartition {
             let logs: [ImportFile]
             do throws(SourceFailure) { logs = try result.get().filter(Self.isLog) } catch { return done(.failure(error)) }
             let unknown = logs.flatMap(\.chunks).filter { $0.size > 0 && summaries[$0.id] == nil }
-            summarize(unknown[...]) { [self] result in
+            inspect(unknown) { [self] result in
                 guard case .success = result else { return done(result) }
                 if add(logs, isFull: isFull) { done(result) } else { list(isFull: true, done: done) }
             }
+        }
+    }
+
+    /// The Kafka gateway sets a topic's record type with its first row, so the type must be read after the chunks are listed.
+    private func inspect(_ chunks: [ImportFile.Chunk], done: @escaping ImportDone<Void>) {
+        guard !chunks.isEmpty else { return done(.success(())) }
+        files.layout(ofTopic: topicDirectory) { [self] result in
+            do throws(SourceFailure) { columns = try result.get()?.columns ?? columns } catch { return done(.failure(error)) }
+            summarize(chunks[...], done: done)
         }
     }
 

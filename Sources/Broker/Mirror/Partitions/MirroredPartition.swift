@@ -108,6 +108,8 @@ final class MirroredPartition {
 
     // MARK: - The source
 
+    var isImported: Bool { link?.client.options.bootstrap.first?.importedNamespace != nil }
+
     func use(_ newLink: SourceLink?) {
         guard newLink !== link else { return }
         (link, isLookingUp, lookUpAt) = (newLink, false, .origin)

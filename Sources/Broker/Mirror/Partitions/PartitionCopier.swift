@@ -25,8 +25,8 @@ final class PartitionCopier {
     private weak var fetcher: SourceFetcher?
     /// The offset after the fetched batches, and the epoch of the last one.
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
-    /// The last batch, while it must be compared with the source's. Two clusters or two topics may have used one epoch for other records.
-    private var overlap: RecordBatchHeader?
+    /// The last batch, while it must be compared with the source's.
+    private var overlap: LastBatchCheck?
     /// The source's log start while it is past the cursor. It may be inside a batch.
     private var startPastCursor: Int64?
     private var endGap: EndGap?
@@ -47,7 +47,7 @@ final class PartitionCopier {
 
     var copiedBytes: Int64 { pending.proposedBytes }
     var key: SourcePartition { partition.key }
-    var fetchOffset: Int64 { overlap?.lastOffset ?? startPastCursor ?? cursor.offset }
+    var fetchOffset: Int64 { overlap?.fetchOffset ?? startPastCursor ?? cursor.offset }
     private var log: PartitionMirror { partition.log }
     private var host: MirrorHost { partition.host }
     private var progress: MirrorProgress? { log.progress.flatMap { $0.isCopying ? $0 : nil } }
@@ -177,7 +177,9 @@ final class PartitionCopier {
             staleSince = nil
         }
         let lacksTopicID = source.topicID == .zero || partition.order.sourceTopicID == .zero
-        compare(EpochComparison(log.epochs, logEnd: log.endOffset), thenLastBatch: endsWithOwnRecords || lacksTopicID)
+        // Compaction may have removed the record by which an imported batch is compared.
+        let isIntactImport = partition.isImported && log.tombstoneMilliseconds == nil
+        compare(EpochComparison(log.epochs, logEnd: log.endOffset), thenLastBatch: endsWithOwnRecords || lacksTopicID || isIntactImport)
     }
 
     private func compare(_ comparison: EpochComparison, thenLastBatch: Bool) {
@@ -199,7 +201,9 @@ final class PartitionCopier {
         log.read(from: log.endOffset - 1, bytesMax: 1) { [weak self, checkCount] result in
             guard let self, attempt == partition.attempt, checkCount == self.checkCount else { return }
             do {
-                (overlap, state) = (try RecordBatch.all(in: result.get()).first?.header, .fetching)
+                let last = try RecordBatch.all(in: result.get()).first
+                overlap = last.map { LastBatchCheck(own: $0.header, isImported: partition.isImported) }
+                state = .fetching
                 partition.wake()
             } catch {
                 fail("the last batch cannot be read: \(error)")
@@ -321,16 +325,15 @@ final class PartitionCopier {
             guard skip(to: min(start, batches.first?.header.baseOffset ?? start)) else { return }
             startPastCursor = nil
         }
-        if let own = overlap {
-            if let theirs = batches.first?.header, theirs.baseOffset < own.nextOffset {
-                guard BatchChecksum(own).matches(BatchChecksum(theirs)) else {
-                    return diverge(at: log.epochs.entries.last?.startOffset ?? log.startOffset)
-                }
-                batches.removeFirst()
-            } else if batches.isEmpty {
+        if let check = overlap {
+            guard let new = check.newBatches(among: batches) else {
+                return diverge(at: log.epochs.entries.last?.startOffset ?? log.startOffset)
+            }
+            if batches.isEmpty {
                 // Compaction may have left a gap at the end of the source's log.
                 guard log.tombstoneMilliseconds != nil, progress?.isDemoted == false, fetcher?.emptyResponses ?? 0 > 0 else { return }
             }
+            batches = new
             overlap = nil
         }
         sampleIdleTime()
