@@ -1,14 +1,16 @@
-"""Publishing to a SeaweedFS that requires client certificates and signed tokens."""
+"""Publishing to and importing from a SeaweedFS that requires client certificates and signed tokens."""
 
 import pathlib
 import shutil
 from collections.abc import Callable, Iterator
 
 import pytest
+from confluent_kafka import Consumer, TopicPartition
 
 from harness.admin import Metrics
 from harness.certificates import Certificates
 from harness.isolation import run_isolated
+from harness.mirror import Site
 from harness.node import Node
 from harness.ports import free_port
 from harness.queue import SeaweedQueue
@@ -103,3 +105,15 @@ def isolated_secured(new_node: Callable[..., Node], queue: SeaweedQueue, trusted
     assert metrics.sum("martlet_seaweedmq_connections", broker=unused) == 0
     assert metrics.sum("martlet_seaweedmq_broker_errors_total", broker=unused) >= 1
     assert metrics.sum("martlet_seaweedmq_filer_errors_total", filer=unused) >= 1
+    check_offsets_and_import(pooled, nodes["wrong-key"], queue)
+
+
+def check_offsets_and_import(publisher: Node, importer: Node, queue: SeaweedQueue) -> None:
+    """Offsets are written through the filer's gRPC port, and an import has connections of its own."""
+    publisher.martlet("topics", "create", "moved", "--partitions", "1", "-c", "seaweedmq.topic=kafka/moved", "-c", "seaweedmq.offsets.enable=true")
+    publisher.martlet("produce", "moved", stdin="a\nb\n")
+    with Consumer({"bootstrap.servers": publisher.address, "group.id": "billing"}) as consumer:
+        consumer.commit(offsets=[TopicPartition("moved", 0, 2)], asynchronous=False)
+    until("the offset is copied", lambda: queue.gateway_offset("billing", "moved", 0) == 2, pause=0.3)
+    importer.martlet("mirror", "create", "weed", "--from", "seaweedmq://kafka", "--topics", "moved")
+    until("the records are imported", lambda: [record.value for record in Site(importer).records("moved")] == [b"a", b"b"], pause=0.3)
