@@ -41,7 +41,10 @@ final class ImportPartition {
 
     init(directory: String, ofTopic topicDirectory: String, files: any ImportFiles) {
         self.topicDirectory = topicDirectory
-        (self.directory, self.files, reader, grownAt) = (directory, files, ImportChunkReader(files), files.now)
+        self.directory = directory
+        self.files = files
+        reader = ImportChunkReader(files)
+        grownAt = files.now
     }
 
     /// Refreshes the index, unless that was done recently.
