@@ -328,7 +328,8 @@ import Testing
         queue.flush()
         partition.refresh { _ in partition.read(from: 0, bytes: 1000) { read = $0 } }
         try pair.run { read != nil }
-        let batch = try #require(RecordBatch.all(in: read?.get() ?? ByteBuffer()).first)
+        let batches = try RecordBatch.all(in: read?.get() ?? ByteBuffer())
+        let batch = try #require(batches.first)
         #expect(try batch.records(limit: 1000).map(\.value) == [ByteBuffer(string: #"{"a":5}"#)])
     }
 
