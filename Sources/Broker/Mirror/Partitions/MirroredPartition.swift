@@ -111,6 +111,8 @@ final class MirroredPartition {
 
     // MARK: - The source
 
+    var isImported: Bool { link?.client.options.bootstrap.first?.importedNamespace != nil }
+
     func use(_ newLink: SourceLink?) {
         guard newLink !== link else { return }
         link = newLink
