@@ -18,8 +18,12 @@ import Testing
         for member in [leader, follower] { member.protocols = [("range", Self.subscription(to: ["t"]))] }
     }
 
-    private static func subscription(to topics: [String]) -> Bytes {
-        Bytes(ConsumerProtocolBytes.encode(ConsumerProtocolSubscription.with { $0.topics = topics }, version: 0).readableBytesView)
+    private static func subscription(to topics: [String], userData: ByteBuffer? = nil, owning owned: [Int32] = []) -> Bytes {
+        var message = ConsumerProtocolSubscription()
+        message.topics = topics
+        message.userData = userData
+        if !owned.isEmpty { message.ownedPartitions = [.with { ($0.topic, $0.partitions) = ("t", owned) }] }
+        return Bytes(ConsumerProtocolBytes.encode(message, version: 1).readableBytesView)
     }
 
     private func share(_ partitions: [Int32], userData: String? = nil) -> Bytes {
@@ -29,11 +33,12 @@ import Testing
         return Bytes(ConsumerProtocolBytes.encode(message, version: 0).readableBytesView)
     }
 
-    private func formGroup() throws {
+    private func formGroup(userData: (leader: String, follower: String)? = nil) throws {
         let joins = [leader.join(), follower.join()]
         coordinator.advance(.seconds(1))
         try #require(leader.enter(joins[0]) && follower.enter(joins[1]))
-        try #require(sync(share([0, 1]), share([2]))?.errorCode == ErrorCode.none)
+        let response = sync(share([0, 1], userData: userData?.leader), share([2], userData: userData?.follower))
+        try #require(response?.errorCode == ErrorCode.none)
         follower.sync()
     }
 
@@ -139,6 +144,42 @@ import Testing
         let cause = try #require(coordinator.group("g")?.history.last?.causes.first)
         #expect(cause.kind == .sessionExpired && cause.member == follower.id)
         #expect(cause.detail == (hasFollowed ? "" : "none had arrived since the coordinator's failover"))
+    }
+
+    /// Sarama's sticky assignor gets a member's partitions from the user data, which the member copies from its last assignment.
+    private func formStickyGroup() throws {
+        for member in [leader, follower] { member.protocols[0].0 = "sticky" }
+        try formGroup(userData: ("0 1", "2"))
+        leader.protocols[0].1 = Self.subscription(to: ["t"], userData: ByteBuffer(string: "0 1"))
+        follower.protocols[0].1 = Self.subscription(to: ["t"], userData: ByteBuffer(string: "2"))
+    }
+
+    @Test func stickyMembersThatReportTheirAssignmentsChangeNothing() throws {
+        try formStickyGroup()
+        coordinator.changeLeader()
+        #expect(follower.sendJoin().value?.generationId == 1)
+        #expect(rejoinKeepsGeneration())
+        let response = sync(share([1], userData: "1"), share([0, 2], userData: "0 2"))
+        #expect(response?.assignment == ByteBuffer(bytes: share([0, 1], userData: "0 1")))
+        #expect(coordinator.state("g") == "Stable")
+    }
+
+    @Test(arguments: ["no failover", "topics", "user data"]) func aStickyMemberWithOtherNewsStartsARebalance(news: String) throws {
+        try formStickyGroup()
+        if news != "no failover" { coordinator.changeLeader() }
+        let userData = ByteBuffer(string: news == "user data" ? "1" : "2")
+        follower.protocols[0].1 = Self.subscription(to: news == "topics" ? ["t", "u"] : ["t"], userData: userData)
+        #expect(follower.sendJoin().isOpen)
+        #expect(leader.beat() == .rebalanceInProgress)
+    }
+
+    @Test(arguments: [[], [1], [1, 2]] as [[Int32]]) func aCooperativeMemberResumesUnlessItHasRevokedPartitions(owned: [Int32]) throws {
+        leader.protocols[0].0 = "cooperative-sticky"
+        follower.protocols = [("cooperative-sticky", Self.subscription(to: ["t"], userData: ByteBuffer(integer: Int32(-1)), owning: owned))]
+        try formGroup()
+        coordinator.changeLeader()
+        follower.protocols[0].1 = Self.subscription(to: ["t"], userData: ByteBuffer(integer: Int32(1)), owning: owned.filter { $0 == 2 })
+        #expect(follower.sendJoin().isOpen == !owned.isEmpty)
     }
 
     @Test func aLeaderMayRepeatItsRejoin() throws {

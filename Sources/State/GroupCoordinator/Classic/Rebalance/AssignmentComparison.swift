@@ -41,7 +41,8 @@ enum AssignmentComparison {
         let differing = Set(old.flatMap(\.partitions)).symmetricDifference(new.flatMap(\.partitions))
         if let topic = differing.map(\.topic).min() { return "its assignment had other partitions of \(topic)" }
         let isAsEven = old.map(\.partitions.count).sorted() == new.map(\.partitions.count).sorted()
-        let hasUserData = (old + new).contains { $0.userData.readableBytes > 0 }
+        // The user data of Sarama's sticky assignor only repeats the member's partitions and the generation.
+        let hasUserData = group.protocolName != "sticky" && (old + new).contains { $0.userData.readableBytes > 0 }
         let isSubscribed = zip(members, old).allSatisfy { subscribes($0, to: $1, under: group.protocolName ?? "") }
         return isAsEven && !hasUserData && isSubscribed ? nil : changed
     }

@@ -108,7 +108,7 @@ extension ClassicProtocol {
 
     /// A known member joins again.
     private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
-        let changes = member.info.protocols != join.protocols
+        let changes = member.info.protocols != join.protocols && !resumesWithAssignment(member, join, group)
         let isResuming = mayResume(member, in: group, from: join.client)
         member.touch(from: join.client, for: .joining, at: decision.now)
         let cause: RebalanceCause
@@ -132,6 +132,15 @@ extension ClassicProtocol {
         rebalancer.beginRebalance(of: group, cause, &decision)
         joinedLast(member, group)
         rebalancer.completeIfReady(group, &decision)
+    }
+
+    /// Whether a consumer rejoins because of a failover, and its metadata has nothing new but its current assignment.
+    private func resumesWithAssignment(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup) -> Bool {
+        guard case .stable = group.phase, group.protocolType == ConsumerProtocolBytes.protocolType,
+            member.contact.isReassigning || member.contact.wasInterrupted(before: join.client),
+            let logged = member.imageID.flatMap({ table.logged(group.name)?.members[$0] })
+        else { return false }
+        return SubscriptionComparison.onlyRestatesAssignment(join.protocols, of: logged, generation: group.generation)
     }
 
     /// Whether a group leader's requests may be due to a failover. It then stays in its generation and computes the assignment again, and
