@@ -70,11 +70,11 @@ extension ConsumerGroups {
         member.loss = ConnectionLoss(of: id, at: closedAt, isProxied: isProxied, latest: &group.latestLoss)
     }
 
-    /// Notes that the node which forwarded a classic member's requests on `connection` has become unresponsive.
-    package func formerCoordinatorWentSilent(_ connection: ConnectionID, member id: String, of name: String, at now: Instant) {
+    /// Notes that the node which forwarded a classic member's requests on `connection` has stopped or become unresponsive.
+    package func formerCoordinatorLost(_ connection: ConnectionID, member id: String, of name: String, isSilent: Bool, at now: Instant) {
         guard let group = classic.table.live[name], case .stable = group.phase else { return }
         guard let member = group.members[id], member.connection == connection else { return }
-        member.awaitReconnection(until: now + state.limits.unheardMin)
+        member.awaitReconnection(until: now + classic.table.rediscoveryTime(afterSilence: isSilent))
     }
 
     package func disconnected(

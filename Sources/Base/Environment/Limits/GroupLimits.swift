@@ -58,6 +58,7 @@ public struct GroupLimits: Sendable {
     public var electionWaitMax: Duration = .seconds(1)
     /// After a coordinator becomes unresponsive, its successor waits at least this long for members that have not contacted it yet, unless
     /// the group rebalances first. Many clients try no other node until one or two requests have timed out, each after 30 s.
+    /// After any other coordinator change, classic members get a third of this time.
     public var unheardMin: Duration = .seconds(65)
     /// Members that a node tracks per connection. When the connection closes, only the members that used it last count as disconnected.
     public var membersPerConnectionMax = 16

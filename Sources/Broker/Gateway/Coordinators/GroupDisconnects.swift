@@ -79,7 +79,8 @@ final class GroupDisconnects {
         if let held = session?.held { releaseHeartbeat(of: held.member) }
         guard let session, !session.members.isEmpty else { return }
         memberConnectionCount -= 1
-        if session.hasSilentEntryNode, !localNode.isSingleAddress(connection.listener) { extendSessions(of: session, on: connection.id) }
+        let isRelayed = connection.isForwarded && !localNode.isSingleAddress(connection.listener)
+        if isRelayed, !reason.isByClient { extendSessions(of: session, on: connection.id) }
         guard reason.isByClient else { return }
         let (id, isProxied) = (connection.id, isProxied(connection))
         for member in session.members {
@@ -100,11 +101,12 @@ final class GroupDisconnects {
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
     }
 
-    /// The members take the unresponsive node for their coordinator, so they get the time that they would get if it were.
+    /// The members take the lost node for their coordinator, so they get the time that they would get if it were.
     private func extendSessions(of session: GroupSession, on connection: ConnectionID) {
+        let isSilent = session.hasSilentEntryNode
         for member in session.members {
             coordinatorClient.notifyGroup(member.group) { groups, decision in
-                groups.formerCoordinatorWentSilent(connection, member: member.id, of: member.group, at: decision.now)
+                groups.formerCoordinatorLost(connection, member: member.id, of: member.group, isSilent: isSilent, at: decision.now)
             }
         }
     }

@@ -19,6 +19,12 @@ package enum BrokerListing {
         connection.fetches.hasFetched || connection.clientSoftware.map { otherLibraries.contains($0.name) } ?? true
     }
 
+    /// Whether a node that has stopped is omitted at once, as after Kafka's controlled shutdown. A Sarama consumer with nothing to commit
+    /// retries its coordinator for as long as that is listed. Older versions send no name, but `sarama` is also the default client id.
+    static func omitsStoppedNodesAtOnce(for request: Request) -> Bool {
+        (request.connection.clientSoftware?.name ?? request.clientID) == "sarama"
+    }
+
     /// Whether a single-address listener lists spare brokers, so that one lost connection is not the loss of all brokers. librdkafka before
     /// 2.15 keeps its brokers then, and many other clients would list each group once for every broker.
     static func needsSpareBrokers(_ software: ClientSoftware?) -> Bool {

@@ -128,7 +128,8 @@ package final class ClusterState {
             }
         }
         let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
-        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        var absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        if BrokerListing.omitsStoppedNodesAtOnce(for: request) { absent.formUnion(presence.gone) }
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)

@@ -210,7 +210,7 @@ extension LimitKeys {
         "limits.groups.unheard-min-ms": """
         After a coordinator becomes unresponsive, its successor waits at least this long for members that have not contacted it \
         yet, unless the group rebalances first. Many clients try no other node until one or two requests have timed out, each \
-        after 30 s.
+        after 30 s. After any other coordinator change, classic members get a third of this time.
         """,
         "limits.journal.free-bytes-reserve": """
         Free disk space below which records and commits are rejected. Small changes (membership, new topics) continue down to a \

@@ -70,7 +70,7 @@ final class ClassicGroupTable {
     func adoptMembers(at now: Instant, afterSilence: Bool) {
         live = [:]
         deadlines.removeAll()
-        let sessionMin = afterSilence ? state.limits.unheardMin : .zero
+        let sessionMin = rediscoveryTime(afterSilence: afterSilence)
         // Sorted, because equal deadlines fire in the order in which they were armed.
         for (name, group) in state.image.groups.inOrder {
             switch group.membership {
@@ -80,6 +80,12 @@ final class ClassicGroupTable {
             }
         }
     }
+
+    /// How long a member of a stable group may take to find its coordinator, whatever its session timeout.
+    ///
+    /// A closed connection is noticed sooner than silence. But Sarama, whose session timeout is 10 s, then retries the same node for as
+    /// long as Metadata lists it, which can be 9 s.
+    func rediscoveryTime(afterSilence: Bool) -> Duration { afterSilence ? state.limits.unheardMin : state.limits.unheardMin / 3 }
 
     /// Takes over a group that was a consumer group until its last records.
     /// - Parameter cause: that of its rebalance, if it has one.

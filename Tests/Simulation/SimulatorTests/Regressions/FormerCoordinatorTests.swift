@@ -55,7 +55,7 @@ import Testing
         func joinAndSync() throws -> Int32 {
             var join = JoinGroupRequest()
             (join.groupId, join.memberId, join.protocolType) = ("g", memberID, "consumer")
-            (join.sessionTimeoutMs, join.rebalanceTimeoutMs) = (30_000, 30_000)
+            (join.sessionTimeoutMs, join.rebalanceTimeoutMs) = (10_000, 30_000)
             join.protocols = [.with { $0.name = "range" }]
             let joined = try finish(begin(join, 1))
             try #require(joined.errorCode == .none)
@@ -130,6 +130,27 @@ import Testing
         try #require(scene.leads(scene.others[0]), "the coordinator has not changed")
         scene.link = try scene.cluster.connect(to: scene.others[0])
         #expect(try scene.heartbeat() == .none)
+    }
+
+    @Test(arguments: [false, true]) func aMemberOutlastsItsSessionTimeoutWhileItRetriesAKilledNode(wasForwarding: Bool) throws {
+        let scene = try Scene()
+        try scene.joinAndSync()
+        if wasForwarding { try scene.moveCoordinator() }
+        #expect(try scene.heartbeat() == .none)
+        scene.cluster.kill(scene.first)
+        try scene.cluster.run(for: .seconds(15))
+        scene.link = try scene.cluster.connect(to: try #require(scene.others.first { scene.leads($0) }))
+        #expect(try scene.joinAndSync() == 1)
+    }
+
+    @Test func metadataOmitsAKilledNodeAtOnceOnlyForSarama() throws {
+        let scene = try Scene()
+        scene.cluster.kill(scene.first)
+        try scene.cluster.run(for: .seconds(1))
+        scene.link = try scene.cluster.connect(to: scene.others[0])
+        #expect(try scene.finish(scene.begin(MetadataRequest(), 5)).brokers.map { Int($0.nodeId) } == scene.others)
+        scene.clientID = "rdkafka"
+        #expect(try scene.finish(scene.begin(MetadataRequest(), 5)).brokers.count == 3)
     }
 
     @Test func aClientThatFollowsItsCoordinatorIsSentThere() throws {

@@ -30,15 +30,26 @@ import Testing
     }
 
     @Test func sessionTimeoutsRestart() {
-        let all = members(2)
+        let all = members(2, session: 30_000)
         coordinator.stable(all)
-        coordinator.advance(.seconds(9))
+        coordinator.advance(.seconds(29))
         coordinator.changeLeader()
-        coordinator.advance(.milliseconds(9900))
+        coordinator.advance(.milliseconds(29_900))
         #expect(all[0].beat() == ErrorCode.none)
         // The other died with the old coordinator.
         coordinator.advance(.milliseconds(200))
         #expect(all[0].beat() == .rebalanceInProgress)
+    }
+
+    /// Sarama retries its coordinator until Metadata omits that node, which takes nearly its whole session timeout.
+    @Test func aMemberWithAShortSessionHasTimeToFindItsCoordinator() {
+        let all = members(2)
+        coordinator.stable(all)
+        coordinator.changeLeader()
+        coordinator.advance(.seconds(21))
+        #expect(all[0].beat() == ErrorCode.none)
+        coordinator.advance(.seconds(1))
+        #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .unknownMemberId)
     }
 
     /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a

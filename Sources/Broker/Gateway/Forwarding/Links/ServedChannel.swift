@@ -34,7 +34,7 @@ final class ServedChannel: ChannelEnd, ConnectionOutput {
     func ended(_ ending: ChannelEnding) {
         link = nil
         if case .entryNodeSilent = ending { connection?.groupSession?.hasSilentEntryNode = true }
-        // A broken link says nothing about the client, so its group members keep their whole session timeout.
+        // A broken link says nothing about the client, so its group members keep at least their session timeout.
         guard case .clientClosed(let hasFetched) = ending else {
             connection?.closedByPeer(broken: "the node that forwarded the client's requests has closed the channel, or is unreachable")
             return

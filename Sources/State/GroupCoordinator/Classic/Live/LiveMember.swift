@@ -98,7 +98,7 @@ final class LiveMember {
         if purpose == .joining { contact.noteRequest(from: client) }
     }
 
-    /// Extends the session, as a new coordinator does after an unresponsive one. A rebalance ends the extension.
+    /// Extends the session, as a new coordinator does. A rebalance ends the extension.
     func awaitReconnection(until deadline: Instant) {
         connection = nil
         sessionDeadline = max(sessionDeadline, deadline)
