@@ -162,7 +162,8 @@ final class KeyedTransactor: SimulatedClient {
         guard unwritten.isEmpty else { return step = .write }
         guard deposed == nil, !finishing else { return step = .end(commits: true) }
         if random.chance(producer?.epoch == .max - 1 ? 0.15 : 0.04) {
-            (step, freezesNext) = (.abandon, true)
+            step = .abandon
+            freezesNext = true
             // Late enough that a restarted timeout would show.
             notBefore += Int64.random(in: 0...1_500_000_000, using: &random)
         } else if random.chance(0.2) {
@@ -175,7 +176,7 @@ final class KeyedTransactor: SimulatedClient {
     private func rejected(_ error: StorageError) throws(SimulationFailure) {
         switch error {
         case .notLeader, .outcomeUnknown, .noMajority: partition.forgetLeader()
-        case .overloaded, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
+        case .overloaded, .notReady, .earlierBatchAwaited, .diskFull, .outcomeAwaited: break
         case .staleProducerEpoch, .invalidTransactionState: recoverFromTimeout()
         default: throw SimulationFailure(.safety, "group \(state.group): \(name) is told \(error)")
         }

@@ -23,7 +23,9 @@ final class LateReader: SimulatedClient {
     static func isNeeded(_ profile: Profile) -> Bool { profile.limits.recordLog.abortedPerSegment < RecordLogLimits().abortedPerSegment }
 
     init(index: Int, group: RaftGroupID, random: SeededRandom) {
-        (self.index, self.group, self.random) = (index, group, random)
+        self.index = index
+        self.group = group
+        self.random = random
         link = LeaderLink(client: index, group: group)
     }
 
@@ -46,7 +48,7 @@ final class LateReader: SimulatedClient {
         case .read(.failure(let error)):
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
-            case .overloaded: break
+            case .overloaded, .notReady: break
             case .archiveUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) gets the error \(error) at offset \(position)"))

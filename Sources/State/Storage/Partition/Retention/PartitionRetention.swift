@@ -62,8 +62,9 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-            if partition.isMirror { throw .overloaded }
-            let (start, end) = (partition.logStart, partition.highWatermark)
+            if partition.isMirror { throw .notReady(.promotion) }
+            let start = partition.logStart
+            let end = partition.highWatermark
             let target = offset == -1 ? end : offset
             guard target >= 0, target <= end else {
                 return partition.respondIfStillLeading(.failure(.offsetOutOfRange(logStart: start, logEnd: end)), to: done)
