@@ -12,13 +12,14 @@ enum SubscriptionComparison {
         else { return false }
         return zip(member.protocols, protocols).allSatisfy { old, new in
             if old == new { return true }
-            guard old.name.hasSameBytes(as: new.name), var expected = subscription(of: old), let actual = subscription(of: new) else {
+            guard old.name.hasSameBytes(as: new.name), let before = subscription(of: old), let now = subscription(of: new) else {
                 return false
             }
-            // Sarama's other assignors return the user data of the assignment.
-            expected.userData = new.name == "cooperative-sticky" ? ByteBuffer(integer: generation) : assignment.userData
-            // A member that still owns partitions has not ended its session. It rejoins for the second round of a rebalance.
-            return actual.userData != nil && actual.ownedPartitions.isEmpty && actual == expected
+            // A member that keeps partitions while it joins may be asking for the second round of a cooperative rebalance.
+            guard before.ownedPartitions.isEmpty, now.ownedPartitions.isEmpty else { return false }
+            // Sarama's cooperative assignor reports the generation. Its others return the user data of the assignment.
+            let learned = new.name == "cooperative-sticky" ? ByteBuffer(integer: generation) : assignment.userData
+            return learned != nil && now.userData == learned && now.topics == before.topics && now.rackId == before.rackId
         }
     }
 
