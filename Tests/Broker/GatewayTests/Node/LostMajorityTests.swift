@@ -111,26 +111,32 @@ import Testing
         #expect(notices(after: 600_000) == 0)
     }
 
-    /// The requests go to node 1. If that has the replica, only the other nodes remember its epoch.
-    @Test(arguments: [1, 3] as [Int32]) func aSecondRecoveryWithinAMinuteExceedsTheEpochsOfTheFirst(holder: Int32) throws {
+    /// The requests go to node 1. If that has the replica, only the other nodes remember its epoch, until they restart.
+    @Test(arguments: [1, 3] as [Int32], [false, true])
+    func aSecondRecoveryWithinAMinuteExceedsTheEpochsOfTheFirst(holder: Int32, restartsAll: Bool) throws {
         let cluster = try ClusterFixture(nodes: 3)
         var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
         topic.assignments = [.with { $0.brokerIds = [holder] }]
         let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
         let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
         try #require(created.topics.map(\.errorCode) == [ErrorCode.none])
-        let witness = try #require(cluster.members[2]).node.gateway
         func recoverEmpty(directory: UInt64) throws -> (lost: Int32, new: Int32) {
             try cluster.advance(by: .seconds(1))
             try cluster.stop(holder)
+            let restarted: [Int32] = restartsAll ? cluster.members.keys.sorted() : []
+            for id in restarted { try cluster.stop(id) }
+            for id in restarted { try cluster.start(id) }
             try cluster.startEmpty(holder, directory: directory)
             try cluster.advance(by: .seconds(8))
+            let witness = try #require(cluster.members[2]).node.gateway
+            let group = try #require(witness.metadata.current.partition("t", 0)).group
+            let isForgotten: Bool = witness.leaders.highestTerm(of: group) == .zero
+            try #require(isForgotten == restartsAll)
             var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs, $0.topicPartitions) = (1, 20_000, nil) }
             request.reportsLoss = true
             let response: ElectLeadersResponse = try cluster.send(request, version: 2)
             let result = try #require(response.replicaElectionResults.first?.partitionResult.first)
             try #require(result.errorCode.isNone && result.restartsEmpty)
-            let group = try #require(witness.metadata.current.partition("t", 0)).group
             try cluster.run(until: "node 2 knows the leader") { witness.leaders.leader(of: group) != nil }
             return (result.lostEpoch, try #require(witness.leaders.leader(of: group)).term.leaderEpoch)
         }

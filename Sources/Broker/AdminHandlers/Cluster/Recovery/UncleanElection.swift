@@ -166,7 +166,7 @@ final class UncleanElection {
             let holders: [NodeID] = place.replicas + (group == .metadata ? image.nodes.keys.sorted() : [])
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
-                lastTerm: lostTermMax(of: group, reports[group] ?? []), running: running)
+                lastTerm: lostTermMax(of: group, in: image.topics[place.topic], reports[group] ?? []), running: running)
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
@@ -212,10 +212,12 @@ final class UncleanElection {
     }
 
     /// Clients ignore a leader whose epoch is lower than one that they know, and validate no offsets if it is the same.
-    private func lostTermMax(of group: RaftGroupID, _ reports: [MemberReport]) -> Term {
+    private func lostTermMax(of group: RaftGroupID, in topic: TopicRecord?, _ reports: [MemberReport]) -> Term {
+        let now = runtime.environment.clock.wallTime
         let seen: Term = max(liveCluster.highestTerm(of: group), seenTerms[group] ?? .zero)
         let known: Term = reports.reduce(seen) { max($0, $1.last.term) }
-        return Term(afterLossAt: runtime.environment.clock.wallTime, known: known)
+        guard known == .zero, let topic else { return Term(afterLossAt: now, known: known) }
+        return Term(afterLossAt: now, known: ForgottenTerm.bound(of: group, in: topic, cluster.metadata, at: now))
     }
 
     /// Waits until the recoverable groups have leaders, or until the deadline.
