@@ -6,7 +6,8 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 import pytest
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, ElectionType, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from harness.cluster import Cluster
 from harness.majority import lose_disk
@@ -46,6 +47,7 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
             said = first.martlet("cluster", "recover", "--execute", "--accept-loss", status=None)
             assert "mail-0: restarted empty, and lost all its records, but group running would skip new records" in said
             assert "group stopped: its committed offsets" in said
+            assert "mail-0: recovered, but group running would skip new records" in first.martlet("cluster", "recover", "--execute", status=1)
         first.martlet("produce", "mail", stdin="first\nsecond\n")
         (remedy,) = re.findall("`martlet (groups reset-offsets .*?)`", said)
         first.martlet(*remedy.split())
@@ -57,3 +59,28 @@ def test_existing_groups_get_the_records_of_a_partition_that_restarted_empty(new
             assert first.martlet("consume", "mail", "--group", "stopped").startswith("first\nsecond\n")
 
         until("the connected worker gets the new records", lambda: set(worker.values) == {"lost", "first", "second"}, timeout=120)
+
+
+def test_a_second_run_lowers_the_offsets_that_an_election_has_left(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(3, {"limits.groups.shards": 2, "group.initial.rebalance.delay.ms": 0})
+    cluster.nodes[0].martlet("topics", "create", "mail", "--partitions", "1", "--replication-factor", "1")
+    victim = cluster.leader("mail", 0)
+    first = next(node for node in cluster.nodes if node is not victim)
+    first.martlet("produce", "mail", stdin="lost\n" * 5)
+    first.martlet("groups", "reset-offsets", "old", "--topic", "mail", "--to-offset", "5", "--create", "--execute")
+    lose_disk(victim)
+    victim.start()
+    assert victim.says("no leader can be elected for mail-0")
+    recover = ("cluster", "recover", "--execute")
+    assert "mial" in first.martlet(*recover, "--topic", "mial", status=1)
+    assert "partition 1 of mail" in first.martlet(*recover, "--topic", "mail:1", status=1)
+
+    # This is also the state after a run that was interrupted, or whose response was lost.
+    admin = AdminClient({"bootstrap.servers": first.address, "log_level": 0})
+    assert list(admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition("mail", 0)]).result(60).values()) == [None]
+    first.martlet("produce", "mail", stdin="first\nsecond\n")
+    first.martlet("groups", "reset-offsets", "new", "--topic", "mail", "--to-offset", "1", "--create", "--execute")
+    assert "group old: its committed offsets" in first.martlet(*recover)
+    assert first.martlet("consume", "mail", "--group", "old").startswith("first\nsecond\n")
+    assert first.martlet("consume", "mail", "--group", "new").startswith("second\n")
+    assert "its committed offsets" not in first.martlet(*recover)

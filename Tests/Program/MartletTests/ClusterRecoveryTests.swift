@@ -20,6 +20,13 @@ struct ClusterRecoveryTests {
         #expect(Set(outcomes.map(\.contents)).count == topics.count)
     }
 
+    @Test func onlyAnEpochOfTheLastDayShowsAnEarlierRecovery() {
+        let minutes: Int32 = 30_000_000
+        let epochs: [Int32] = [-1, 7, minutes - 1440, minutes + 2]
+        let lost: [Int32?] = epochs.map { ClusterRecovery.lostEpoch(before: $0, atMs: Int64(minutes) * 60_000) }
+        #expect(lost == [nil, nil, nil, minutes - 48])
+    }
+
     @Test func aSuccessWithAMessageLeavesTransactionsOpenWhateverItsWords() {
         #expect(Outcome.Status(.none, message: nil) == .recovered)
         #expect(Outcome.Status(.none, message: "") == .recovered)

@@ -15,11 +15,16 @@ struct LostOffsets {
 
     private let client: KafkaClient
     private var lostEpochs: [TopicPartition: Int32] = [:]
+    /// The partitions that another run has recovered. Groups may have read their new records, so only an offset past the log end is lost.
+    private let recoveredEarlier: Set<TopicPartition>
     /// The offset of the first record after the recovery, where it is known already.
     private var ends: [TopicPartition: Int64] = [:]
 
-    init(after outcomes: [RecoveryElection.Outcome], _ client: KafkaClient) async {
+    /// - Parameter earlier: the lost epochs of the partitions that were recovered before these outcomes.
+    init(after outcomes: [RecoveryElection.Outcome], earlier: [TopicPartition: Int32], _ client: KafkaClient) async {
         self.client = client
+        lostEpochs = earlier
+        recoveredEarlier = Set(earlier.keys)
         for outcome in outcomes where outcome.isRecovered && outcome.state.electionName == nil {
             lostEpochs[outcome.place] = outcome.lostEpoch
             if outcome.restartsEmpty { ends[outcome.place] = 0 }
@@ -36,7 +41,7 @@ struct LostOffsets {
                 do throws(KafkaClientError) {
                     try await lowerOffsets(of: group.id)
                 } catch {
-                    // A second run would find nothing to recover, so this is the only chance for the other groups.
+                    // The other groups must not wait for a second run, because new records may hide their loss until then.
                     guard error.code == .groupAuthorizationFailed || error.code == .topicAuthorizationFailed else { throw error }
                     denial = error
                 }
@@ -48,7 +53,7 @@ struct LostOffsets {
     }
 
     private mutating func giveUp(because reason: String) {
-        let text = "committed offsets may be past its records (\(reason)): check them with `martlet groups describe`"
+        let text = "committed offsets may be past its records (\(reason)): run this command again before producers write"
         for place in lostEpochs.keys { report(text, for: place) }
     }
 
@@ -58,8 +63,11 @@ struct LostOffsets {
 
     private mutating func lowerOffsets(of group: String) async throws(KafkaClientError) {
         let committed = try await client.committedOffsets(of: group)
+        let doubtful: [TopicPartition] = committed.keys.filter(recoveredEarlier.contains)
+        let logEnds: [TopicPartition: Int64] = doubtful.isEmpty ? [:] : try await client.offsets(of: .latest, in: doubtful)
         var lowered: [TopicPartition: GroupOffset] = [:]
         for (place, old) in committed {
+            if recoveredEarlier.contains(place), old.offset <= logEnds[place] ?? .max { continue }
             // A commit with a later epoch is for records from after the recovery.
             guard let epoch = lostEpochs[place], old.leaderEpoch ?? epoch <= epoch else { continue }
             let end = try await end(of: place, epoch: epoch)

@@ -13,6 +13,13 @@ package struct ClusterRecovery {
 
     private let client: KafkaClient
     private let election: RecoveryElection
+    /// The lost epochs of the partitions that needed no election, because they have just had one.
+    private var earlierLosses: [TopicPartition: Int32] = [:]
+
+    /// A recovery raises the leader epoch by more than this.
+    private static let epochJumpMin: Int32 = 50
+    /// For how long after an election a run finishes its repairs.
+    private static let repairMinutes: Int64 = 24 * 60
 
     package init(_ client: KafkaClient, acceptsLoss: Bool) {
         self.client = client
@@ -33,10 +40,20 @@ package struct ClusterRecovery {
     }
 
     /// Recovers these partitions, and then repairs the state that refers to them or to the coordinators.
-    package mutating func recover(_ partitions: [TopicPartition]) async throws(KafkaClientError) {
+    /// - Parameter leaderEpochs: those of all selected partitions. A run that has recovered some of them may have been interrupted.
+    package mutating func recover(
+        _ partitions: [TopicPartition], leaderEpochs: [TopicPartition: Int32], atMs time: Int64
+    ) async throws(KafkaClientError) {
         outcomes += try await election.run(Dictionary(grouping: partitions, by: \.topic).mapValues { $0.map(\.partition) })
+        earlierLosses = leaderEpochs.compactMapValues { Self.lostEpoch(before: $0, atMs: time) }
+        for outcome in outcomes { earlierLosses[outcome.place] = nil }
         // Transactions come before committed offsets, as in the elections.
         for state in ReplicatedState.ordered.reversed() { await repair(state) }
+    }
+
+    /// An epoch between the lost and the new ones; nil unless the leader epoch is near the minutes since 1970, as a recovery leaves it.
+    static func lostEpoch(before leaderEpoch: Int32, atMs time: Int64) -> Int32? {
+        Int64(leaderEpoch) > time / 60_000 - repairMinutes ? leaderEpoch - epochJumpMin : nil
     }
 
     private mutating func repair(_ state: ReplicatedState) async {
@@ -47,7 +64,7 @@ package struct ClusterRecovery {
                 problems[outcome.place, default: []].append("its open transactions may not be aborted: restart their producers")
             }
         case .groups:
-            let offsets = await LostOffsets(after: outcomes, client)
+            let offsets = await LostOffsets(after: outcomes, earlier: earlierLosses, client)
             loweredGroups = offsets.loweredGroups
             for (place, problem) in offsets.problems { problems[place, default: []].append(problem) }
         // These are cut with the records. A share group's coordinator recreates a state that is lost altogether.

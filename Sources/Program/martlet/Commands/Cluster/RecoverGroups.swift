@@ -3,6 +3,7 @@ import ClusterMetadata
 import ClusterTools
 import DisplayText
 import Environment
+import Foundation
 import KafkaClient
 import KafkaProtocol
 
@@ -126,7 +127,7 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        let partitions = try await orphans(client).map { Place(name: "\($0)", isRecovered: false) }
+        let partitions = Self.orphans(among: try await selection(client)).map { Place(name: "\($0)", isRecovered: false) }
         guard topic.isEmpty else { return partitions }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         guard account.shardsWithoutLeader > 0 else { return partitions }
@@ -134,27 +135,41 @@ struct RecoverGroups: AsyncParsableCommand {
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
     }
 
-    /// The selected partitions that have no leader or no majority.
-    private func orphans(_ client: KafkaClient) async throws -> [TopicPartition] {
+    /// - Throws: if `--topic` names a topic or partition that does not exist.
+    private func selection(_ client: KafkaClient) async throws -> [TopicPartition: ClusterView.Partition] {
+        var named: Set<TopicPartition> = []
+        for selection in topic { named.formUnion(try await selection.places(client)) }
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
-        return view.topics.flatMap { topic in
-            topic.partitions.filter { partition in
-                let isAsked =
-                    self.topic.isEmpty || self.topic.contains { $0.topic == topic.name && $0.partitions?.contains(partition.index) ?? true }
-                // A partition without a majority still reports a leader, which serves reads.
-                return isAsked && (partition.leader < 0 || partition.inSync.count <= partition.replicas.count / 2)
-            }.map { TopicPartition(topic.name, $0.index) }
+        var all: [TopicPartition: ClusterView.Partition] = [:]
+        for topic in view.topics {
+            for partition in topic.partitions { all[TopicPartition(topic.name, partition.index)] = partition }
         }
+        return topic.isEmpty ? all : all.filter { named.contains($0.key) }
+    }
+
+    /// Those that have no leader or no majority. A partition without a majority still reports a leader, which serves reads.
+    private static func orphans(among partitions: [TopicPartition: ClusterView.Partition]) -> [TopicPartition] {
+        partitions.filter { $1.leader < 0 || $1.inSync.count <= $1.replicas.count / 2 }.keys.sorted()
     }
 
     private func recover(_ client: KafkaClient) async throws -> [Place] {
         var recovery = ClusterRecovery(client, acceptsLoss: acceptLoss)
         let hasMetadata = topic.isEmpty ? try await recovery.recoverCoordination() : true
-        if hasMetadata { try await recovery.recover(try await orphans(client)) }
+        if hasMetadata {
+            let partitions = try await selection(client)
+            let now = Int64(Date().timeIntervalSince1970 * 1000)
+            try await recovery.recover(Self.orphans(among: partitions), leaderEpochs: partitions.mapValues(\.leaderEpoch), atMs: now)
+        }
         for group in recovery.loweredGroups {
             Console.note("group \(group): its committed offsets were past the remaining records, and were lowered to their end")
         }
-        return recovery.outcomes.map { Self.place(of: $0, problems: recovery.problems[$0.place] ?? []) }
+        var problems = recovery.problems
+        var places = recovery.outcomes.map { Self.place(of: $0, problems: problems.removeValue(forKey: $0.place) ?? []) }
+        // An earlier run has recovered the others.
+        for (place, texts) in problems.sorted(by: { $0.key < $1.key }) {
+            places.append(Place(name: "\(place)", isRecovered: true, problem: texts.joined(separator: "; ")))
+        }
+        return places
     }
 
     private static func place(of outcome: RecoveryElection.Outcome, problems: [String]) -> Place {
