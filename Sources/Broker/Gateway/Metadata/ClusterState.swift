@@ -34,6 +34,9 @@ package final class ClusterState {
         return image
     }
 
+    /// The version of ``metadata``. It does not copy the image.
+    var metadataVersion: UInt64 { metadataCell.version }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 
@@ -112,7 +115,8 @@ package final class ClusterState {
         guard localNode.isSingleAddress(request.context.listener), var record = metadata.nodes[localNode.id],
             let endpoint = record.endpoint(listener: request.context.listener.rawValue)
         else { return nil }
-        (record.id, record.rack) = (.singleAddress, nil)
+        record.id = .singleAddress
+        record.rack = nil
         return ListedNode(record: record, endpoint: endpoint, isAbsent: false)
     }
 

@@ -11,6 +11,10 @@ extension Partition: StateMachine {
     // MARK: - Replay
 
     package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
+        // A fetch that follows a producer's response must find the record, and another core may send that response before this returns.
+        state.waiters.wakeWatchers()
+        // The callbacks of the entries may start new watches.
+        defer { state.waiters.wakeWatchers() }
         state.recentAppends.note(state.log.endOffset, at: now)
         var batches = CommittedBatches()
         var applied = 0
@@ -129,7 +133,8 @@ extension Partition: StateMachine {
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {
         if state.mutant == .deletedFilesKept { return then() }
-        let (directory, environment) = (state.directory, state.environment)
+        let directory = state.directory
+        let environment = state.environment
         guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }
         // Wait for the compaction to stop, because it may still create files.
         environment.cleaningLane.run { Self.removeFiles(directory, environment, then: then) }
