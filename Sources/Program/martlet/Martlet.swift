@@ -26,7 +26,7 @@ struct Martlet: AsyncParsableCommand {
             Serve.self, Settings.self, Health.self, Doctor.self, Cluster.self, Topics.self, Groups.self, TransactionsCommand.self,
             UsersCommand.self, AclsCommand.self, QuotasCommand.self, ArchiveCommand.self, MirrorCommandGroup.self,
             Produce.self, Consume.self, SchemasCommand.self,
-            BenchCommand.self, KubernetesLabel.self,
+            BenchCommand.self, KubernetesLabel.self, KubernetesRequest.self,
             Dump.self, DebugCommand.self, Simulate.self, ProfileCommand.self, VersionCommand.self,
         ])
 

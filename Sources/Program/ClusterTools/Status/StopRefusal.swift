@@ -9,7 +9,7 @@ package enum StopRefusal: Equatable, CustomStringConvertible {
         switch self {
         case .incompleteReport: "cannot tell whether a node may be stopped: not all nodes' problems were checked"
         case .unlisted(let node): "the cluster does not list node \(node)"
-        // The Helm chart's check-health.sh matches the first words.
+        // The Helm chart's restarts.sh matches the first words.
         case .problem(let node, let text): "do not stop node \(node): \(text)"
         case .tooFewNodes: "the cluster has fewer than three nodes, so stopping one causes an outage"
         }

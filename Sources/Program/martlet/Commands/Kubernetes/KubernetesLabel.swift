@@ -1,7 +1,6 @@
 import ArgumentParser
 import Foundation
 import HTTPFetch
-import TransportSecurity
 
 /// The Helm chart sets racks with it. Before Kubernetes 1.35, a pod can learn its zone only from the API.
 struct KubernetesLabel: AsyncParsableCommand {
@@ -15,9 +14,7 @@ struct KubernetesLabel: AsyncParsableCommand {
 
     @Argument(help: "The Kubernetes node's name.") var machine: String
     @Argument(help: "The label's key.") var label: String
-    @Option(help: "The API server's host.") var host: String
-    @Option(help: "The API server's port.") var port: UInt16
-    @Option(help: "The directory with a service account's token and ca.crt.") var credentials: String
+    @OptionGroup var api: KubernetesOptions
 
     private struct Resource: Decodable {
         struct Metadata: Decodable {
@@ -28,10 +25,7 @@ struct KubernetesLabel: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let token = try String(contentsOfFile: "\(credentials)/token", encoding: .utf8).trimmingCharacters(in: .whitespacesAndNewlines)
-        let tls = try TLSDialler(authorities: "\(credentials)/ca.crt")
-        var request = HTTPGet("/api/v1/nodes/\(machine)", host: host, port: Int(port), tls: tls, timeout: .seconds(20))
-        request.headers.add(name: "Authorization", value: "Bearer \(token)")
+        let request = try api.request("/api/v1/nodes/\(machine)")
         let response: HTTPGet.Response
         do throws(HTTPGet.Failure) {
             response = try await request.send()
