@@ -14,6 +14,9 @@ x-node: &node
     MARTLET_SET_super_users: User:admin
     MARTLET_FIRST_USER_NAME: admin
     MARTLET_FIRST_USER_PASSWORD_FILE: /etc/martlet/tls/admin.password
+    # Only probes and Prometheus may use the admin port without this token.
+    MARTLET_ADMIN_TOKEN_FILE: /etc/martlet/tls/admin.token
+    MARTLET_ADMIN_SECURITY: open-metrics
     # For commands in the container.
     MARTLET_USER: admin
 
@@ -26,7 +29,12 @@ services:
     depends_on:
       certs: { condition: service_completed_successfully }
     entrypoint: [bash, -euc]
-    command: ["umask 077; [ -s /tls/admin.password ] || openssl rand -hex 16 >/tls/admin.password"]
+    command:
+      - |
+        umask 077
+        for file in /tls/admin.password /tls/admin.token; do
+          [ -s $$file ] || openssl rand -hex 16 >$$file
+        done
     volumes: ["tls:/tls"]
 
   martlet-1: *node

@@ -13,6 +13,7 @@ extension ServeOptions {
             host: admin.listen.host, port: Int(admin.listen.port), version: Release.version, logLevel: logLevel, reported: reported)
         configuration.settings = given.map { "\($0.key)=\($0.shownValue), from \($0.source)" }
         configuration.access.takesCertificates = admin.tls.map { $0.policy.peerCertificate != .none } ?? false
+        configuration.access.metricsAreOpen = admin.metricsAreOpen
         if let token = admin.token {
             configuration.access.token = { token }
             if let path = admin.tokenFile {
@@ -24,7 +25,7 @@ extension ServeOptions {
         if admin.token == nil, admin.tls == nil {
             let hostName = ProcessInfo.processInfo.hostName
             let names = [admin.listen.host, hostName] + listeners.map { $0.advertisedAddress(hostName: hostName).address.host }
-            configuration.hosts = AdminHosts(names: names, metricsAreOpen: admin.isOpen)
+            configuration.hosts = AdminHosts(names: names, metricsAreOpen: admin.isOpen || admin.metricsAreOpen)
         }
         return configuration
     }

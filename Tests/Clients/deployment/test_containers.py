@@ -121,6 +121,25 @@ def test_the_compose_cluster_keeps_a_group_going_when_its_coordinator_is_killed(
 
 
 @pytest.mark.usefixtures("certs_image")
+def test_the_secured_compose_cluster_opens_only_probes_and_metrics(scratch: Path) -> None:
+    (scratch / "env").write_text(f"MARTLET_IMAGE={IMAGE}\n")
+    compose = ["compose", "--env-file", scratch / "env", "--file", ROOT / "docker/compose.yaml", "--file", ROOT / "docker/compose.secure.yaml"]
+    inside = [*compose, "exec", "-T", "martlet-2"]
+    try:
+        docker(*compose, "up", "--no-build", "--pull", "never", "--wait", "--wait-timeout", DEADLINE)
+        token = docker(*inside, "cat", "/etc/martlet/tls/admin.token").strip()
+        for page in ("live", "ready", "metrics"):
+            assert docker(*inside, "wget", "-qO-", f"http://martlet-1:9095/{page}")
+        for page in ("status", "debug/connections", "debug/raft", "debug/settings", "debug/logs", "log-level"):
+            request = [*inside, "wget", "-qO-", f"http://martlet-1:9095/{page}"]
+            assert "401" in docker(*request, status=1), page
+            assert docker(*request, "--header", f"Authorization: Bearer {token}")
+    finally:
+        print(docker(*compose, "logs", "--tail", "40"))
+        docker(*compose, "down", "--volumes", "--timeout", "0")
+
+
+@pytest.mark.usefixtures("certs_image")
 def test_the_manuals_commands_for_seaweedmq_work_with_compose(scratch: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     containers.import_seaweedfs(scratch, "test")
     for name, value in {"MARTLET_IMAGE": IMAGE, "SEAWEEDFS_VERSION": "test", "COMPOSE_ENV_FILES": "/dev/null"}.items():

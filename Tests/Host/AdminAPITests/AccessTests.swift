@@ -42,6 +42,17 @@ import Testing
         }
     }
 
+    @Test func openMetricsOpenNoOtherPage() async throws {
+        var access = AdminAccess(token: { "secret" })
+        access.metricsAreOpen = true
+        let node = try TestNode(access: access)
+        #expect(await node.ask("/metrics").status == 200)
+        for path in ["/", "/status", "/debug/connections", "/debug/settings", "/debug/logs", "/log-level", "/metrics/../status"] {
+            #expect(await node.ask(path).status == 401, "\(path)")
+        }
+        try await node.close()
+    }
+
     @Test func onlyHealthIsForEverybody() async throws {
         let node = try TestNode(access: AdminAccess(token: { "secret" }))
         #expect(await node.ask("/live").status == 200)

@@ -22,6 +22,13 @@ struct AdminOptionsTests {
         #expect(try admin("admin-listen: \(address)\(tls)\nadmin.security: open").token == nil)
     }
 
+    @Test func openMetricsDoNotReplaceTheToken() throws {
+        let exposed = "admin-listen: 0.0.0.0:1\nadmin.security: open-metrics"
+        #expect(throws: ConfigurationError.self) { _ = try admin(exposed) }
+        #expect(try admin("\(exposed)\nadmin.token: s3cret").metricsAreOpen)
+        #expect(try !admin("admin.security: open\nadmin.token: s3cret").metricsAreOpen)
+    }
+
     @Test func clientCertificatesWillDoWithTLS() throws {
         let options = try admin(
             "admin-listen: SSL://0.0.0.0:1\ntls.certificate: a\ntls.ca: b\nlistener.name.admin.ssl.client.auth: required")

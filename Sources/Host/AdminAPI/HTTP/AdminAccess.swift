@@ -4,12 +4,17 @@ package struct AdminAccess: Sendable {
     package var token: (@Sendable () -> String)?
     /// Whether a TLS client certificate is sufficient.
     package var takesCertificates: Bool
+    /// Whether `/metrics` needs neither.
+    package var metricsAreOpen = false
 
     /// With neither a token nor certificates, access is open.
     package init(token: (@Sendable () -> String)? = nil, takesCertificates: Bool = false) {
         self.token = token
         self.takesCertificates = takesCertificates
     }
+
+    /// Whether the page needs no authentication.
+    func exempts(_ page: AdminPage?) -> Bool { page?.isForEverybody == true || page == .metrics && metricsAreOpen }
 
     package func admits(authorization: String?, hasCertificate: Bool) -> Bool {
         if token == nil && !takesCertificates || takesCertificates && hasCertificate { return true }

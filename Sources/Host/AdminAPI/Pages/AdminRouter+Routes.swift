@@ -37,7 +37,7 @@ extension AdminRouter {
                     "this node is not known as \(request.host): use its address or its advertised name, or set admin.token [unknown_host_name]"
                 ))
         }
-        guard page?.isForEverybody == true || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
+        guard access.exempts(page) || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
             var refusal = AdminResponse.text(
                 .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")

@@ -10,6 +10,8 @@ package struct AdminOptions {
     package var tokenFile: String?
     /// `admin.security=open`
     package var isOpen = false
+    /// `admin.security=open-metrics`
+    package var metricsAreOpen = false
 }
 
 extension ListenerSettings {
@@ -20,10 +22,11 @@ extension ListenerSettings {
         options.token = try adminToken()
         options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
         let security = settings[OwnKey.adminSecurity.rawValue]
-        if let security, security.value.lowercased() != "open" {
-            throw ConfigurationError(security, allowed: "open, or unset")
+        options.isOpen = security?.value.lowercased() == "open"
+        options.metricsAreOpen = security?.value.lowercased() == "open-metrics"
+        if let security, !options.isOpen, !options.metricsAreOpen {
+            throw ConfigurationError(security, allowed: OwnKey.adminSecurity.about.allowed)
         }
-        options.isOpen = security != nil
         guard let setting = settings[OwnKey.adminListen.rawValue] else { return options }
         let found = try ListenAddress.list(setting, portNeeded: true)
         guard found.count == 1, ["PLAINTEXT", "SSL"].contains(found[0].name ?? "PLAINTEXT") else {
@@ -32,7 +35,7 @@ extension ListenerSettings {
         options.listen = found[0].address
         if found[0].name == "SSL" { options.tls = try self.options(of: "ADMIN", setting) }
         let asksForCertificates = options.tls.map { $0.policy.peerCertificate != .none } ?? false
-        guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || security != nil else {
+        guard options.listen.host.isLoopbackHost || options.token != nil || asksForCertificates || options.isOpen else {
             throw ConfigurationError(
                 setting,
                 "\(setting.key)=\(setting.value) exposes metrics, groups, connections and records to other machines: set admin.token (or admin.token-file) to a secret that "
