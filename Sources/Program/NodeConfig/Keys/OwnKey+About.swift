@@ -52,7 +52,8 @@ extension OwnKey {
         case .adminSecurity:
             About(
                 "how", nil, allowed: "open, open-metrics, or unset",
-                "With `open`, other machines may use the admin port without a token or a certificate. With `open-metrics`, only /metrics needs no token.")
+                "With `open`, other machines may use the admin port without a token or a certificate. With `open-metrics`, only /metrics needs no token."
+            )
         case .consoleListener:
             About(
                 "name", "a SASL listener, or else one that is no more restricted than the admin port",
