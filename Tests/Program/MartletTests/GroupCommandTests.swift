@@ -79,7 +79,7 @@ struct GroupCommandTests {
     }
 
     @Test func aResetIsADryRunByDefault() throws {
-        #expect(try !ResetOffsets.parse(["g", "--topic", "t:1", "--shift-by", "-5"]).execute)
+        #expect(try !ResetOffsets.parse(["g", "--topic", "t:1", "--shift-by", "-5"]).mode.execute)
         #expect(try ResetOffsets.parse(["g", "--all-topics", "--shift-by", "-5", "--execute"]).shiftBy == -5)
     }
 }

@@ -27,7 +27,7 @@ struct RestoreArchive: AsyncParsableCommand {
     @OptionGroup var place: ArchivePlaceOptions
     @Argument(help: "Topic names or ids. Default: all.") var topics: [String] = []
     @Option(name: .customLong("as"), help: ArgumentHelp("Restore one topic under this name.", valueName: "name")) var newName: String?
-    @Flag(help: "Show what would be restored and dropped, and change nothing.") var dryRun = false
+    @OptionGroup var confirmation: Confirmation
     @Flag(help: "For a rehearsal: the archive keeps its owner, and the restored topics never write to it or delete from it.")
     var readOnly = false
     @Flag(help: "Take the archive even if its owner is running. That cluster then stops archiving.") var takeOver = false
@@ -58,7 +58,7 @@ struct RestoreArchive: AsyncParsableCommand {
         request.newName = newName
         request.replicationFactor = replicationFactor
         request.ownerEpoch = ownerEpoch
-        request.isDryRun = dryRun
+        request.isDryRun = confirmation.dryRun
         request.isReadOnly = readOnly
         request.isLatest = latest
         request.takesOver = takeOver
@@ -68,15 +68,16 @@ struct RestoreArchive: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if !readOnly { try confirmation.require("Restore, and make this cluster the owner of the archive?") }
         try await place.withStore { store in
             try await cluster.withClient { client in
                 let failures = try await ProcedureDriver(store, client, clock: MachineClock(), report: Console.line).restore(request)
                 guard failures.isEmpty else {
-                    let what = dryRun ? "the restore would be incomplete" : "the restore is incomplete"
+                    let what = confirmation.dryRun ? "the restore would be incomplete" : "the restore is incomplete"
                     throw ArchiveProblem(
                         "\(what):\n" + failures.map { "  \($0)\n" }.joined() + "Remove the cause, and run the command again")
                 }
-                if dryRun { Console.line("nothing was changed: omit --dry-run to restore") }
+                if confirmation.dryRun { Console.line("nothing was changed: omit --dry-run to restore") }
             }
         }
     }

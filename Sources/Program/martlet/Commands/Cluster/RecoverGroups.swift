@@ -41,7 +41,7 @@ struct RecoverGroups: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup; may be repeated.", valueName: "directory"))
     var restored: [String] = []
 
-    @Flag(help: "Apply the changes.") var execute = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Flag(help: "Restart empty the partitions and coordinators that have no replica left.") var acceptLoss = false
 
@@ -75,16 +75,16 @@ struct RecoverGroups: AsyncParsableCommand {
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
         let places: [Place]
-        if let lost = target.lost, !execute || !topic.isEmpty {
+        if let lost = target.lost, !mode.execute || !topic.isEmpty {
             let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
-            guard !execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
+            guard !mode.execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
             Console.note("the coordinators and partitions on those disks are affected too")
             places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
         } else {
             let client = KafkaClient(bootstrap: target.addresses, options: options)
             do {
-                places = execute ? try await recover(client) : try await leaderless(client)
+                places = mode.execute ? try await recover(client) : try await leaderless(client)
             } catch {
                 await client.close()
                 throw error
@@ -96,7 +96,7 @@ struct RecoverGroups: AsyncParsableCommand {
         case .table:
             if places.isEmpty { Console.line("everything has a leader") }
             for place in places { Console.line("\(place.name): \(place.text)") }
-            if !places.isEmpty, !execute {
+            if !places.isEmpty, !mode.execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
         }
@@ -116,7 +116,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     private func markRestored(_ paths: [String]) throws {
         let directories = try paths.map { try RestoredDirectory($0) }
-        guard execute else { throw CommandRefusal("add --execute to mark \(paths.joined(separator: " and ")) as restored") }
+        guard mode.execute else { throw CommandRefusal("add --execute to mark \(paths.joined(separator: " and ")) as restored") }
         for directory in directories { try directory.writeNotice() }
         switch output {
         case .json: try Console.json(paths.map { Place(name: $0, isRecovered: true) })

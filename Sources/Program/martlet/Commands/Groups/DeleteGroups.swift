@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterTools
-import Glibc
 import KafkaClient
 import KafkaProtocol
 
@@ -10,12 +9,12 @@ struct DeleteGroups: AsyncParsableCommand {
         discussion: """
             On a Martlet cluster, `martlet groups undo-reset` brings the offsets back while the group's offset history is \
             retained. If the history has no room for them, the command warns and prints them. With other servers, first save them \
-            with `martlet groups export`. On a terminal the command asks for confirmation, unless you give --yes. \
+            with `martlet groups export`. On a terminal the command asks for confirmation, unless you give --execute. \
             The deletion of a share group cannot be undone.
 
             EXAMPLES
               martlet groups delete old-app
-              martlet groups delete old-app older-app --if-exists --yes
+              martlet groups delete old-app older-app --if-exists --execute
               martlet groups delete stuck-app --force
             """)
 
@@ -27,7 +26,7 @@ struct DeleteGroups: AsyncParsableCommand {
 
     @Flag(help: "Remove the members first. Consumers that are still running rejoin and recreate the group.") var force = false
 
-    @Flag(help: "Do not ask for confirmation.") var yes = false
+    @OptionGroup var confirmation: Confirmation
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -35,6 +34,8 @@ struct DeleteGroups: AsyncParsableCommand {
         var group: String
         var deleted: Bool
         var removedMembers: Int
+        /// Only in a dry run.
+        var wouldDelete: Bool?
     }
 
     func run() async throws {
@@ -49,7 +50,9 @@ struct DeleteGroups: AsyncParsableCommand {
                         detail: "it has members: \(GroupMessages.names(of: group.members)). Stop them first, or give --force")
                 }
             }
-            guard confirm(groups.filter(\.exists).count) else { throw ExitCode.failure }
+            if confirmation.dryRun { return try preview(groups) }
+            let existing = groups.filter(\.exists).map(\.id)
+            if !existing.isEmpty { try confirmation.require("Delete \(existing.joined(separator: ", ")) and all committed offsets?") }
             for group in groups {
                 var removed = 0
                 var wasThere = true
@@ -79,11 +82,12 @@ struct DeleteGroups: AsyncParsableCommand {
         }
     }
 
-    private func confirm(_ count: Int) -> Bool {
-        guard !yes, count > 0, isatty(STDIN_FILENO) == 1 else { return true }
-        Console.note("Delete \(count == 1 ? "the group" : "\(count) groups") and all committed offsets? Type yes:")
-        if readLine() == "yes" { return true }
-        Console.note("nothing was deleted")
-        return false
+    private func preview(_ groups: [GroupDescription]) throws {
+        for group in groups {
+            switch output {
+            case .json: try Console.json(Line(group: group.id, deleted: false, removedMembers: 0, wouldDelete: group.exists))
+            case .table: Console.line(group.exists ? "\(group.id) would be deleted" : "\(group.id) does not exist")
+            }
+        }
     }
 }

@@ -22,25 +22,19 @@ struct DeleteOffsets: AsyncParsableCommand {
     @Option(name: .customLong("topic"), help: ArgumentHelp("The topic; may be repeated.", valueName: "topic[:p,...]"))
     var topics: [TopicSelection]
 
-    @Flag(help: "Apply the changes.") var execute = false
-
-    @Flag(help: "Only show what would be done: the default.") var dryRun = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
-
-    func validate() throws {
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
-    }
 
     func run() async throws {
         try await cluster.withClient { client in
             let deletion = try await OffsetDeletion(of: group, topics: topics, client)
             if deletion.isShare { Console.note(GroupPositions.shareWarning) }
             if let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
-            if execute { try await deletion.apply(client) }
+            if mode.execute { try await deletion.apply(client) }
             switch output {
-            case .json: try Console.json(ResetOffsets.Line(group: group, executed: execute, partitions: deletion.plan))
-            case .table: ResetOffsets.show(deletion.plan, executed: execute)
+            case .json: try Console.json(ResetOffsets.Line(group: group, executed: mode.execute, partitions: deletion.plan))
+            case .table: ResetOffsets.show(deletion.plan, executed: mode.execute)
             }
         }
     }

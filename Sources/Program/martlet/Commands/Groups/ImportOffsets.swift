@@ -33,7 +33,7 @@ struct ImportOffsets: AsyncParsableCommand {
 
     @Flag(help: "Commit the offsets as they are, even in partitions that `copy-records` has copied.") var noTranslate = false
 
-    @Flag(help: "Apply the changes.") var execute = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -58,9 +58,9 @@ struct ImportOffsets: AsyncParsableCommand {
             }
             for warning in translation.warnings { Console.note(warning) }
             for ((name, lines), (plan, target)) in zip(groups, zip(plans, targets)) {
-                if execute { try await Self.commit(plan, lines, to: target) }
+                if mode.execute { try await Self.commit(plan, lines, to: target) }
                 switch output {
-                case .json: try Console.json(ResetOffsets.Line(group: name, executed: execute, partitions: plan))
+                case .json: try Console.json(ResetOffsets.Line(group: name, executed: mode.execute, partitions: plan))
                 case .table:
                     Console.line(name)
                     Console.table(
@@ -70,7 +70,7 @@ struct ImportOffsets: AsyncParsableCommand {
                         })
                 }
             }
-            if !execute { Console.note("nothing was changed: add --execute to apply") }
+            if !mode.execute { Console.note("nothing was changed: add --execute to apply") }
         }
     }
 

@@ -33,12 +33,10 @@ struct RedriveGroup: AsyncParsableCommand {
     @Option(help: ArgumentHelp("If an original no longer exists, write its dead letter's payload to this topic.", valueName: "topic"))
     var copyExpiredTo: String?
     @Flag(help: "Also redrive records that are no longer marked as failed, such as after a reset or a restore.") var force = false
-    @Flag(help: "Apply the changes.") var execute = false
-    @Flag(help: "Only show what would be done: the default.") var dryRun = false
+    @OptionGroup var mode: ExecutionFlags
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func validate() throws {
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         try requireSingleValue(key, of: "--key")
         try requireSingleValue(contains, of: "--contains")
         if max ?? 1 < 1 || rate ?? 1 < 1 { throw ValidationError("--max and --rate must be 1 or more") }
@@ -59,7 +57,7 @@ struct RedriveGroup: AsyncParsableCommand {
         options.max = max
         options.rate = rate
         options.isForced = force
-        options.executes = execute
+        options.executes = mode.execute
         try await cluster.withClient { client in
             let redrive = DeadLetterRedrive(of: group, options, client)
             do {
@@ -70,14 +68,14 @@ struct RedriveGroup: AsyncParsableCommand {
             }
             try show(redrive.tally)
             let left = redrive.tally.expired + redrive.tally.rejected
-            if execute, left > 0 { throw KafkaClientError.invalid("\(left) of the matching records could not be redriven") }
+            if mode.execute, left > 0 { throw KafkaClientError.invalid("\(left) of the matching records could not be redriven") }
         }
     }
 
     private func show(_ tally: DeadLetterRedrive.Tally) throws {
-        defer { if !execute { Console.note("nothing was changed: add --execute to apply") } }
+        defer { if !mode.execute { Console.note("nothing was changed: add --execute to apply") } }
         guard output == .table else { return try Console.json(tally) }
-        let mood = execute ? "" : "would be "
+        let mood = mode.execute ? "" : "would be "
         Console.line("\(tally.redriven) \(mood)redriven from \(tally.deadLetterTopic)")
         let others = [
             (tally.copied, "\(mood)copied to \(copyExpiredTo ?? "")"),

@@ -69,9 +69,7 @@ struct ResetOffsets: AsyncParsableCommand {
     @Flag(inversion: .prefixedNo, help: "If the group does not exist: create it without asking, or fail.") var create: Bool?
     @Flag(help: "If the group does not exist, create a share group.") var share = false
 
-    @Flag(help: "Apply the changes.") var execute = false
-
-    @Flag(help: "Only show what would be done: the default.") var dryRun = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -96,7 +94,6 @@ struct ResetOffsets: AsyncParsableCommand {
         if fromFile != nil || !topics.isEmpty, allTopics { throw ValidationError("--all-topics excludes --topic and --from-file") }
         if fromFile != nil, !topics.isEmpty { throw ValidationError("--from-file already names the topics: omit --topic") }
         if share, toCommitOf != nil { throw ValidationError("--share and --to-commit-of exclude each other") }
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         try requireSingleValue(toOffset, of: "--to-offset")
         if let toOffset = toOffset.first, toOffset < 0 { throw ValidationError("--to-offset \(toOffset): expected 0 or more") }
         for case (let flag, let time?) in [("--to-datetime", toDatetime), ("--to-commit-of", toCommitOf)] {
@@ -127,7 +124,7 @@ struct ResetOffsets: AsyncParsableCommand {
                 Console.note("group \(group.plain()) has no committed offsets yet: check its name if you expected some")
             }
             if !committed.isEmpty, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
-            if execute {
+            if mode.execute {
                 try creation?.confirm()
                 let offsets = plan.map { (TopicPartition($0.topic, $0.partition), GroupOffset(offset: $0.new)) }
                 try await positions.move(to: Dictionary(offsets) { first, _ in first })
@@ -156,7 +153,7 @@ struct ResetOffsets: AsyncParsableCommand {
             try GroupMessages.requireNoMembers(description, to: "copying offsets")
             let creation = try await GroupCreation(of: description, create: create, client)
             if creation == nil, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
-            if execute {
+            if mode.execute {
                 try creation?.confirm()
                 try await copy.apply()
             }
@@ -178,7 +175,7 @@ struct ResetOffsets: AsyncParsableCommand {
             }
             let timeline = try await OffsetTimeline(ofKnown: group, client)
             let rewind = try await OffsetRewind(toCommitOf: time, in: timeline, only: try await topics.places(client), client)
-            if execute { try await rewind.apply(client) }
+            if mode.execute { try await rewind.apply(client) }
             rewind.noteMissing()
             try report(rewind.plan)
         }
@@ -186,10 +183,10 @@ struct ResetOffsets: AsyncParsableCommand {
 
     private func report(_ plan: [PlannedOffset], _ creation: GroupCreation? = nil) throws {
         switch output {
-        case .json: try Console.json(Line(group: group, executed: execute, partitions: plan, isNewGroup: creation == nil ? nil : true))
-        case .table: Self.show(plan, executed: execute)
+        case .json: try Console.json(Line(group: group, executed: mode.execute, partitions: plan, isNewGroup: creation == nil ? nil : true))
+        case .table: Self.show(plan, executed: mode.execute)
         }
-        creation?.report(executed: execute)
+        creation?.report(executed: mode.execute)
     }
 
     private func target(_ lines: [OffsetLine]) throws -> ResetTarget {

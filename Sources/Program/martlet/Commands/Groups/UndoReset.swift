@@ -28,9 +28,7 @@ struct UndoReset: AsyncParsableCommand {
     @Option(name: .customLong("topic"), help: ArgumentHelp("Only this topic; may be repeated.", valueName: "topic[:p,...]"))
     var topics: [TopicSelection] = []
 
-    @Flag(help: "Apply the changes.") var execute = false
-
-    @Flag(help: "Only show what would be done: the default.") var dryRun = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -44,10 +42,6 @@ struct UndoReset: AsyncParsableCommand {
         var partitions: [PlannedOffset]
     }
 
-    func validate() throws {
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
-    }
-
     func run() async throws {
         try await cluster.withClient { client in
             for description in try await client.describeGroups([group]) {
@@ -59,20 +53,21 @@ struct UndoReset: AsyncParsableCommand {
                 throw KafkaClientError.invalid("the offset history of group \(group) has no reset or deletion; \(timeline.limitWords)")
             }
             let rewind = try await OffsetRewind(undoing: entry, of: timeline, only: try await topics.places(client), client)
-            if execute { try await rewind.apply(client) }
+            if mode.execute { try await rewind.apply(client) }
             rewind.noteMissing()
             if id == nil, let later = timeline.entries.last(where: { $0.kind == .standaloneConsumer && $0.id > entry.id }) {
                 Console.note("later commits look like a standalone consumer's; to return to the offsets before them, add --id \(later.id)")
             }
-            if execute, !topics.isEmpty { Console.note("to undo the same entry for other topics, add --id \(entry.id)") }
+            if mode.execute, !topics.isEmpty { Console.note("to undo the same entry for other topics, add --id \(entry.id)") }
             switch output {
             case .json:
                 try Console.json(
-                    Line(group: group, executed: execute, id: entry.id, kind: entry.kind, atMs: entry.atMs, partitions: rewind.plan))
+                    Line(group: group, executed: mode.execute, id: entry.id, kind: entry.kind, atMs: entry.atMs, partitions: rewind.plan))
             case .table:
                 let author = entry.author.map { " by \($0)" } ?? ""
-                Console.line("\(execute ? "undid" : "would undo") entry \(entry.id): \(entry.kind.words) at \(entry.time)\(author.plain())")
-                ResetOffsets.show(rewind.plan, executed: execute)
+                Console.line(
+                    "\(mode.execute ? "undid" : "would undo") entry \(entry.id): \(entry.kind.words) at \(entry.time)\(author.plain())")
+                ResetOffsets.show(rewind.plan, executed: mode.execute)
             }
         }
     }

@@ -27,16 +27,17 @@ struct PromoteMirror: AsyncParsableCommand {
     @Option(help: topicsHelp) var topics: [String] = []
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
     @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster.") var ignoreClients = false
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
         var options = PromotionOptions()
-        options.isDryRun = !execute
+        options.isDryRun = !mode.execute
         options.isForced = force
         options.ignoresClients = ignoreClients
-        try await output.run(.promote(link: link, topics: NamePatterns.split(topics), options: options), on: cluster, isDryRun: !execute)
+        try await output.run(
+            .promote(link: link, topics: NamePatterns.split(topics), options: options), on: cluster, isDryRun: !mode.execute)
     }
 }
 
@@ -53,12 +54,12 @@ struct RevertMirror: AsyncParsableCommand {
 
     @Argument(help: "The link.") var link: String
     @Flag(help: "Stop going back, and let groups move here again.") var cancel = false
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.revert(link: link, cancels: cancel, isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(.revert(link: link, cancels: cancel, isDryRun: !mode.execute), on: cluster, isDryRun: !mode.execute)
     }
 }
 
@@ -79,7 +80,7 @@ struct ReverseMirror: AsyncParsableCommand {
     var address: String?
     @Option(help: ArgumentHelp("A properties file with the TLS and SASL settings for --address.", valueName: "file"), completion: .file())
     var addressConfig: String?
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
@@ -89,9 +90,10 @@ struct ReverseMirror: AsyncParsableCommand {
         let security = access.addresses == nil ? SourceSecurity() : access.security
         try await output.run(
             .reverse(
-                link: link, topics: NamePatterns.split(topics), bootstrap: access.addresses ?? [], security: security, isDryRun: !execute),
+                link: link, topics: NamePatterns.split(topics), bootstrap: access.addresses ?? [], security: security,
+                isDryRun: !mode.execute),
             on: cluster,
-            isDryRun: !execute)
+            isDryRun: !mode.execute)
     }
 }
 
@@ -129,12 +131,13 @@ struct RecopyMirror: AsyncParsableCommand {
 
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.recopy(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(
+            .recopy(link: link, topics: NamePatterns.split(topics), isDryRun: !mode.execute), on: cluster, isDryRun: !mode.execute)
     }
 }
 
@@ -151,13 +154,13 @@ struct FenceMirrorSource: AsyncParsableCommand {
 
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
         try await output.run(
-            .fenceSource(link: link, topics: NamePatterns.split(topics), isDryRun: !execute), on: cluster, isDryRun: !execute)
+            .fenceSource(link: link, topics: NamePatterns.split(topics), isDryRun: !mode.execute), on: cluster, isDryRun: !mode.execute)
     }
 }
 
@@ -173,11 +176,12 @@ struct DeleteMirror: AsyncParsableCommand {
 
     @Argument(help: "The link.") var link: String
     @Flag(help: "Also delete the topics that are not promoted, in this cluster.") var deleteTopics = false
-    @Flag(help: executeHelp) var execute = false
+    @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
 
     func run() async throws {
-        try await output.run(.delete(link: link, deletesTopics: deleteTopics, isDryRun: !execute), on: cluster, isDryRun: !execute)
+        try await output.run(
+            .delete(link: link, deletesTopics: deleteTopics, isDryRun: !mode.execute), on: cluster, isDryRun: !mode.execute)
     }
 }

@@ -54,7 +54,7 @@ struct DeleteSchemas: AsyncParsableCommand {
         commandName: "delete", abstract: "Delete a subject, or one of its versions.",
         discussion: """
             A deletion is soft: records that have the schema's id can still be decoded. A second deletion with --permanent ends that, \
-            and cannot be undone.
+            and cannot be undone. On a terminal the command asks for confirmation, unless you give --execute.
 
             EXAMPLES
               martlet schemas delete orders-value 3
@@ -70,19 +70,39 @@ struct DeleteSchemas: AsyncParsableCommand {
 
     @Flag(help: "Remove what is already soft-deleted.") var permanent = false
 
+    @OptionGroup var confirmation: Confirmation
+
     private struct Line: Encodable {
         var subject: String
         var versions: [Int]
         var permanent: Bool
+        /// Only in a dry run.
+        var wouldDelete: Bool?
     }
 
     func run() async throws {
+        let versions = confirmation.dryRun ? try await affectedVersions() : try await delete()
+        let line = Line(subject: subject, versions: versions, permanent: permanent, wouldDelete: confirmation.dryRun ? true : nil)
+        guard options.output == .table else { return try Console.json(line) }
+        let list = versions.map(String.init).joined(separator: ", ")
+        let outcome = (confirmation.dryRun ? "would be " : "") + (permanent ? "deleted permanently" : "soft-deleted")
+        Console.line("\(subject): version\(versions.count == 1 ? "" : "s") \(list) \(outcome)")
+    }
+
+    private var target: String { number.map { "version \($0) of \(subject)" } ?? "all versions of \(subject)" }
+
+    private func delete() async throws -> [Int] {
+        try confirmation.require(permanent ? "Delete \(target) permanently? This cannot be undone." : "Delete \(target)?")
         let path = RegistryClient.path("subjects", subject) + (number.map { "/versions/\($0)" } ?? "")
         let response = try await options.withRegistry { try await $0.send("DELETE", "\(path)?permanent=\(permanent)") }
-        let versions = (response.items ?? [response]).compactMap(\.integer)
-        guard options.output == .table else { return try Console.json(Line(subject: subject, versions: versions, permanent: permanent)) }
-        let list = versions.map(String.init).joined(separator: ", ")
-        Console.line("\(subject): version\(versions.count == 1 ? "" : "s") \(list) \(permanent ? "deleted permanently" : "soft-deleted")")
+        return (response.items ?? [response]).compactMap(\.integer)
+    }
+
+    /// The registry has no dry run, so it may still reject the deletion, for example of a schema that another one refers to.
+    private func affectedVersions() async throws -> [Int] {
+        let path = RegistryClient.path("subjects", subject) + "/versions" + (number.map { "/\($0)" } ?? "")
+        let response = try await options.withRegistry { try await $0.send("GET", "\(path)?deleted=\(permanent)") }
+        return number.map { [Int($0)] } ?? (response.items ?? []).compactMap(\.integer)
     }
 }
 

@@ -34,9 +34,7 @@ struct DeleteRecords: AsyncParsableCommand {
 
     @Flag(help: "Delete all records.") var all = false
 
-    @Flag(help: "Delete the records.") var execute = false
-
-    @Flag(help: "Only show what would be done: the default.") var dryRun = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -46,7 +44,6 @@ struct DeleteRecords: AsyncParsableCommand {
     }
 
     func validate() throws {
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
         _ = try bound()
     }
 
@@ -72,17 +69,17 @@ struct DeleteRecords: AsyncParsableCommand {
         try await cluster.withClient { client in
             var deletion = try await RecordDeletion(of: Array(try await topics.places(client) ?? []), before: bound, client)
             if deletion.partitions.isEmpty, let outage = deletion.outage { throw outage }
-            if execute { await deletion.apply(client) }
+            if mode.execute { await deletion.apply(client) }
             switch output {
-            case .json: try Console.json(Line(executed: execute, partitions: deletion.partitions))
+            case .json: try Console.json(Line(executed: mode.execute, partitions: deletion.partitions))
             case .table:
                 Console.table(
                     ["TOPIC", "PARTITION", "START", "END", "NEW START", "RESULT"],
                     deletion.partitions.map { row in
-                        let newStart = (execute ? row.newStart : row.before).map { "\($0)" } ?? "-"
+                        let newStart = (mode.execute ? row.newStart : row.before).map { "\($0)" } ?? "-"
                         return [row.topic, "\(row.partition)", "\(row.start)", "\(row.end)", newStart, result(of: row)]
                     })
-                if !execute { Console.note("nothing was deleted: add --execute to delete") }
+                if !mode.execute { Console.note("nothing was deleted: add --execute to delete") }
             }
             let failed = deletion.failures.map(\.place)
             guard failed.isEmpty else {
@@ -98,6 +95,6 @@ struct DeleteRecords: AsyncParsableCommand {
         if let error = row.error { return "failed: \(error)" }
         guard row.before > row.start else { return "nothing to delete" }
         let range = "offsets \(row.start) to \(row.before - 1)" + (row.before == row.end ? " (all records)" : "")
-        return (execute ? "deleted " : "would delete ") + range
+        return (mode.execute ? "deleted " : "would delete ") + range
     }
 }

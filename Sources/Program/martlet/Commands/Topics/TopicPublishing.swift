@@ -31,7 +31,7 @@ struct TopicPublishing: AsyncParsableCommand {
 
     @Flag(help: "Keep the position, and only clear the count of skipped records.") var acceptLoss = false
 
-    @Flag(help: "Apply the reset.") var execute = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -51,7 +51,7 @@ struct TopicPublishing: AsyncParsableCommand {
     }
 
     func validate() throws {
-        if targets.count > 1 || execute && targets.isEmpty {
+        if targets.count > 1 || mode.execute && targets.isEmpty {
             throw ValidationError("name one of --to-earliest, --to-latest, --to-offset and --accept-loss")
         }
     }
@@ -60,11 +60,13 @@ struct TopicPublishing: AsyncParsableCommand {
         try await cluster.withClient { client in
             var positions = try await PublishedPositions(of: topic, client)
             if let target = targets.first { try positions.plan(target) }
-            if execute { try await positions.apply(client, now: Int64(Date().timeIntervalSince1970 * 1000)) }
+            if mode.execute { try await positions.apply(client, now: Int64(Date().timeIntervalSince1970 * 1000)) }
             switch output {
             case .json:
                 try Console.json(
-                    Line(topic: positions.topic, destination: positions.destination, executed: execute, partitions: positions.partitions))
+                    Line(
+                        topic: positions.topic, destination: positions.destination, executed: mode.execute, partitions: positions.partitions
+                    ))
             case .table:
                 let rows = positions.partitions.map { row -> [String] in
                     let numbers: [Int64] = [row.start, row.end, row.position, row.skipped] + (row.newPosition.map { [$0] } ?? [])
@@ -72,7 +74,7 @@ struct TopicPublishing: AsyncParsableCommand {
                 }
                 let header = ["DESTINATION", "PARTITION", "START", "END", "POSITION", "SKIPPED"]
                 Console.table(targets.isEmpty ? header : header + ["NEW POSITION"], rows)
-                if !targets.isEmpty, !execute { Console.note("nothing was changed: add --execute to apply") }
+                if !targets.isEmpty, !mode.execute { Console.note("nothing was changed: add --execute to apply") }
             }
         }
     }

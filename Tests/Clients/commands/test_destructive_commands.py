@@ -1,0 +1,84 @@
+"""Commands that destroy data take --dry-run and --execute, and do nothing on a terminal without consent."""
+
+import dataclasses
+import os
+import pty
+import subprocess
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from harness.node import Node, binary
+from harness.records import fresh
+from harness.schemas import REGISTRY, record, register
+from harness.surface import commands, told
+from harness.waiting import DEADLINE
+
+pytestmark = pytest.mark.computes
+
+
+@dataclasses.dataclass(frozen=True)
+class Doomed:
+    """A topic, a group or a subject."""
+
+    deletion: list[str]
+    exists: Callable[[], bool]
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    started = Node(tmp_path_factory.mktemp("node"), REGISTRY)
+    started.start()
+    try:
+        yield started
+    finally:
+        started.stop()
+
+
+@pytest.fixture(params=["topics", "groups", "schemas"])
+def doomed(node: Node, request: pytest.FixtureRequest) -> Doomed:
+    kind, name = request.param, fresh("doomed")
+    node.martlet("topics", "create", name)
+    if kind == "groups":
+        node.martlet("groups", "reset-offsets", name, "--topic", name, "--to-earliest", "--create", "--execute")
+    if kind == "schemas":
+        register(node, name, record("total"))
+    return Doomed([binary(), kind, "delete", name, "--bootstrap", node.address], lambda: name in node.martlet(kind, "list"))
+
+
+def on_terminal(command: list[str], typed: str = "", captures_errors: bool = False) -> subprocess.CompletedProcess[str]:
+    keyboard, terminal = pty.openpty()
+    try:
+        os.write(keyboard, typed.encode())
+        errors = subprocess.PIPE if captures_errors else terminal
+        return subprocess.run(command, stdin=terminal, stdout=subprocess.PIPE, stderr=errors, text=True, timeout=DEADLINE, check=False)
+    finally:
+        os.close(keyboard)
+        os.close(terminal)
+
+
+def test_a_deletion_on_a_terminal_needs_a_yes(doomed: Doomed) -> None:
+    assert "would be" in on_terminal([*doomed.deletion, "--dry-run"]).stdout
+    assert on_terminal([*doomed.deletion, "--dry-run", "--execute"]).returncode == 64
+    assert on_terminal(doomed.deletion, "no\n").returncode == 1
+    assert doomed.exists()
+    assert on_terminal(doomed.deletion, "yes\n").returncode == 0
+    assert not doomed.exists()
+    assert on_terminal([*doomed.deletion, "--dry-run"]).returncode == 1
+
+
+def test_execute_deletes_without_a_question(doomed: Doomed) -> None:
+    assert on_terminal([*doomed.deletion, "--execute"]).returncode == 0
+    assert not doomed.exists()
+
+
+def test_a_program_that_captures_the_output_is_not_asked(doomed: Doomed) -> None:
+    assert on_terminal(doomed.deletion, captures_errors=True).returncode == 0
+    assert not doomed.exists()
+
+
+def test_every_command_with_execute_has_a_dry_run() -> None:
+    flags = set(commands(told("--experimental-dump-help")["command"]))
+    executing = {flag for flag in flags if flag.endswith(" --execute")}
+    assert {"flag martlet archive restore --execute", "flag martlet cluster recover --execute"} <= executing
+    assert {flag.replace("--execute", "--dry-run") for flag in executing} <= flags
