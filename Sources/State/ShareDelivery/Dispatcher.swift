@@ -229,15 +229,22 @@ package struct Dispatcher {
                 guard lock(part, of: size, for: holder, &allowance, &taken, state, at: time) else { return taken }
                 allowance.bytes -= batch.bytes.readableBytes
                 taken.batches.append(batch.bytes)
+                // Records of further partitions would make the worker look slow here, and keep this partition's limit low.
+                if pacedRoom(for: holder, allowance) <= 0 { allowance.records = 0 }
             }
         }
         return taken
     }
 
-    /// How many more records a fetch may acquire, even to complete a batch. A worker with a strict limit has chosen its own pace.
+    /// How many more records a fetch may acquire, even to complete a batch.
     private func room(for holder: LockHolder, _ allowance: FetchAllowance) -> Int64 {
-        let paced = paces.limit(of: holder.session, trusted: allowance.trustedRecords) - allowance.acquiredCount
-        return min(freeLocks(for: holder), Int64(allowance.isStrict ? allowance.records : paced))
+        min(freeLocks(for: holder), Int64(pacedRoom(for: holder, allowance)))
+    }
+
+    /// A worker with a strict limit has chosen its own pace.
+    private func pacedRoom(for holder: LockHolder, _ allowance: FetchAllowance) -> Int {
+        guard !allowance.isStrict else { return allowance.records }
+        return paces.limit(of: holder.session, trusted: allowance.trustedRecords) - allowance.acquiredCount
     }
 
     /// Locks the ready records of one batch.

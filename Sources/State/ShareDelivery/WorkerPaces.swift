@@ -9,44 +9,55 @@ struct WorkerPaces {
         /// The start of the measurement.
         var since: Instant
         var finished = 0
+        /// The part of `finished` that was not released. A release can be much quicker than the job, as during an outage.
+        var processed = 0
         var quickest: Duration?
         var limit: Int
-        /// The limit at the start of the measurement. It is not lowered while the worker is in time.
-        var previous: Int
+        /// The limit that earlier measurements have found. It is not lowered while the worker is in time.
+        var previous = 0
         /// Only an expired lock lowers this.
-        var floor = WorkerPaces.firstLimitMin
+        var floor = WorkerPaces.cautiousLimit
         /// A lock has expired, and the measurement goes on until the worker acknowledges.
         var isLate = false
         /// Whether the worker has acknowledged a record.
         var isKnown = false
+
+        mutating func restart(at now: Instant) {
+            since = now
+            finished = 0
+            processed = 0
+            previous = isKnown ? limit : 0
+        }
     }
 
-    private static let firstLimitMin = 32
+    private static let firstLimit = 32
+    private static let cautiousLimit = 4
     /// A few quick records say little about many.
     private static let growthMax = 8
     private static let unlimited = Int(Int32.max)
 
     private var paces: [UInt64: Pace] = [:]
-    /// A new session continues where the last one has ended, so that workers with short lives get more too.
-    private var firstLimit = WorkerPaces.firstLimitMin
     /// Once a lock has expired, the jobs may be slow, and each new worker would run its whole first poll twice.
     private var hasSeenExpiry = false
 
-    var byteCount: Int { paces.count * 96 }
+    var byteCount: Int { paces.count * 104 }
+
+    /// Ignores how fast earlier sessions were, because they may have run another program.
+    private var startingLimit: Int { hasSeenExpiry ? Self.cautiousLimit : Self.firstLimit }
 
     /// How many records one fetch may acquire.
     /// - Parameter trusted: what the worker may get while its speed is unknown.
     func limit(of session: UInt64, trusted: Int) -> Int {
         let pace = paces[session]
-        let limit = pace?.limit ?? firstLimit
+        let limit = pace?.limit ?? startingLimit
         return hasSeenExpiry || pace?.isKnown == true ? limit : max(limit, trusted)
     }
 
     /// Call it when a session that holds no records acquires some.
     mutating func begin(_ session: UInt64, at now: Instant) {
-        var pace = paces[session] ?? Pace(since: now, limit: firstLimit, previous: firstLimit)
+        var pace = paces[session] ?? Pace(since: now, limit: startingLimit)
         guard !pace.isLate else { return }
-        (pace.since, pace.finished, pace.previous) = (now, 0, pace.limit)
+        pace.restart(at: now)
         paces[session] = pace
     }
 
@@ -55,8 +66,12 @@ struct WorkerPaces {
         guard var pace = paces[session] else { return }
         var count = 0
         for acknowledgement in acknowledgements {
+            let length = Int(min(acknowledgement.offsets.length, Int64(Self.unlimited)))
             switch acknowledgement.kind {
-            case .accept, .release, .reject: count += Int(min(acknowledgement.offsets.length, Int64(Self.unlimited)))
+            case .accept, .reject:
+                count += length
+                pace.processed = min(pace.processed + length, Self.unlimited)
+            case .release: count += length
             // A worker that renews its locks is never too slow.
             case .renew: (pace.limit, pace.floor) = (Self.unlimited, Self.unlimited)
             case .gap, .undelivered: break
@@ -72,9 +87,9 @@ struct WorkerPaces {
         (pace.finished, pace.isLate, pace.isKnown) = (min(pace.finished + count, unlimited), false, true)
         let aim = (min(pace.quickest ?? .zero, lockDuration) + lockDuration) / 2
         let estimate = Double(pace.finished) * (aim / elapsed)
-        let ceiling = max(pace.limit, pace.finished * growthMax)
+        let ceiling = max(pace.limit, pace.finished, pace.processed * growthMax)
         pace.limit = max(pace.floor, elapsed <= aim ? pace.previous : 0, Int(min(estimate, Double(ceiling))))
-        if elapsed > lockDuration { (pace.since, pace.finished, pace.previous) = (now, 0, pace.limit) }
+        if elapsed > lockDuration { pace.restart(at: now) }
     }
 
     /// The worker's speed is unknown until it acknowledges, so it gets single records.
@@ -85,8 +100,5 @@ struct WorkerPaces {
         hasSeenExpiry = true
     }
 
-    mutating func remove(_ session: UInt64) {
-        guard let pace = paces.removeValue(forKey: session) else { return }
-        firstLimit = max(Self.firstLimitMin, pace.limit)
-    }
+    mutating func remove(_ session: UInt64) { paces[session] = nil }
 }

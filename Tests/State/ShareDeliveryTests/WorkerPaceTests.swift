@@ -1,4 +1,5 @@
 import Environment
+import KafkaProtocol
 import Testing
 
 @testable import ShareDelivery
@@ -33,7 +34,7 @@ import Testing
     @Test func noNewWorkerIsTrustedAfterALockHasExpired() throws {
         queue.trustedRecords = 500
         #expect(try poll { $0 * 100 } == 500)
-        #expect(try poll(by: 2) { $0 * 100 } == 32)
+        #expect(try poll(by: 2) { $0 * 100 } == 4)
     }
 
     @Test func aLateAcknowledgementShowsHowSlowAWorkerIs() throws {
@@ -66,9 +67,30 @@ import Testing
         #expect(next.count == 20000 - 32)
     }
 
-    @Test func aNewWorkerContinuesWhereTheLastOneHasLeft() throws {
+    @Test func aNewWorkerDoesNotInheritTheSpeedOfTheLastOne() throws {
         try poll { _ in 10 }
         queue.dispatcher.release(session: 1, at: queue.time)
-        #expect(try poll(by: 2) { _ in 10 } == 256)
+        #expect(try poll(by: 2) { $0 * 500 } == 32)
+    }
+
+    @Test func aWorkerThatWasSlowWithOneRecordGetsFewOfABurst() throws {
+        let offsets = try queue.fetch(max: 1)
+        queue.milliseconds += 2000
+        try queue.acknowledge(offsets, .accept)
+        #expect(try (0..<2).map { _ in try poll { $0 * 2000 } } == [8, 8])
+    }
+
+    @Test func quickReleasesDuringAnOutageRaiseNoLimit() throws {
+        try poll { $0 * 500 }
+        for _ in 0..<2 { try queue.acknowledge(queue.fetch(max: 500, isStrict: false), .release) }
+        #expect(try poll { $0 * 500 } == 46)
+    }
+
+    @Test func aFetchThatHasReachedItsPaceTakesNothingFromFurtherPartitions() {
+        var allowance = FetchAllowance(records: 500, bytes: .max)
+        let holder = LockHolder(member: Name("w1"), session: 1)
+        let taken = queue.dispatcher.acquire(from: [queue.window], below: .max, for: holder, within: &allowance, queue.state, at: queue.time)
+        #expect(taken.recordCount == 32)
+        #expect(allowance.isUsedUp)
     }
 }
