@@ -26,7 +26,10 @@ struct ReplicaReader {
         let done: Completion
 
         init(_ request: ReadRequest, by search: LogSearch, of partition: PartitionState, mayRepeat: Bool, done: @escaping Completion) {
-            (self.request, self.search, self.mayRepeat, self.done) = (request, search, mayRepeat, done)
+            self.request = request
+            self.search = search
+            self.mayRepeat = mayRepeat
+            self.done = done
             end = partition.readableEnd(committedOnly: request.committedOnly)
             transactions = partition.image.transactions
         }
@@ -68,6 +71,14 @@ struct ReplicaReader {
             partition.readableEnd(committedOnly: committedOnly) <= offset || isDownloading(offset)
         else { return nil }
         return partition.waiters.add(offset: offset, committedOnly: committedOnly, notify: notify)
+    }
+
+    /// See ``StorageEngine/startWatch(_:in:notify:)``.
+    func startWatch(_ watch: PartitionWatch, notify: @escaping @Sendable () -> Void) -> Bool {
+        guard admission.staysEmpty(watch.request), watch.highWatermark == partition.highWatermark, watch.logStart == partition.logStart
+        else { return false }
+        partition.waiters.addWatcher(watch.id, notify: notify)
+        return true
     }
 
     private func wantsRecords(_ request: ReadRequest, _ outcome: ReadOutcome) -> Bool {
@@ -156,7 +167,8 @@ struct ReplicaReader {
 
     /// Step 2 reads the records on a worker thread.
     private func readRecords(_ read: FileRead, indexed: [AbortedSpan]) {
-        let (request, end) = (read.request, read.end)
+        let request = read.request
+        let end = read.end
         let budget = log.openSegments.map { ResponseFiles(leases: $0.readers.leases, disk: partition.environment.disk) }
         partition.runSearch(read.search) { search throws(RecordLogError) in
             let found = try search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
