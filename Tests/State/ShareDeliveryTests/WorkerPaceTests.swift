@@ -89,7 +89,8 @@ import Testing
     @Test func aFetchThatHasReachedItsPaceTakesNothingFromFurtherPartitions() {
         var allowance = FetchAllowance(records: 500, bytes: .max)
         let holder = LockHolder(member: Name("w1"), session: 1)
-        let taken = queue.dispatcher.acquire(from: [queue.window], below: .max, for: holder, within: &allowance, queue.state, at: queue.time)
+        let taken = queue.dispatcher.acquire(
+            from: [queue.window], below: .max, for: holder, within: &allowance, queue.state, at: queue.time)
         #expect(taken.recordCount == 32)
         #expect(allowance.isUsedUp)
     }
