@@ -3,6 +3,7 @@ import ClusterMetadata
 import ClusterTools
 import DisplayText
 import Environment
+import Foundation
 import KafkaClient
 import KafkaProtocol
 
@@ -41,7 +42,7 @@ struct RecoverGroups: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A stopped node's data directory that was restored from a backup; may be repeated.", valueName: "directory"))
     var restored: [String] = []
 
-    @Flag(help: "Apply the changes.") var execute = false
+    @OptionGroup var mode: ExecutionFlags
 
     @Flag(help: "Restart empty the partitions and coordinators that have no replica left.") var acceptLoss = false
 
@@ -75,16 +76,16 @@ struct RecoverGroups: AsyncParsableCommand {
         let target = try await RecoveryTarget.find(among: try cluster.addresses(), options)
         if let advice = target.advice { Console.note(advice) }
         let places: [Place]
-        if let lost = target.lost, !execute || !topic.isEmpty {
+        if let lost = target.lost, !mode.execute || !topic.isEmpty {
             let copy = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
-            guard !execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
+            guard !mode.execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
             Console.note("the coordinators and partitions on those disks are affected too")
             places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
         } else {
             let client = KafkaClient(bootstrap: target.addresses, options: options)
             do {
-                places = execute ? try await recover(client) : try await leaderless(client)
+                places = mode.execute ? try await recover(client) : try await leaderless(client)
             } catch {
                 await client.close()
                 throw error
@@ -96,7 +97,7 @@ struct RecoverGroups: AsyncParsableCommand {
         case .table:
             if places.isEmpty { Console.line("everything has a leader") }
             for place in places { Console.line("\(place.name): \(place.text)") }
-            if !places.isEmpty, !execute {
+            if !places.isEmpty, !mode.execute {
                 Console.note("--execute recovers them from their remaining replicas, unless a node that is down may hold more data")
             }
         }
@@ -116,7 +117,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     private func markRestored(_ paths: [String]) throws {
         let directories = try paths.map { try RestoredDirectory($0) }
-        guard execute else { throw CommandRefusal("add --execute to mark \(paths.joined(separator: " and ")) as restored") }
+        guard mode.execute else { throw CommandRefusal("add --execute to mark \(paths.joined(separator: " and ")) as restored") }
         for directory in directories { try directory.writeNotice() }
         switch output {
         case .json: try Console.json(paths.map { Place(name: $0, isRecovered: true) })
@@ -126,7 +127,7 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        let partitions = try await orphans(client).map { Place(name: "\($0)", isRecovered: false) }
+        let partitions = Self.orphans(among: try await selection(client)).map { Place(name: "\($0)", isRecovered: false) }
         guard topic.isEmpty else { return partitions }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         guard account.shardsWithoutLeader > 0 else { return partitions }
@@ -134,27 +135,41 @@ struct RecoverGroups: AsyncParsableCommand {
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
     }
 
-    /// The selected partitions that have no leader or no majority.
-    private func orphans(_ client: KafkaClient) async throws -> [TopicPartition] {
+    /// - Throws: if `--topic` names a topic or partition that does not exist.
+    private func selection(_ client: KafkaClient) async throws -> [TopicPartition: ClusterView.Partition] {
+        var named: Set<TopicPartition> = []
+        for selection in topic { named.formUnion(try await selection.places(client)) }
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
-        return view.topics.flatMap { topic in
-            topic.partitions.filter { partition in
-                let isAsked =
-                    self.topic.isEmpty || self.topic.contains { $0.topic == topic.name && $0.partitions?.contains(partition.index) ?? true }
-                // A partition without a majority still reports a leader, which serves reads.
-                return isAsked && (partition.leader < 0 || partition.inSync.count <= partition.replicas.count / 2)
-            }.map { TopicPartition(topic.name, $0.index) }
+        var all: [TopicPartition: ClusterView.Partition] = [:]
+        for topic in view.topics {
+            for partition in topic.partitions { all[TopicPartition(topic.name, partition.index)] = partition }
         }
+        return topic.isEmpty ? all : all.filter { named.contains($0.key) }
+    }
+
+    /// Those that have no leader or no majority. A partition without a majority still reports a leader, which serves reads.
+    private static func orphans(among partitions: [TopicPartition: ClusterView.Partition]) -> [TopicPartition] {
+        partitions.filter { $1.leader < 0 || $1.inSync.count <= $1.replicas.count / 2 }.keys.sorted()
     }
 
     private func recover(_ client: KafkaClient) async throws -> [Place] {
         var recovery = ClusterRecovery(client, acceptsLoss: acceptLoss)
         let hasMetadata = topic.isEmpty ? try await recovery.recoverCoordination() : true
-        if hasMetadata { try await recovery.recover(try await orphans(client)) }
+        if hasMetadata {
+            let partitions = try await selection(client)
+            let now = Int64(Date().timeIntervalSince1970 * 1000)
+            try await recovery.recover(Self.orphans(among: partitions), leaderEpochs: partitions.mapValues(\.leaderEpoch), atMs: now)
+        }
         for group in recovery.loweredGroups {
             Console.note("group \(group): its committed offsets were past the remaining records, and were lowered to their end")
         }
-        return recovery.outcomes.map { Self.place(of: $0, problems: recovery.problems[$0.place] ?? []) }
+        var problems = recovery.problems
+        var places = recovery.outcomes.map { Self.place(of: $0, problems: problems.removeValue(forKey: $0.place) ?? []) }
+        // An earlier run has recovered the others.
+        for (place, texts) in problems.sorted(by: { $0.key < $1.key }) {
+            places.append(Place(name: "\(place)", isRecovered: true, problem: texts.joined(separator: "; ")))
+        }
+        return places
     }
 
     private static func place(of outcome: RecoveryElection.Outcome, problems: [String]) -> Place {
