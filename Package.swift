@@ -92,6 +92,7 @@ let package = Package(
         module("Environment", [bytes]),
         module("DisplayText", ["Environment"]),
         module("RegularExpressions", ["CPCRE2"]),
+        module("PrometheusText", ["Environment", bytes]),
         module("KafkaProtocol", [bytes]),
         module("KafkaMessages", ["KafkaProtocol", bytes]),
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
@@ -201,8 +202,8 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "PrometheusText", bytes, deque,
+                algorithms,
             ]),
 
         // Features
@@ -210,8 +211,8 @@ let package = Package(
             "ShareGroups",
             [
                 "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaMessages",
-                "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft", "RecordLog", "Replication", "ShareDelivery", "Storage", deque,
-                bytes,
+                "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft", "RecordLog", "Replication", "ShareDelivery", "Storage",
+                "PrometheusText", deque, bytes,
             ]),
         module(
             "RegistryService",
@@ -236,15 +237,14 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
-                "Node",
-                "RecordFormats", bytes, deque,
+                "Node", "RecordFormats", "PrometheusText", bytes, deque,
             ]),
         module(
             "MirrorLinks",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
-                "ClusterMetadata",
-                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", bytes, hashTrees,
+                "ClusterMetadata", "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", "Raft",
+                "TransactionCoordinator", bytes, hashTrees,
             ], flags: settingsSmall),
         module("AllFeatures", ["ArchiveService", "Mirror", "MirrorLinks", "Node", "Publishing", "RegistryService", "ShareGroups"]),
 
@@ -252,21 +252,19 @@ let package = Package(
         module(
             "AdminAPI",
             [
-                "ShareGroups", "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication",
-                "Coordination",
+                "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
-                metrics, "CProfiler", "KafkaRecords",
+                "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "CProfiler", "KafkaRecords", "PrometheusText", logging, bytes,
+                nioPosix, nioHTTP1, metrics,
             ], flags: settingsSmall),
         module("SimulatedDisk", ["Environment"]),
         module(
             "Simulator",
             [
                 "AllFeatures", "ShareGroups", "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog",
-                "Replication", "Coordination",
-                "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", "SimulatedDisk",
-                "ArchiveRestore", bytes,
+                "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway",
+                "Node", "KafkaProtocol", "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls",
+                "Mirror", "SimulatedDisk", "ArchiveRestore", bytes,
             ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",
@@ -305,10 +303,9 @@ let package = Package(
             "NodeServer",
             [
                 "AllFeatures", "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform",
-                "ClientListeners",
-                "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
-                "Mirror",
+                "ClientListeners", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
+                "ClusterTools", "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", "Mirror", bytes,
+                logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
         executable("martlet-simulator", ["Environment", "SimulateOptions", "Simulator", argumentParser], flags: settingsUnoptimised),
@@ -386,18 +383,16 @@ let package = Package(
             "GatewayTests",
             [
                 "AllFeatures", "ShareGroups", "Publishing", "ClusterHealth", "NodeFixtures", "Environment", "Authentication",
-                "Authorization", "Quotas", "Gateway", "GroupCoordinator",
-                "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls",
-                "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
+                "Authorization", "Quotas", "Gateway", "GroupCoordinator", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
+                "ClusterMetadata", "Node", "TransactionCoordinator", "Raft", "Coordination", "Journal", "RecordLog", "Replication",
+                "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls", "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
             "AdminAPITests",
             [
-                "AllFeatures", "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", logging, bytes,
-                nioPosix, nioHTTP1,
-                metrics,
+                "AllFeatures", "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", "PrometheusText",
+                logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         tests("KafkaClientTests", ["KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, nioPosix]),
         tests("BenchTests", ["Bench", "KafkaClient", "KafkaRecords", bytes]),
@@ -413,10 +408,9 @@ let package = Package(
             "SimulatorTests",
             [
                 "ShareGroups", "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol",
-                "KafkaRecords",
-                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
+                "KafkaRecords", "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator",
+                "ArchiveFormat", "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator",
+                "Journal", "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
             ]),
         tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
@@ -435,7 +429,7 @@ let package = Package(
 
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
-    "Base": ["Environment", "DisplayText", "RegularExpressions"],
+    "Base": ["Environment", "DisplayText", "PrometheusText", "RegularExpressions"],
     "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],

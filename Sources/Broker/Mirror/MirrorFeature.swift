@@ -6,6 +6,8 @@ import Storage
 
 /// Copies the partitions of mirrored topics.
 package struct MirrorFeature: NodeFeature {
+    package static var metrics: (any FeatureMetrics.Type)? { MirrorMetrics.self }
+
     private let rates = MirrorRates()
 
     package init(_ localNode: LocalNode) {}
@@ -51,8 +53,8 @@ private struct MirrorCoreMetrics {
 }
 
 extension CoreReport {
-    package var mirrors: [MirroredPartitionReport] { metrics(MirrorCoreMetrics.self)?.partitions ?? [] }
-    package var mirrorTraffic: [String: MirrorTraffic] { metrics(MirrorCoreMetrics.self)?.traffic ?? [:] }
+    var mirrors: [MirroredPartitionReport] { metrics(MirrorCoreMetrics.self)?.partitions ?? [] }
+    var mirrorTraffic: [String: MirrorTraffic] { metrics(MirrorCoreMetrics.self)?.traffic ?? [:] }
 }
 
 extension NodeCore {

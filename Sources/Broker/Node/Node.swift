@@ -39,7 +39,7 @@ package final class Node: Sendable {
     let elections: ElectionLog
     /// What all cores have transferred under Kafka's replication throttles.
     let throttled = (sent: ByteDebt(), fetched: ByteDebt())
-    let features: [any NodeFeature]
+    package let features: [any NodeFeature]
     let router: Router
     /// The node's current health problems.
     package let problems = NodeProblems()

@@ -8,6 +8,8 @@ import Storage
 
 /// Share groups (KIP-932).
 package struct ShareGroupFeature: NodeFeature {
+    package static var metrics: (any FeatureMetrics.Type)? { ShareGroupMetrics.self }
+
     package static let routes: [Route] = [
         Route { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
         Route { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
@@ -97,7 +99,7 @@ private struct ShareCoreMetrics {
 
 extension CoreReport {
     /// One report for each share group in each partition that this core leads.
-    package var shares: [SharePartitionReport] { metrics(ShareCoreMetrics.self)?.partitions ?? [] }
+    var shares: [SharePartitionReport] { metrics(ShareCoreMetrics.self)?.partitions ?? [] }
 }
 
 extension GatewayCore {

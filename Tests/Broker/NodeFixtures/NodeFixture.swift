@@ -23,6 +23,7 @@ package final class NodeFixture {
     private let features: ClosedRange<FeatureLevel>
     /// Changes the configuration at each restart.
     package var reconfigure: (inout NodeConfiguration) -> Void = { _ in }
+    package var featuresAfterRestart = allFeatures
 
     /// - Parameter features: the feature levels that the node knows.
     package init(
@@ -78,7 +79,7 @@ package final class NodeFixture {
             disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
         var configuration = Self.configuration(limits, features)
         reconfigure(&configuration)
-        node = try Node(configuration, features: allFeatures, environment: environment)
+        node = try Node(configuration, features: featuresAfterRestart, environment: environment)
         try begin(opened)
     }
 

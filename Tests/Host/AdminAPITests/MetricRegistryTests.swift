@@ -1,5 +1,6 @@
 import Metrics
 import NIOCore
+import PrometheusText
 import Testing
 
 @testable import AdminAPI

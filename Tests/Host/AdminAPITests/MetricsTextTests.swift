@@ -1,6 +1,8 @@
+import AllFeatures
 import Environment
 import Foundation
 import NIOCore
+import PrometheusText
 import Testing
 
 @testable import AdminAPI
@@ -93,7 +95,7 @@ import Testing
     }
 
     @Test func namesFollowTheRulesOfPrometheus() {
-        let all = Metric.sections.flatMap(\.metrics)
+        let all = Metric.sections(with: allFeatures).flatMap(\.metrics)
         #expect(Set(all.map(\.name)).count == all.count)
         for metric in all {
             #expect(metric.name.hasSuffix("_total") == (metric.kind == .counter), "\(metric.name)")
@@ -109,7 +111,7 @@ import Testing
     @Test func theDashboardAsksForWhatThereIs() throws {
         let dashboard = try String(contentsOf: Self.root.appendingPathComponent("docker/grafana/dashboards/martlet.json"), encoding: .utf8)
         let asked = Set(dashboard.matches(of: /(martlet|process)_[a-z_]+/).map { String($0.output.0) })
-        let all = Metric.sections.flatMap(\.metrics)
+        let all = Metric.sections(with: allFeatures).flatMap(\.metrics)
         #expect(asked.count > 20)
         #expect(asked.subtracting(all.map { $0.kind == .histogram ? $0.name + "_bucket" : $0.name }) == [])
     }
@@ -120,7 +122,7 @@ import Testing
         let document = try String(contentsOf: file, encoding: .utf8)
         let mark = "<!-- Generated from the code: MARTLET_RECORD=1 swift test --filter MetricsTextTests -->\n"
         let written = try #require(document.range(of: mark))
-        let tables = Metric.sections.map { section in
+        let tables = Metric.sections(with: allFeatures).map { section in
             let rows = section.metrics.map { metric in
                 "| `\(metric.name)` | \(metric.kind.rawValue) | \(metric.labels.joined(separator: ", ")) | \(metric.help) |"
             }

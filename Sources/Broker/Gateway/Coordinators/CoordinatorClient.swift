@@ -1,10 +1,10 @@
 import ClusterMetadata
 package import Coordination
-import Environment
+package import Environment
 package import GroupCoordinator
 import KafkaProtocol
 import Replication
-import TransactionCoordinator
+package import TransactionCoordinator
 
 /// The state machine of a kind of coordinator that this node hosts.
 protocol HostedLogic: CoordinatorLogic, SendableMetatype {
@@ -47,7 +47,7 @@ package final class CoordinatorClient: CorePart {
     private let liveCluster: LiveCluster
     private let inboxes: [Inbox<GatewayCore>]
     private let cluster: ClusterState
-    fileprivate let groupShards: OwnedShards<ConsumerGroups>
+    package let groupShards: OwnedShards<ConsumerGroups>
     fileprivate let transactionShards: OwnedShards<Transactions>
 
     init(
@@ -84,6 +84,14 @@ package final class CoordinatorClient: CorePart {
         ask(call, for: request, until: nil) { result in
             if !relay.takesOver(request, after: result) { done(result) }
         }
+    }
+
+    /// Lets a shard of the transaction coordinator decide on an operation for which no client waits.
+    package func onTransactionShard<Value: Sendable>(
+        _ shard: RaftGroupID, _ operation: @escaping CoordinatorOperation<Transactions, Value>,
+        done: @escaping (Result<Value, CoordinatorError>) -> Void
+    ) {
+        ask(CoordinatorCall(shard: shard, operation: operation), for: nil, until: nil, done)
     }
 
     /// Lets the coordinator of a transactional id decide on an operation, with the same retries.

@@ -3,6 +3,8 @@ package import PeerCalls
 
 /// A feature that plugs into a node. The module `AllFeatures` lists them. A feature implements only the requirements that it needs.
 package protocol NodeFeature: GatewayFeature {
+    static var metrics: (any FeatureMetrics.Type)? { get }
+
     /// Adds the handlers of the feature's calls between nodes.
     static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes)
 
@@ -13,6 +15,8 @@ package protocol NodeFeature: GatewayFeature {
 }
 
 extension NodeFeature {
+    package static var metrics: (any FeatureMetrics.Type)? { nil }
+
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {}
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [] }

@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import PrometheusText
 import Storage
 
 // The metrics page. One page is built at a time and waiting scrapers share it, so more scrapers do not add load.

@@ -1,3 +1,5 @@
+import PrometheusText
+
 // The metric families that a node exposes.
 
 extension Metric {

@@ -1,3 +1,5 @@
+import PrometheusText
+
 // Families that are reported through swift-metrics. Its labels may contain dots, which Prometheus does not allow.
 
 extension Metric {

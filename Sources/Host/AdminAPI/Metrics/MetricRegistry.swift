@@ -1,4 +1,5 @@
 package import CoreMetrics
+import PrometheusText
 import Synchronization
 
 /// The swift-metrics backend. It collects what the outer modules and their libraries report, for the metrics page.

@@ -1,6 +1,7 @@
 import Environment
 import GroupCoordinator
 import KafkaProtocol
+import PrometheusText
 
 // Consumer groups: the metrics with the most series.
 

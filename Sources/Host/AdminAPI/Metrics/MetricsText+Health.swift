@@ -1,5 +1,6 @@
 import ClusterHealth
 import Environment
+import PrometheusText
 
 extension Metric {
     static let healthy = Metric(

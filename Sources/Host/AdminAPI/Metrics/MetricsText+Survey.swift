@@ -3,6 +3,8 @@ import ClusterMetadata
 import Environment
 import Gateway
 import KafkaProtocol
+import Node
+import PrometheusText
 import Quotas
 import Replication
 import Storage
@@ -29,8 +31,9 @@ extension MetricsText {
         writeClients(survey)
         var omitted = writeQuotas(survey, seriesMax: seriesMax)
         omitted += writeGroups(survey, seriesMax: seriesMax)
-        omitted += ShareGroupMetrics.write(survey, into: &self, seriesMax: seriesMax)
-        omitted += MirrorMetrics.write(survey, into: &self, seriesMax: seriesMax)
+        for feature in survey.node.features {
+            omitted += type(of: feature).metrics?.write(survey.cores, into: &self, seriesMax: seriesMax) ?? 0
+        }
         writeTransactions(survey)
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)

@@ -1,4 +1,5 @@
 import Environment
+import PrometheusText
 import TransactionCoordinator
 
 extension MetricsText {

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import PrometheusText
 import Storage
 
 /// The metrics of the topics that are published to SeaweedMQ.

@@ -1,3 +1,5 @@
+import PrometheusText
+
 /// The metrics of the connections to SeaweedFS. The SeaweedMQ module reports them through swift-metrics.
 enum SeaweedPoolMetrics {
     static let all = [

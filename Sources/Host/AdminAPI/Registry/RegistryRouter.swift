@@ -5,6 +5,7 @@ import Gateway
 import Metrics
 import NIOCore
 import NIOHTTP1
+import PrometheusText
 import SchemaRegistry
 
 /// Authenticates the HTTP requests of the schema registry, and passes them to the node's `RegistryGate`.

@@ -1,3 +1,5 @@
+import AllFeatures
+import PrometheusText
 import Testing
 
 @testable import AdminAPI
@@ -15,7 +17,7 @@ struct MetricsPage {
     private(set) var families: [String] = []
 
     init(_ text: String) throws {
-        let known = Dictionary(uniqueKeysWithValues: Metric.sections.flatMap(\.metrics).map { ($0.name, $0) })
+        let known = Dictionary(uniqueKeysWithValues: Metric.sections(with: allFeatures).flatMap(\.metrics).map { ($0.name, $0) })
         var family: Metric?
         var series: Set<String> = []
         #expect(text.isEmpty || text.hasSuffix("\n"))

@@ -1,13 +1,14 @@
 import Coordination
 import Environment
-package import KafkaProtocol
-package import PeerCalls
+import Gateway
+import KafkaProtocol
+import PeerCalls
 import TransactionCoordinator
 
 /// Stores the transactional ids of a mirror's source in a shard that this node leads.
-package enum MirroredTransactionStore {
-    package static func adopt(_ call: AdoptTransactionsCall, on core: GatewayCore, done: @escaping (ErrorCode) -> Void) {
-        let adoption = CoordinatorCall<Transactions, ErrorCode>(shard: call.shard) { transactions, reply, decision in
+enum MirroredTransactionStore {
+    static func adopt(_ call: AdoptTransactionsCall, on core: GatewayCore, done: @escaping (ErrorCode) -> Void) {
+        let adoption: CoordinatorOperation<Transactions, ErrorCode> = { transactions, reply, decision in
             var code = ErrorCode.none
             for item in call.transactions {
                 let producer = ProducerIdentity(id: item.producerID, epoch: item.producerEpoch)
@@ -16,7 +17,7 @@ package enum MirroredTransactionStore {
             }
             decision.respond(reply, code)
         }
-        core.coordinatorClient.ask(adoption, for: nil, until: nil) { result in
+        core.coordinatorClient.onTransactionShard(call.shard, adoption) { result in
             switch result {
             case .success(let code): done(code)
             case .failure(let error): done(ErrorCode(error, to: .endTxn))

@@ -2,11 +2,11 @@ import Environment
 import Gateway
 import KafkaProtocol
 import Node
+import PrometheusText
 import ShareDelivery
-import ShareGroups
 
 /// The metrics of share groups. Each partition's leader reports them.
-enum ShareGroupMetrics {
+enum ShareGroupMetrics: FeatureMetrics {
     private static let lag = Metric(
         .gauge, "martlet_share_group_lag", "group", "topic", "partition", help: "Records that a share group has not finished.")
     private static let age = Metric(
@@ -22,13 +22,13 @@ enum ShareGroupMetrics {
     private static let memory = Metric(
         .gauge, "martlet_share_group_memory_bytes", "group", "topic", "partition", help: "Memory of the delivery state on the leader.")
 
+    static let title = "Share groups"
     static let all = [lag, age, unfinished, events, memory]
 
     private static let groupNameBytesMax = 512
 
-    /// - Returns: the number of omitted series.
-    static func write(_ survey: Survey, into text: inout MetricsText, seriesMax: Int) -> Int {
-        let reports = survey.cores.flatMap(\.shares).filter { $0.figures.lag >= 0 }
+    static func write(_ cores: [CoreReport], into text: inout MetricsText, seriesMax: Int) -> Int {
+        let reports = cores.flatMap(\.shares).filter { $0.figures.lag >= 0 }
             .sorted { (Name($0.group), $0.topic, $0.partition) < (Name($1.group), $1.topic, $1.partition) }
         var omitted = 0
         func write(_ metric: Metric, _ samples: (SharePartitionReport) -> [(label: String?, value: Int64)]) {

@@ -1,9 +1,9 @@
 import Environment
-import Mirror
 import Node
+import PrometheusText
 
 /// The metrics of mirrored topics. Each node reports on the partitions that it leads.
-enum MirrorMetrics {
+enum MirrorMetrics: FeatureMetrics {
     private static let lag = Metric(
         .gauge, "martlet_mirror_lag_records", "link", "topic", help: "Offsets that the source has and the mirror lacks.")
     private static let age = Metric(
@@ -19,11 +19,11 @@ enum MirrorMetrics {
     private static let forwarded = Metric(
         .counter, "martlet_mirror_forwarded_records_total", "link", "topic", help: "Records that this node has forwarded to the source.")
 
+    static let title = "Mirrors"
     static let all = [lag, age, partitions, late, copied, forwarded]
 
-    /// - Returns: the number of omitted series.
-    static func write(_ survey: Survey, into text: inout MetricsText, seriesMax: Int) -> Int {
-        let topics = Dictionary(grouping: survey.cores.flatMap(\.mirrors).filter { !$0.link.isEmpty }, by: \.topic).sorted {
+    static func write(_ cores: [CoreReport], into text: inout MetricsText, seriesMax: Int) -> Int {
+        let topics = Dictionary(grouping: cores.flatMap(\.mirrors).filter { !$0.link.isEmpty }, by: \.topic).sorted {
             $0.key < $1.key
         }
         let shown = topics.prefix(seriesMax).map { (link: $0.value[0].link, topic: $0.key, reports: $0.value) }
@@ -48,7 +48,7 @@ enum MirrorMetrics {
         for (metric, value) in [(copied, \MirrorTraffic.copiedBytes), (forwarded, \MirrorTraffic.forwardedRecords)] {
             text.begin(metric)
             for (link, topic, _) in shown {
-                text.add(survey.cores.reduce(0) { $0 + ($1.mirrorTraffic[topic]?[keyPath: value] ?? 0) }, link, topic)
+                text.add(cores.reduce(0) { $0 + ($1.mirrorTraffic[topic]?[keyPath: value] ?? 0) }, link, topic)
             }
         }
         return (topics.count - shown.count) * all.count

@@ -1,27 +1,28 @@
 import ClusterMetadata
 import Coordination
-package import Environment
-package import GroupCoordinator
-package import KafkaProtocol
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaProtocol
 import Raft
 import Replication
 
 /// The groups that this node coordinated at one moment. It stores offsets only while those leaderships last, so a copy that was delayed
 /// cannot overwrite what a later coordinator has done. Confined to its core.
-package struct MirroredGroupStore {
+struct MirroredGroupStore {
     private struct Shard: Sendable {
         var id: RaftGroupID
         var term: Term
         var groups: [LocalGroup]
     }
 
-    package private(set) var groups = NameTable<LocalGroup>()
+    private(set) var groups = NameTable<LocalGroup>()
     private var terms: [RaftGroupID: Term] = [:]
     private let placement: ShardPlacement?
     private unowned let client: CoordinatorClient
 
     /// - Parameter group: nil for all groups.
-    package static func read(_ group: String?, on core: GatewayCore, done: @escaping (MirroredGroupStore) -> Void) {
+    static func read(_ group: String?, on core: GatewayCore, done: @escaping (MirroredGroupStore) -> Void) {
         let placement = core.metadata.shards
         let empty = MirroredGroupStore(placement: placement, client: core.coordinatorClient)
         let ids = placement.map { all in group.map { [all.group(for: $0)] } ?? all.groups } ?? []
@@ -44,12 +45,12 @@ package struct MirroredGroupStore {
     }
 
     /// In ascending order.
-    package var shards: [RaftGroupID] { terms.keys.sorted() }
+    var shards: [RaftGroupID] { terms.keys.sorted() }
 
-    package func coordinates(_ group: String) -> Bool { placement.map { terms[$0.group(for: group)] != nil } ?? false }
+    func coordinates(_ group: String) -> Bool { placement.map { terms[$0.group(for: group)] != nil } ?? false }
 
     /// Without offsets, it confirms that this node still leads, and that what it has read is committed.
-    package func store(
+    func store(
         _ offsets: [GroupPartition: CopiedOffset], of group: String, isShareGroup: Bool, replacesOwn: Bool = false,
         done: @escaping (ErrorCode) -> Void
     ) {
@@ -78,6 +79,6 @@ package struct MirroredGroupStore {
     ) {
         client.on(
             LocalNode.owner(of: id, cores: client.runtime.environment.cores.coreCount),
-            { owner, done in body(ConsumerGroups.shards(in: owner)[id].flatMap { $0.isLeading ? $0 : nil }, done) }, done: done)
+            { owner, done in body(owner.groupShards[id].flatMap { $0.isLeading ? $0 : nil }, done) }, done: done)
     }
 }

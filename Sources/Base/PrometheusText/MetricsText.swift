@@ -1,45 +1,45 @@
-import Environment
-import NIOCore
+package import Environment
+package import NIOCore
 
 /// Writes the text format of Prometheus, version 0.0.4: families one after another, each with its help and type before its first sample.
 ///
 /// A page may have 100,000 lines and be scraped every second. Shared label prefixes are therefore encoded once (``Labels``), and lines that
 /// differ only in a number are written together.
-struct MetricsText {
+package struct MetricsText {
     /// The encoded leading labels of a family, with their values.
-    struct Labels {
+    package struct Labels {
         fileprivate var bytes: [UInt8] = []
         fileprivate var count = 0
     }
 
     /// The value of a sample that is to be omitted.
-    static let none = Int64.min
+    package static let none = Int64.min
 
     /// The page as it is sent.
-    private(set) var buffer: ByteBuffer
+    package private(set) var buffer: ByteBuffer
     private var metric: Metric?
     private var isBegun = false
 
     /// - Parameter capacity: the expected size of the page in bytes, so that the buffer is allocated once.
-    init(capacity: Int = 4096) { buffer = ByteBufferAllocator().buffer(capacity: capacity) }
+    package init(capacity: Int = 4096) { buffer = ByteBufferAllocator().buffer(capacity: capacity) }
 
     /// Starts a family. A family without samples is not written.
-    mutating func begin(_ metric: Metric) {
+    package mutating func begin(_ metric: Metric) {
         self.metric = metric
         isBegun = false
     }
 
     /// - Parameter labels: the values of the family's labels, in order.
-    mutating func add(_ value: some FixedWidthInteger, _ labels: String...) { add(String(value), "", labels, nil) }
+    package mutating func add(_ value: some FixedWidthInteger, _ labels: String...) { add(String(value), "", labels, nil) }
 
-    mutating func add(_ value: Double, _ labels: String...) { add(value, labels) }
+    package mutating func add(_ value: Double, _ labels: String...) { add(value, labels) }
 
     /// - Parameter labels: the values of the family's labels, in order.
-    mutating func add(_ value: Double, _ labels: [String]) { add("\(value)", "", labels, nil) }
+    package mutating func add(_ value: Double, _ labels: [String]) { add("\(value)", "", labels, nil) }
 
-    mutating func add(_ histogram: DurationHistogram, _ labels: String...) { add(histogram, labels) }
+    package mutating func add(_ histogram: DurationHistogram, _ labels: String...) { add(histogram, labels) }
 
-    mutating func add(_ histogram: DurationHistogram, _ labels: [String]) {
+    package mutating func add(_ histogram: DurationHistogram, _ labels: [String]) {
         var count: UInt64 = 0
         for (bound, inClass) in zip(Self.bounds, histogram.counts) {
             count += inClass
@@ -71,10 +71,10 @@ struct MetricsText {
     // MARK: - Many samples
 
     /// Encodes the values of the family's leading labels. Families with the same leading labels can share the result.
-    func labels(_ values: String...) -> Labels { labels(values) }
+    package func labels(_ values: String...) -> Labels { labels(values) }
 
     /// Adds a sample whose labels are all encoded already.
-    mutating func add(_ value: some FixedWidthInteger, _ labels: Labels) {
+    package mutating func add(_ value: some FixedWidthInteger, _ labels: Labels) {
         let metric = writeHead()
         invariant(labels.count == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
         buffer.writeString(metric.name)
@@ -87,7 +87,7 @@ struct MetricsText {
     /// - Parameters:
     ///   - thousandths: whether to divide values by 1000, to write milliseconds as seconds.
     ///   - sample: the last label and the value of each; ``none`` leaves it out.
-    mutating func add(_ labels: Labels, count: Int, thousandths: Bool = false, _ sample: (Int) -> (last: Int32, value: Int64)) {
+    package mutating func add(_ labels: Labels, count: Int, thousandths: Bool = false, _ sample: (Int) -> (last: Int32, value: Int64)) {
         guard isBegun || (0..<count).contains(where: { sample($0).value != Self.none }) else { return }
         let metric = writeHead()
         invariant(labels.count + 1 == metric.labels.count, "a sample of \(metric.name) must have the labels \(metric.labels)")
