@@ -346,6 +346,13 @@ import Testing
         try pair.run { node.end == 11 && node.problems.isEmpty }
     }
 
+    @Test func aMistypedNamespaceIsNotBlamedOnACLs() throws {
+        var settings = Self.settings
+        settings.bootstrap[0].host = "seaweedmq://kafak"
+        let reply = try pair.succeed(.create(link: "old", settings: settings, isDryRun: false))
+        #expect(reply.findings.contains { $0.remedy.hasPrefix("Check the namespace") })
+    }
+
     @Test func aLinkChangesNothingInSeaweedMQ() throws {
         var (forwarding, outside) = (Self.settings, Self.settings)
         forwarding.forwardsWrites = true

@@ -95,7 +95,7 @@ struct LinkSetup {
                 topics.append(topic)
             }
         }
-        let others: [MirrorFinding] = denials + Self.unmatched(link.settings.topics, among: matching.map(\.name))
+        let others = denials + ImportRemedies.adapt(Self.unmatched(link.settings.topics, among: matching.map(\.name)), to: link)
         let size = "\(Phrase.count(topics.count, "topic")) with \(Phrase.count(topics.reduce(0) { $0 + $1.partitionCount }, "partition"))"
         admin.decide { image throws(MirrorReply) in
             try Self.admit(link, to: image, limits: limits)
@@ -166,7 +166,7 @@ struct LinkSetup {
                 }
                 refresh(session) { findings in
                     let unmatched = Self.unmatched(changes.topics ?? [], among: session.source.topics.map(\.name))
-                    respond(message, topics: [], findings + unmatched + notes)
+                    respond(message, topics: [], findings + ImportRemedies.adapt(unmatched, to: session.source.link) + notes)
                 }
             }
         }
