@@ -71,6 +71,8 @@ final class PublisherHub {
     /// The running lookups and checks of topics, by directory.
     let lookups = SharedRequests<String, MQAssignments>()
     let topicChecks = SharedRequests<String, Bool>()
+    /// The running checks whether a broker is ready.
+    let brokerChecks = SharedRequests<ServerAddress, Bool>()
     let openings: ConcurrencyLimit
     /// Former streams of partitions that the broker has not ended yet.
     private var endings: [PublishedPartition: EventLoopFuture<Void>] = [:]

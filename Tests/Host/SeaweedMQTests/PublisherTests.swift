@@ -97,6 +97,26 @@ private struct Listener {
     #expect(seaweed.disk.withLock { $0.makings } == 1)
 }
 
+@Test(arguments: [false, true])
+func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    seaweed.disk.withLock { disk in
+        disk.hasTopic = hasTopic
+        disk.checksUntilReady = 3
+    }
+    var patience = PublisherTimeouts.short
+    patience.searching = .zero
+    var impatient = Listener(seaweed.publisher(patience))
+    impatient.send(0..<1)
+    let failure = await impatient.next { _ in true }
+    #expect(String(describing: failure).contains("it has not found a filer"))
+    var listener = Listener(seaweed.publisher())
+    listener.send(0..<1)
+    #expect(await listener.next { _ in true } == .taken(before: 1))
+    #expect(seaweed.disk.withLock { $0.hasCrashed } == false)
+}
+
 @Test func aTopicWithAnotherCountIsLeftAsItIs() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }

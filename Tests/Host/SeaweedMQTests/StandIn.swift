@@ -28,6 +28,9 @@ final class StandIn: Sendable {
     struct Disk {
         var mood = Mood.well
         var hasTopic = true
+        /// The broker finds its filer after it has failed this many checks. A request about a topic crashes it until then.
+        var checksUntilReady = 0
+        var hasCrashed = false
         var leader = ""
         /// Where the partitions begin. Not in order: nobody promises that.
         var ranges: [Int32] = [1260, 0]
@@ -158,8 +161,16 @@ private final class BrokerCall: ChannelInboundHandler {
     }
 
     private func answer(_ message: [UInt8], _ context: ChannelHandlerContext) {
+        if path.hasSuffix("FindBrokerLeader") {
+            let left = owner.disk.withLock { disk in
+                defer { disk.checksUntilReady = max(0, disk.checksUntilReady - 1) }
+                return disk.checksUntilReady
+            }
+            return left == 0 ? send(Google_Protobuf_Empty(), context) : end("14", context)
+        }
         if path.hasSuffix("LookupTopicBrokers") || path.hasSuffix("ConfigureTopic") {
             let answer = owner.disk.withLock { disk -> MQAssignments? in
+                if disk.checksUntilReady > 0 { disk.hasCrashed = true }
                 if path.hasSuffix("ConfigureTopic") {
                     disk.hasTopic = true
                     disk.makings += 1

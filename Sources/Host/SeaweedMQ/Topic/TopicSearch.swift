@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import SwiftProtobuf
 
 /// Where a partition is published to.
 struct PublishTarget: Sendable {
@@ -53,10 +54,13 @@ struct TopicSearch {
         let own = NIOLoopBound(self, eventLoop: loop)
         // Each attempt gets a connection, because idle ones are closed.
         return hub.brokers.anyConnection().flatMap { broker in
-            own.value.requestAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
-                // The broker may have lost its filer or the other brokers, so the next attempt prefers another.
-                .always { if case .failure = $0 { own.value.hub.brokers.avoid(broker.value.address) } }
-                .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
+            own.value.isReady(broker.value, until: end).flatMap { (isReady: Bool) -> EventLoopFuture<MQAssignments?> in
+                guard isReady else { return own.value.loop.makeSucceededFuture(nil) }
+                return own.value.requestAssignments(broker.value).map { (answer: MQAssignments) -> MQAssignments? in answer }
+                    // The broker may have lost its filer or the other brokers, so the next attempt prefers another.
+                    .always { if case .failure = $0 { own.value.hub.brokers.avoid(broker.value.address) } }
+                    .flatMapError { own.value.find(after: $0, from: broker.value, until: end) }
+            }
         }.flatMapThrowing { (answer: MQAssignments?) -> PublishTarget? in
             guard let answer else { return nil }
             return try own.value.place(answer, until: end)
@@ -71,6 +75,19 @@ struct TopicSearch {
                 guard search.loop.now < end else { throw CallFailure("SeaweedMQ has no broker for \(search.name)") }
             } catch { return search.loop.makeFailedFuture(error) }
             return search.loop.flatScheduleTask(in: search.patience.again) { own.value.lookUp(until: end) }.futureResult
+        }
+    }
+
+    /// A broker (4.18, 4.44) crashes if it gets a request about a topic before it has found a filer. `FindBrokerLeader` only fails then.
+    private func isReady(_ broker: BrokerConnection, until end: NIODeadline) -> EventLoopFuture<Bool> {
+        let own = NIOLoopBound(self, eventLoop: loop)
+        let broker = NIOLoopBound(broker, eventLoop: loop)
+        return hub.brokerChecks.result(for: broker.value.address) {
+            broker.value.ask("FindBrokerLeader", Google_Protobuf_Empty()).map { (_: Google_Protobuf_Empty) in true }
+        }.flatMapErrorThrowing { error in
+            own.value.hub.brokers.avoid(broker.value.address)
+            if own.value.loop.now < end { return false }
+            throw broker.value.failure(CallFailure("it has not found a filer and the other brokers: \(error)"))
         }
     }
 
