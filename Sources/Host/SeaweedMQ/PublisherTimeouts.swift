@@ -13,6 +13,8 @@ struct PublisherTimeouts: Sendable {
     var searching = TimeAmount.seconds(35)
     /// The timeout for a simple request.
     var answer = TimeAmount.seconds(20)
+    /// The wait for an earlier stream to the same partition. A closed one ends within ``answer``, so any other is still in use.
+    var ending = TimeAmount.seconds(25)
     /// The timeout for the next acknowledgement. A broker that cannot flush stops accepting records after about 100 MB, until it can.
     var taking = TimeAmount.seconds(30)
     /// The timeout for more records to reach the disk. Brokers flush every 5 s by default.

@@ -92,11 +92,19 @@ final class PublisherHub {
     func connection(to address: ServerAddress) -> BrokerConnection { brokers.connection(to: address) }
 
     /// Succeeds when the broker has ended the partition's previous stream. Until then, it would lose records from a new stream.
-    func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> { endings[partition] ?? loop.makeSucceededVoidFuture() }
+    func whenFree(_ partition: PublishedPartition) -> EventLoopFuture<Void> {
+        guard let ending = endings[partition] else { return loop.makeSucceededVoidFuture() }
+        let free = loop.makePromise(of: Void.self)
+        let timer = loop.scheduleTask(in: patience.ending) {
+            free.fail(CallFailure("another topic is published to \(partition.destination) too: give each its own seaweedmq.topic"))
+        }
+        ending.always { _ in timer.cancel() }.cascade(to: free)
+        return free.futureResult
+    }
 
     func note(_ ending: EventLoopFuture<Void>, of partition: PublishedPartition) {
         let own = NIOLoopBound(self, eventLoop: loop)
-        let both = whenFree(partition).flatMap { ending }
+        let both = endings[partition]?.flatMap { ending } ?? ending
         endings[partition] = both
         both.whenComplete { _ in if own.value.endings[partition] === both { own.value.endings[partition] = nil } }
     }

@@ -182,6 +182,16 @@ def test_a_topic_says_where_it_goes_and_a_node_that_knows_no_queue_says_so(new_n
     assert node.says("set seaweedmq.broker")
 
 
+def test_only_one_topic_copies_its_offsets_to_a_destination(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    copying = ["--config", "seaweedmq.offsets.enable=true", "--config", "seaweedmq.topic=kafka/orders"]
+    node.martlet("topics", "create", "orders", *copying)
+    assert "another topic copies" in node.martlet("topics", "create", "refunds", *copying, status=1)
+    node.martlet("topics", "create", "refunds", *copying[:3], "seaweedmq.topic=kafka/refunds")
+    assert "another topic copies" in node.martlet("topics", "alter", "refunds", *copying, status=1)
+    node.martlet("topics", "alter", "orders", "--config", "retention.ms=1000")
+
+
 def test_stalled_publishing_is_a_health_problem(new_node: Callable[..., Node]) -> None:
     node = new_node({"limits.seaweedmq.stall-max-ms": 1000})
     node.martlet("topics", "create", "orders", "--config", "seaweedmq.topic=kafka/orders")

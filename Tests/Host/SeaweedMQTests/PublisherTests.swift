@@ -117,6 +117,22 @@ func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async 
     #expect(seaweed.disk.withLock { $0.hasCrashed } == false)
 }
 
+@Test func aSecondTopicWithTheSameDestinationIsToldToUseItsOwn() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var patience = PublisherTimeouts.short
+    patience.ending = .milliseconds(5)
+    let publisher = seaweed.publisher(patience)
+    var first = Listener(publisher)
+    let opened = await first.first()
+    var second = Listener(publisher)
+    #expect(await second.reason()?.contains("another topic is published to a/b") == true)
+    var moved = Listener(publisher, topic: "c")
+    #expect(await moved.first() == opened)
+    first.stream.close()
+    moved.stream.close()
+}
+
 @Test func aTopicWithAnotherCountIsLeftAsItIs() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }

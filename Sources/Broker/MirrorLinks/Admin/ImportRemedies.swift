@@ -15,7 +15,8 @@ enum ImportRemedies {
         case FindingCode.partitionStalled.text: "Check SeaweedFS, and the log of the partition's leader. The import resumes by itself"
         case FindingCode.forgottenProducer.text: "Move the publisher to this cluster, and send these records again"
         case FindingCode.groupMoved.text: "To keep them, promote the topics instead"
-        case FindingCode.noTopics.text: "Check the namespace and the names with mq.topic.list in weed shell. An expression must match a whole name"
+        case FindingCode.noTopics.text:
+            "Check the namespace and the names with mq.topic.list in weed shell. An expression must match a whole name"
         default: nil
         }
     }

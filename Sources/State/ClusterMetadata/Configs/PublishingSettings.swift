@@ -1,4 +1,5 @@
 import Environment
+import HashTreeCollections
 
 /// The constraints on a topic's settings for SeaweedMQ.
 enum PublishingSettings {
@@ -12,6 +13,20 @@ enum PublishingSettings {
         let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name, TopicConfigs.seaweedmqOwner.name, offsets.name]
         guard level < FeatureLevel.publishingPositions, let name = names.first(where: { configs[$0] != nil }) else { return nil }
         return ConfigProblem("\(name) can be set once every node is upgraded (martlet cluster status)")
+    }
+
+    /// Two topics would overwrite each other's offsets at one destination, so that groups could skip records.
+    /// - Parameter topic: nil for a new one.
+    static func problem(with configs: [String: String], of topic: String?, in image: MetadataImage) -> ConfigProblem? {
+        let setting = TopicConfigs.seaweedmqTopic
+        let offsets = TopicConfigs.seaweedmqOffsetsEnable
+        let destination = setting.value(in: configs)
+        guard offsets.value(in: configs), !destination.isEmpty,
+            image.topics.values.contains(where: {
+                $0.name != topic && $0.configs[setting.name] == destination && offsets.value(in: $0.configs)
+            })
+        else { return nil }
+        return ConfigProblem("another topic copies its offsets to \(destination): set another \(setting.name)")
     }
 
     /// Sets `seaweedmq.owner` in a resource's new settings, if it is a topic. The value that a client sends for it has no effect.

@@ -42,7 +42,7 @@ package enum TopicConfigs {
         let level = image.featureLevel
         return problem(together: configs) ?? SchemaValidation.problem(with: configs, at: level)
             ?? PublishingSettings.problem(with: configs, at: level) ?? PublishingSettings.problem(with: configs, after: former)
-            ?? ImportLoops(image).problem(with: configs)
+            ?? ImportLoops(image).problem(with: configs) ?? PublishingSettings.problem(with: configs, of: topic, in: image)
     }
 
     /// Checks the constraints between settings that are each valid. Returns nil if they hold.
