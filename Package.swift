@@ -168,7 +168,7 @@ let package = Package(
             "MirrorLinks",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
-                "ClusterMetadata",
+                "ClusterMetadata", "DisplayText",
                 "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
             ], flags: settingsSmall),
         module(

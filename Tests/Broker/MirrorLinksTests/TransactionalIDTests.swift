@@ -77,6 +77,7 @@ import Testing
 
     @Test func aPromotionFailsWithoutMemoryForTheIDsAndIsRepeatedAfterARestart() throws {
         let old = try commitOnSource(version: 3)
+        try pair.create("orders-2", on: pair.source)
         let usual = pair.mirror.reconfigure
         pair.mirror.reconfigure = {
             usual(&$0)
@@ -84,14 +85,15 @@ import Testing
         }
         try pair.restart(pair.mirror)
         try pair.run(for: .seconds(2))
-        let reply = try pair.perform(.promotion())
-        let codes: [String] = reply.findings.map(\.code)
-        #expect(reply.code == .policyViolation && codes.contains("transactions-not-copied"))
+        let reply = try pair.perform(.promotion(["orders"]))
+        let finding = try #require(reply.findings.first { $0.code == "transactions-not-copied" })
+        #expect(reply.code == .policyViolation)
+        #expect(finding.remedy.hasSuffix("`martlet mirror promote old --topics orders --execute`"))
         #expect(pair.mirror.orders?.phase == .promoted)
         pair.mirror.reconfigure = usual
         try pair.restart(pair.mirror)
         try pair.run(for: .seconds(1))
-        try pair.succeed(.promotion())
+        try pair.succeed(.promotion(["orders"]))
         #expect(try end(old, version: 3, on: pair.mirror) == .none)
     }
 

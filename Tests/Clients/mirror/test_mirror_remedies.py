@@ -1,7 +1,9 @@
 """The commands that a mirror advises in its errors, run as printed."""
 
+import json
 import re
 import shlex
+import subprocess
 from collections.abc import Callable
 
 import pytest
@@ -9,7 +11,8 @@ import pytest
 from harness.archive import QUICK, archiving_node
 from harness.faulty_store import FaultyStore
 from harness.mirror import SETTINGS, Link, Site
-from harness.node import Node
+from harness.node import Node, binary
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps(seconds=5)
 
@@ -24,6 +27,18 @@ def test_the_promotion_that_an_error_advises_concerns_only_its_topic(new_node: C
     link.target.run(*shlex.split(line), "--execute")
     link.target.run(*change)
     assert link.states()[lookalike] == "copying"
+
+
+@pytest.mark.parametrize("group", ["Bob's nightly job", "-job"])
+def test_a_stopped_group_of_any_name_is_moved(new_node: Callable[..., Node], group: str) -> None:
+    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+    link.source.write(topic := link.source.create(link.name), 3)
+    link.source.commit(group, topic, 2)
+    link.run("create", "--from", link.source.address, "--topics", topic)
+    findings = json.loads(link.target.run("mirror", "promote", link.name, "--json", status=1).stdout)["findings"]
+    [line] = re.findall("`martlet (mirror move-group [^`]*)`", " ".join(found["remedy"] for found in findings))
+    subprocess.run([binary(), *shlex.split(line)], env={"MARTLET_BOOTSTRAP": link.target.address}, check=True, timeout=DEADLINE)
+    link.wait("the group has moved", lambda: link.states("groups") == {group: "moved"})
 
 
 def test_a_topic_is_tiered_as_on_the_source(new_node: Callable[..., Node], store: FaultyStore) -> None:

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 import Environment
 import Mirror
 import PeerCalls
@@ -106,9 +107,15 @@ struct LinkFindings {
 
     // MARK: - Groups
 
+    /// A group id may have any character.
+    private func moveCommand(for group: LinkGroupStatus) -> String {
+        let endOfOptions = group.name.hasPrefix("-") ? "-- " : ""
+        return "`martlet mirror move-group \(link) \(endOfOptions)\(group.name.shellWord)`"
+    }
+
     /// Nil if the group needs no attention.
     func finding(about group: LinkGroupStatus) -> MirrorFinding? {
-        let override = "`martlet mirror move-group \(link) \(group.name)`"
+        let override = moveCommand(for: group)
         switch group.state {
         case .onBothSides:
             let members = group.sourceMembers.isEmpty ? "" : "; on the source: \(Phrase.list(group.sourceMembers))"
@@ -196,7 +203,7 @@ struct LinkFindings {
         if group.topics.isEmpty {
             remedy += ". If it uses no mirrored topic, run \(advice.excluding(group: group.name))"
         } else if group.sourceMembers.isEmpty {
-            remedy += ". If it has stopped, run `martlet mirror move-group \(link) \(group.name)`"
+            remedy += ". If it has stopped, run \(moveCommand(for: group))"
         }
         return MirrorFinding(.groupOnSource, text, remedy: severity == .note ? "" : remedy, as: severity)
     }

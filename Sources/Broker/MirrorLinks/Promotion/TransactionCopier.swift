@@ -27,9 +27,11 @@ final class TransactionCopier {
 
     /// Empty unless the last copy has failed.
     var findings: [MirrorFinding] {
-        guard let failure else { return [] }
+        let promoted: [String] = source.topics.filter { $0.state.phase == .promoted }.map(\.name)
+        guard let failure, !promoted.isEmpty else { return [] }
         let text = "the source's transactional ids are not copied, so Flink cannot restore an exactly-once sink: \(failure.reason)"
-        let remedy = "Remove the cause, and run `martlet mirror promote \(source.name) --execute` again with the same --topics"
+        let command = TopicRemedy(link: source.name, topics: promoted).command("promote", "--execute")
+        let remedy = "Remove the cause, and run \(command)"
         return [MirrorFinding(.transactionsNotCopied, text, remedy: remedy)]
     }
 
