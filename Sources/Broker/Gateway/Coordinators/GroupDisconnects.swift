@@ -1,11 +1,11 @@
 import ClusterMetadata
 import Environment
-import GroupCoordinator
+package import GroupCoordinator
 import PeerCalls
 
 /// Tracks the connections of group members on one core. Notifies a member's coordinator when a held heartbeat must be released, and when
 /// the member's client is gone. Confined to its core.
-final class GroupDisconnects {
+package final class GroupDisconnects {
     /// A connection of group members that was closed by its client, or by something in between.
     private struct Disconnect: Sendable {
         var connection: ConnectionID
@@ -45,7 +45,7 @@ final class GroupDisconnects {
 
     /// Notes that a member uses the request's connection.
     /// - Returns: the client, as its coordinator knows it.
-    func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
+    package func noteMember(_ member: String, of group: String, on request: Request) -> GroupClient {
         let session = request.groupSession
         // Non-members also commit offsets. Only in JoinGroup does an empty id mean a future member.
         if !member.isEmpty || request.apiKey == .joinGroup, group.utf8.count + member.utf8.count <= GroupSession.memberBytesMax {
@@ -56,7 +56,7 @@ final class GroupDisconnects {
     }
 
     /// Forgets members that have left their group.
-    func forgetMembers(_ members: [String], of group: String, in session: GroupSession) {
+    package func forgetMembers(_ members: [String], of group: String, in session: GroupSession) {
         guard !session.members.isEmpty else { return }
         session.left(members, of: group)
         if session.members.isEmpty { memberConnectionCount -= 1 }
@@ -81,7 +81,8 @@ final class GroupDisconnects {
         if let held = session?.held { releaseHeartbeat(of: held.member) }
         guard let session, !session.members.isEmpty else { return }
         memberConnectionCount -= 1
-        if session.hasSilentEntryNode, !localNode.isSingleAddress(connection.listener) { extendSessions(of: session, on: connection.id) }
+        let isRelayed = connection.isForwarded && !localNode.isSingleAddress(connection.listener)
+        if isRelayed, !reason.isByClient { extendSessions(of: session, on: connection.id) }
         guard reason.isByClient else { return }
         let id = connection.id
         let isProxied = isProxied(connection)
@@ -103,11 +104,12 @@ final class GroupDisconnects {
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
     }
 
-    /// The members take the unresponsive node for their coordinator, so they get the time that they would get if it were.
+    /// The members take the lost node for their coordinator, so they get the time that they would get if it were.
     private func extendSessions(of session: GroupSession, on connection: ConnectionID) {
+        let isSilent = session.hasSilentEntryNode
         for member in session.members {
             coordinatorClient.notifyGroup(member.group) { groups, decision in
-                groups.formerCoordinatorWentSilent(connection, member: member.id, of: member.group, at: decision.now)
+                groups.formerCoordinatorLost(connection, member: member.id, of: member.group, isSilent: isSilent, at: decision.now)
             }
         }
     }

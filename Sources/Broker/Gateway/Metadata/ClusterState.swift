@@ -34,6 +34,9 @@ package final class ClusterState {
         return image
     }
 
+    /// The version of ``metadata``. It does not copy the image.
+    var metadataVersion: UInt64 { metadataCell.version }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 
@@ -64,7 +67,7 @@ package final class ClusterState {
         image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
     }
 
-    func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
+    package func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: localNode.id, staticConfigs: localNode.staticConfigs)
     }
 
@@ -129,7 +132,8 @@ package final class ClusterState {
             }
         }
         let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
-        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        var absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        if BrokerListing.omitsStoppedNodesAtOnce(for: request) { absent.formUnion(presence.gone) }
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)

@@ -1,8 +1,8 @@
-import Environment
+package import Environment
 import KafkaProtocol
 
 /// A Fetch or ShareFetch request that waits for records.
-protocol LongPoll: AnyObject {
+package protocol LongPoll: AnyObject {
     /// Responds soon, with what the request has.
     func endLongPoll()
     /// Ends the request without a response, because its connection has closed.
@@ -36,11 +36,14 @@ package final class FetchWaits {
     /// Handles a partition's notification. The ticket is unknown if its wait was cancelled in the meantime.
     func wakeWait(with ticket: Ticket, from owner: Int) { waits[ticket]?.wakeWaiter(from: owner) }
 
+    /// Handles a fetch session's notification.
+    func wakeWait(with ticket: Ticket) { waits[ticket]?.wakeWaiter() }
+
     // MARK: - By connection
 
-    func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
+    package func addLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) { longPolls[connection, default: []].append(fetch) }
 
-    func removeLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) {
+    package func removeLongPoll(_ fetch: any LongPoll, on connection: ConnectionID) {
         longPolls[connection]?.removeAll { $0 === fetch }
         if longPolls[connection]?.isEmpty ?? false { longPolls[connection] = nil }
     }
