@@ -34,6 +34,16 @@ import Testing
         #expect(try registry.call("GET /schemas/guids/\(guid)").code == 200)
     }
 
+    @Test(arguments: ["", #""metadata":{"properties":{"owner":"billing"}},"#])
+    func aProducerKeepsItsIDWhenALaterVersionAddsRules(sent: String) throws {
+        try registry.register("s", int, sent)
+        #expect(try registry.register("s", int, Self.rules).id == 2)
+        for path in ["/subjects/s", "/subjects/s/versions"] { #expect(try registry.post(path, int, sent).id == 1) }
+        try registry.call("PUT /config/s", #"{"overrideRuleSet":{"domainRules":[\#(Self.rule)]}}"#)
+        #expect(try registry.post("/subjects/s", int, sent).id == 1)
+        #expect(try registry.register("s", int, sent).id == 2)
+    }
+
     @Test func aSchemaOfTheFirstReleaseHasBothGUIDsAndKeepsItsID() throws {
         try loadOldVersion(Self.rules)
         for guid in [Self.oldGUID, Self.rulesGUID] {

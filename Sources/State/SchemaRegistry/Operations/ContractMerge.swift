@@ -7,11 +7,15 @@ struct ContractMerge {
     private(set) var ruleSet: String?
     /// Why no new version may have them.
     private(set) var defect: RegistryError?
+    /// Whether the subject has a default or an override.
+    private(set) var usesSettings = false
 
     init(_ body: JSONValue, settings: (String) -> JSONValue?, latest: SchemaContent?) throws {
         metadata = try merge(.metadata, of: body, settings, inherited: latest?.metadata)
         ruleSet = try merge(.ruleSet, of: body, settings, inherited: latest?.ruleSet)
     }
+
+    func isThat(of content: SchemaContent) -> Bool { metadata == content.metadata && ruleSet == content.ruleSet }
 
     /// An empty object is kept, because the GUID tells it from none.
     private mutating func merge(_ part: DataContract.Part, of body: JSONValue, _ settings: (String) -> JSONValue?, inherited: String?)
@@ -26,7 +30,10 @@ struct ContractMerge {
             defect = error
         }
         let middle = try own ?? inherited.map { try JSONValue(text: $0) }
-        let layers = [settings("default" + part.setting), middle, settings("override" + part.setting)].compactMap { $0 }
+        let defaults = settings("default" + part.setting)
+        let overrides = settings("override" + part.setting)
+        if defaults != nil || overrides != nil { usesSettings = true }
+        let layers = [defaults, middle, overrides].compactMap { $0 }
         guard !layers.isEmpty else { return nil }
         let merged = layers.reduce(JSONValue.object([])) { $0.overlaid(with: $1, depth: 1) }
         do {

@@ -14,12 +14,12 @@ struct SubjectDeletion {
         isPermanent = operation.request.flag("permanent")
         versions = operation.image.versions(of: subject, withDeleted: true)
         guard !versions.isEmpty else { throw RegistryError.missing(subject) }
-        try operation.requireWritable(subject)
     }
 
     func deleteAll() throws -> RegistryOperation.Change {
         let live = versions.filter { !$0.isDeleted }
         try requireOrder(isSoftDeleted: live.isEmpty, "Subject '\(subject)'", .subjectSoftDeleted, .subjectNotSoftDeleted)
+        try operation.requireWritable(subject)
         let doomed = isPermanent ? versions : live
         try requireUnreferenced(doomed)
         let records = isPermanent ? removal(of: doomed) : [.subjectDeletion(subject, through: versions.last?.number)]
@@ -29,8 +29,10 @@ struct SubjectDeletion {
     /// - Parameter number: nil for the latest.
     func delete(_ number: Int32?) throws -> RegistryOperation.Change {
         var version = try image.version(number ?? (isPermanent ? versions.last?.number : nil), of: subject, withDeleted: true)
+        if number == nil, !isPermanent, version.isDeleted { throw RegistryError.missing(version: -1) }
         let name = "Subject '\(subject)' Version \(version.number)"
         try requireOrder(isSoftDeleted: version.isDeleted, name, .versionSoftDeleted, .versionNotSoftDeleted)
+        try operation.requireWritable(subject)
         try requireUnreferenced([version])
         version.isDeleted = true
         let records = isPermanent ? removal(of: [version]) : [.version(key(version), version)]

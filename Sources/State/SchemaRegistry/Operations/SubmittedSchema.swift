@@ -15,6 +15,8 @@ struct SubmittedSchema {
     private let subject: Subject
     private let normalizes: Bool
     private let hasOwnContract: Bool
+    /// The request's own metadata and rules, if a version with only those is preferred to one that also has the inherited ones.
+    private let sentContract: ContractMerge?
     /// The version that the request's own metadata names.
     private let claimedVersion: Int?
 
@@ -68,11 +70,20 @@ struct SubmittedSchema {
         content.metadata = contract.metadata
         content.ruleSet = contract.ruleSet
         defect = defect ?? contract.defect
+        sentContract = try Self.sentContract(in: body, unlike: contract, isWrite: operation.request.isWrite)
         // Quoting can double a text.
         try Self.checkSize(content.byteCount / 2, operation.limits)
         self.content = content
         self.parsed = parsed
         guid = try SchemaGUID(of: content)
+    }
+
+    /// A producer applies only the rules that it sends, but consumers apply those of the id that it gets. As in Confluent's registry, a
+    /// registration cannot escape the subject's defaults and overrides in this way.
+    private static func sentContract(in body: JSONValue, unlike merged: ContractMerge, isWrite: Bool) throws -> ContractMerge? {
+        guard body["schema"]?.string?.isEmpty == false, !(isWrite && merged.usesSettings) else { return nil }
+        let sent = try ContractMerge(body, settings: { _ in nil }, latest: nil)
+        return sent.metadata == merged.metadata && sent.ruleSet == merged.ruleSet ? nil : sent
     }
 
     private static func defaultsDefect(of parsed: ParsedSchema, normalizes: Bool) -> (any Error)? {
@@ -138,13 +149,17 @@ struct SubmittedSchema {
         return result
     }
 
-    /// The version that is this schema: the one that its metadata names, or else the newest.
+    /// The version that is this schema: the one that its metadata names, or else the newest, preferably with the contract as sent.
     func match(among versions: [SubjectVersion]) throws -> SubjectVersion? {
         if let claimedVersion {
             if let same = try newestMatch(among: versions.filter({ Int($0.number) == claimedVersion })) { return same }
             // Naming the next version asks for a new one. Any other number must not, or each repetition would add a version.
             let last = Int(operation.image.versions(of: subject, withDeleted: true).last?.number ?? 0)
             if claimedVersion == last + 1 { return nil }
+        }
+        if let sentContract {
+            let asSent = versions.filter { $0.schema.content.type == content.type && sentContract.isThat(of: $0.schema.content) }
+            if let same = try sameDefinition(among: asSent, CheckBudget(operation)) { return same }
         }
         return try newestMatch(among: versions)
     }
@@ -163,6 +178,10 @@ struct SubmittedSchema {
             try budget.check()
             return try budget.contract(of: other) == contract
         }
+        return try sameDefinition(among: candidates, budget)
+    }
+
+    private func sameDefinition(among candidates: [SubjectVersion], _ budget: CheckBudget) throws -> SubjectVersion? {
         if let same = candidates.last(where: { $0.schema.content.hasSameDefinition(as: content) }) { return same }
         return try RespellingSearch(for: content, parsed: parsed, normalizes: normalizes, budget).find(among: candidates)
     }
