@@ -39,6 +39,12 @@ def call(node: Node, method: str, path: str, body: object = None, status: int | 
     return response.json()
 
 
+def outcome(registry: str, method: str, path: str, body: object) -> Any:
+    """A response of any registry, without its wording and its timestamp."""
+    found = requests.request(method, registry + path, json=body, timeout=DEADLINE).json()
+    return {name: value for name, value in found.items() if name not in ("message", "ts")} if isinstance(found, dict) else found
+
+
 def register(node: Node, subject: str, schema: str, **options: Any) -> int:
     return call(node, "POST", f"/subjects/{subject}/versions", {"schema": schema}, **options)["id"]
 
