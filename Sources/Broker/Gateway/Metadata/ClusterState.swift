@@ -37,6 +37,9 @@ package final class ClusterState {
     /// The version of ``metadata``. It does not copy the image.
     var metadataVersion: UInt64 { metadataCell.version }
 
+    /// The number of registered nodes. It does not copy the image.
+    package var nodeCount: Int { metadataCell.version == image.version ? image.nodes.count : metadata.nodes.count }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 

@@ -33,6 +33,7 @@ final class ReplicaSteering: CoreService {
     private let partitions: PartitionHost
     private let movedReplicas: MovedReplicaRemover
     private let sliceSize: Int
+    private let hasOtherFounders: Bool
     private var agenda: SteeringAgenda
     private var laggingReplicas: LaggingReplicaAnnouncer
     private var returns: LeaderReturns
@@ -55,6 +56,7 @@ final class ReplicaSteering: CoreService {
         self.movedReplicas = movedReplicas
         self.laggingReplicas = laggingReplicas
         sliceSize = max(1, context.limits.raft.groupsPerTurn)
+        hasOtherFounders = context.founders.count > 1
         agenda = SteeringAgenda(sliceSize: sliceSize)
         returns = LeaderReturns(context)
         next = now
@@ -66,9 +68,7 @@ final class ReplicaSteering: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard context.founders.count > 1 || context.gateway.metadata.nodes.count > 1 || (context.isHome && !context.acquaintances.isEmpty),
-            resigning == nil
-        else { return nil }
+        guard resigning == nil, hasOtherNodes else { return nil }
         for group in context.replication.newlyLed where group.isPartition { agenda.watch(group) }
         for group in context.replication.newlyLed {
             returns.noteTakeover(of: group, preferred: wantedMembers(of: group, context.gateway.metadata)?.leader, at: now)
@@ -88,6 +88,11 @@ final class ReplicaSteering: CoreService {
             next = now + Self.interval * max(1, agenda.roundSize / sliceSize / Self.slicesPerInterval)
         }
         return next
+    }
+
+    /// Every turn asks, so this copies neither the configuration nor the metadata.
+    private var hasOtherNodes: Bool {
+        hasOtherFounders || context.gateway.cluster.nodeCount > 1 || (context.isHome && !context.acquaintances.isEmpty)
     }
 
     /// Returns those of the Raft groups that this core leads to their preferred leaders, in the next rounds.

@@ -13,9 +13,21 @@ import Testing
         return slices
     }
 
-    @Test func everyRoundIsFullIfOneSliceHoldsAllPartitions() {
+    @Test func everyRoundIsFullOnACoreWithFewPartitions() {
         var agenda = SteeringAgenda(sliceSize: 10)
         for _ in 0..<3 { #expect(round(&agenda) == [all]) }
+    }
+
+    @Test(arguments: [100, 500, 1000]) func sleepingPartitionsCostAtMostAHundredVisitsARound(count: Int) {
+        let groups = (0..<count).map { RaftGroupID(5000 + UInt64($0)) }
+        var agenda = SteeringAgenda(sliceSize: 1000)
+        var visits = 0
+        for _ in 0..<60 {
+            _ = agenda.begin(all: groups[...], active: [])
+            visits += agenda.takeSlice().count
+        }
+        #expect(visits <= 60 * 100)
+        #expect(visits >= 6 * count, "at least every tenth round is full")
     }
 
     @Test func roundsBetweenFullOnesVisitOnlyActiveAndWatchedPartitions() {
