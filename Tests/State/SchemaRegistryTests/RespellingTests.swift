@@ -76,4 +76,18 @@ import Testing
         try registry.post("/subjects/s/versions?normalize=true", order(" [\(written)]"), protobuf)
         #expect(try versions(order(" [\(sent)]"), protobuf, query: "?normalize=true") == (isSame ? [1, 1] : [nil, 2]))
     }
+
+    @Test func anImportedSchemaIsFoundThoughConfluentHasNormalizedItsEmptyNamespaceAway() throws {
+        func schema(_ namespace: String) -> String {
+            let inner = #"{"type":"fixed","name":"F",\#(namespace)"size":1}"#
+            return #"{"type":"record","name":"R","namespace":"a","fields":[{"name":"f","type":\#(inner)}]}"#
+        }
+        let sent = schema(#""namespace":"","#)
+        try registry.register("own", schema(""))
+        #expect(try registry.post("/subjects/own?normalize=true", sent).code == 40403)
+        try registry.call("PUT /mode/:.old:s", #"{"mode":"IMPORT"}"#)
+        try registry.register(":.old:s", schema(""), #""id":7,"#)
+        #expect(try registry.post("/subjects/:.old:s?normalize=true", sent).id == 7)
+        #expect(try registry.post("/subjects/:.old:s", sent).code == 40403)
+    }
 }

@@ -5,7 +5,7 @@ import RecordFormats
 struct RespellingSearch {
     /// The closest comes first.
     private enum Likeness: Comparable {
-        case canonical, equivalent, canonicalWithoutOptions, equivalentWithoutOptions
+        case canonical, equivalent, canonicalWhenReduced, equivalentWhenReduced
     }
 
     /// Older versions than these are parsed only if they were imported.
@@ -28,8 +28,7 @@ struct RespellingSearch {
         let candidates = try plausible(versions)
         guard !candidates.isEmpty else { return nil }
         let equivalent = try parsed.comparableText()
-        // Confluent drops the custom options of a descriptor, so the version that it stored for this client lacks them.
-        let reduced = try candidates.contains(where: \.schema.isImported) ? parsed.withoutCustomOptions() : nil
+        let reduced = try candidates.contains(where: \.schema.isImported) ? reducedByConfluent(equivalent) : nil
         let reducedEquivalent = try reduced?.comparableText()
         func likeness(of stored: StoredSchema) throws -> Likeness? {
             let other = try budget.parsed(stored)
@@ -38,7 +37,7 @@ struct RespellingSearch {
             if text.hasSameBytes(as: equivalent) { return .equivalent }
             guard stored.isImported, reducedEquivalent?.hasSameBytes(as: text) == true else { return nil }
             return reduced?.canonicalText.hasSameBytes(as: other.canonicalText) == true
-                ? .canonicalWithoutOptions : .equivalentWithoutOptions
+                ? .canonicalWhenReduced : .equivalentWhenReduced
         }
         var best: (likeness: Likeness, version: SubjectVersion)?
         for version in candidates.reversed() where !budget.steps.isExceeded && best?.likeness != .canonical {
@@ -46,6 +45,15 @@ struct RespellingSearch {
             if best.map({ found < $0.likeness }) ?? true { best = (found, version) }
         }
         return best?.version
+    }
+
+    /// What Confluent has stored for this client, if that lacks something: the custom options of a Protobuf descriptor, or the empty
+    /// namespace of a nested Avro type that it has normalized.
+    private func reducedByConfluent(_ comparableText: String) throws -> ParsedSchema? {
+        let emptyNamespace = #","namespace":"""#
+        guard content.type == .avro, normalizes, comparableText.contains(emptyNamespace) else { return try parsed.withoutCustomOptions() }
+        // If two types now have the same name, Confluent cannot have stored it.
+        return try? ParsedSchema(type: .avro, text: comparableText.replacing(emptyNamespace, with: ""), strict: false)
     }
 
     /// Parses none of them.
