@@ -115,6 +115,21 @@ def test_a_redrive_does_not_take_a_new_topic_for_the_deleted_one(martlet: Node) 
     assert queue.consume("--max", "2") == ["v7", "v8"]
 
 
+def test_a_dead_letter_without_a_topic_id_is_matched_by_its_timestamp(martlet: Node) -> None:
+    queue = Queue(martlet)
+    assert len(queue.consume("--max", "6")) == 6
+    timestamps = [json.loads(line)["timestamp"] for line in martlet.martlet("consume", queue.name, "--output", "json").splitlines()]
+    producer = Producer({"bootstrap.servers": martlet.address})
+    # As release 0.4.0 wrote them. All but the last are from an earlier topic of the same name.
+    for offset, timestamp in ((0, 1000), (1, 1000), (50, 1000), (1, timestamps[1])):
+        headers = {"topic": queue.name, "partition": 0, "offset": offset, "group": queue.name, "timestamp": timestamp}
+        producer.produce(f"dlq.{queue.name}", key="old", headers={f"__dlq.errors.{name}": str(value) for name, value in headers.items()})
+    assert producer.flush(DEADLINE) == 0
+    tally = queue.json("redrive", "--force", "--execute", status=1)
+    assert (tally["redriven"], tally["expired"]) == (1, 3)
+    assert queue.consume() == ["v1"]
+
+
 def test_a_queue_takes_over_from_a_consumer_group_and_is_deleted_with_its_state(martlet: Node) -> None:
     queue, former = Queue(martlet, "share.auto.offset.reset=earliest"), fresh("former")
     martlet.martlet("groups", "reset-offsets", former, "--topic", queue.name, "--to-offset", "4", "--execute")
@@ -151,6 +166,7 @@ def test_mistakes_fail_and_leave_the_queue_unchanged(martlet: Node, tmp_path: Pa
     queue, script = Queue(martlet), tmp_path / "kafka-consumer-groups"
     assert "needs a name" in queue.groups("configure", "--dead-letter-topic", "", status=64)
     assert "mistyped" in queue.groups("redrive", "--topic", "mistyped", "--execute", status=1)
+    assert "original offset 99" in queue.groups("redrive", "--offset", "99", "--execute", status=1)
     assert "share group" in queue.groups("history", status=1)
     script.symlink_to(Path(binary()).resolve())
     for words in (["--reset-offsets", "--all-topics", "--to-latest", "--execute"], ["--delete-offsets", "--topic", queue.name]):

@@ -62,6 +62,14 @@ package final class DeadLetterRedrive {
         static func < (a: Self, b: Self) -> Bool { (a.place, a.topicID) < (b.place, b.topicID) }
     }
 
+    private struct Original: Hashable {
+        var offset: Int64
+        /// Identifies the record if its dead letter has no topic id, and is nil otherwise. Only letters that copy the record have it.
+        var timestamp: Int64?
+    }
+
+    private typealias Letter = (original: Original, record: ConsumerRecord)
+
     private static let headerPrefix = "__dlq.errors."
     private static let chunkMax = 1000
 
@@ -71,7 +79,7 @@ package final class DeadLetterRedrive {
     private let client: KafkaClient
     private let producer: KafkaProducer
     /// A record that has failed several times has several dead letters.
-    private var seen: [OriginalPartition: Set<Int64>] = [:]
+    private var seen: [OriginalPartition: Set<Original>] = [:]
     private let begun = ContinuousClock.now
     private var nextChunkAt = ContinuousClock.now
 
@@ -81,6 +89,9 @@ package final class DeadLetterRedrive {
         self.client = client
         producer = KafkaProducer(client)
     }
+
+    /// The offsets of ``Options/offsets`` for which the run has found no matching dead letter.
+    package var unmatchedOffsets: [Int64] { options.offsets.subtracting(seen.values.joined().lazy.map(\.offset)).sorted() }
 
     /// It reads only the dead letters that exist when it starts. After an error, ``tally`` says what was done.
     package func run() async throws {
@@ -127,18 +138,21 @@ package final class DeadLetterRedrive {
 
     /// - Returns: whether to read on.
     private func take(_ records: [ConsumerRecord]) async throws -> Bool {
-        var letters: [OriginalPartition: [(offset: Int64, record: ConsumerRecord)]] = [:]
+        var letters: [OriginalPartition: [Letter]] = [:]
         for record in records {
-            guard let (place, offset) = origin(ofMatching: record), seen[place, default: []].insert(offset).inserted else { continue }
-            letters[place, default: []].append((offset, record))
+            guard let (place, original) = origin(ofMatching: record), seen[place, default: []].insert(original).inserted else { continue }
+            letters[place, default: []].append((original, record))
         }
         for (place, all) in letters.sorted(by: { $0.key < $1.key }) {
-            var rest = all[...]
-            while !rest.isEmpty {
-                let left = (options.max ?? .max) - tally.redriven - tally.copied
-                tally.hasMore = left == 0 || isOutOfTime
-                if tally.hasMore { return false }
-                rest.removeFirst(try await redrive(Array(rest.prefix(Self.chunkMax)), of: place, atMost: left))
+            for start in stride(from: 0, to: all.count, by: Self.chunkMax) {
+                var rest = Array(all[start...].prefix(Self.chunkMax))
+                let replaced = try await findReplaced(among: rest.map(\.original), of: place)
+                while !rest.isEmpty {
+                    let left = (options.max ?? .max) - tally.redriven - tally.copied
+                    tally.hasMore = left == 0 || isOutOfTime
+                    if tally.hasMore { return false }
+                    rest.removeFirst(try await redrive(rest, of: place, replaced: replaced, atMost: left))
+                }
             }
         }
         tally.hasMore = isOutOfTime
@@ -146,7 +160,7 @@ package final class DeadLetterRedrive {
     }
 
     /// Nil if the record is not a dead letter of this group, or does not pass the filters.
-    private func origin(ofMatching record: ConsumerRecord) -> (OriginalPartition, Int64)? {
+    private func origin(ofMatching record: ConsumerRecord) -> (OriginalPartition, Original)? {
         // The original's headers come first, and may have the same names. The dead letter's own begin with the topic.
         let first = ByteBuffer(string: Self.headerPrefix + "topic")
         let own = record.headers[(record.headers.lastIndex { $0.name == first } ?? 0)...]
@@ -161,19 +175,41 @@ package final class DeadLetterRedrive {
         if let key = options.key, record.key != ByteBuffer(string: key) { return nil }
         if let text = options.text, record.text?.contains(text) != true { return nil }
         let topicID = header("topic.id").flatMap { KafkaUUID($0) } ?? .zero
-        return (OriginalPartition(place: TopicPartition(topic, partition), topicID: topicID), offset)
+        let original = Original(offset: offset, timestamp: topicID == .zero ? header("timestamp").flatMap { Int64($0) } : nil)
+        return (OriginalPartition(place: TopicPartition(topic, partition), topicID: topicID), original)
+    }
+
+    /// The originals whose offsets now have other records, because their topic was created again.
+    private func findReplaced(among originals: [Original], of origin: OriginalPartition) async throws -> Set<Original> {
+        let dated = originals.filter { $0.timestamp != nil }
+        guard !dated.isEmpty else { return [] }
+        let outcomes = try await requestRedrive(of: dated, in: origin, replaced: [], isDryRun: true)
+        let present = zip(dated, outcomes).filter { $1 != .expired }.map(\.0)
+        let timestamps = try await RecordTimestamps.read(at: Set(present.map(\.offset)), of: origin.place, client)
+        return Set(dated.filter { timestamps[$0.offset] != $0.timestamp })
+    }
+
+    /// - Returns: an outcome for each original. Those in `replaced` have expired.
+    private func requestRedrive(of originals: [Original], in origin: OriginalPartition, replaced: Set<Original>, isDryRun: Bool)
+        async throws -> [ShareGroupAdmin.Redriven]
+    {
+        var outcomes = originals.map { _ in ShareGroupAdmin.Redriven.expired }
+        let sent = originals.indices.filter { !replaced.contains(originals[$0]) }
+        guard !sent.isEmpty else { return outcomes }
+        let results = try await ShareGroupAdmin(client, group: group).redrive(
+            sent.map { originals[$0].offset }, of: origin.place, topicID: origin.topicID, isDryRun: isDryRun, isForced: options.isForced)
+        for (index, result) in zip(sent, results) { outcomes[index] = result }
+        return outcomes
     }
 
     /// Handles the first letters, as far as the maximum and a tenth of a second at the rate allow. A dry run finds that point, so that
     /// letters which need nothing are skipped at full speed.
     /// - Returns: how many it has handled.
-    private func redrive(_ letters: [(offset: Int64, record: ConsumerRecord)], of origin: OriginalPartition, atMost left: Int) async throws
+    private func redrive(_ letters: [Letter], of origin: OriginalPartition, replaced: Set<Original>, atMost left: Int) async throws
         -> Int
     {
-        let admin = ShareGroupAdmin(client, group: group)
         let rate = options.executes ? options.rate : nil
-        var outcomes = try await admin.redrive(
-            letters.map(\.offset), of: origin.place, topicID: origin.topicID, isDryRun: true, isForced: options.isForced)
+        var outcomes = try await requestRedrive(of: letters.map(\.original), in: origin, replaced: replaced, isDryRun: true)
         func copy(_ index: Int) -> ProducerRecord? { outcomes[index] == .expired ? self.copy(of: letters[index].record) : nil }
         let due = outcomes.indices.filter { outcomes[$0] == .redriven || copy($0) != nil }
         let allowed = min(left, rate.map { max(1, $0 / 10) } ?? .max)
@@ -181,9 +217,8 @@ package final class DeadLetterRedrive {
         if options.executes, !due.isEmpty {
             try await Task.sleep(until: nextChunkAt)
             if let rate { nextChunkAt = .now + .seconds(min(due.count, allowed)) / rate }
-            let offsets = letters.prefix(outcomes.count).map(\.offset)
-            outcomes = try await admin.redrive(
-                offsets, of: origin.place, topicID: origin.topicID, isDryRun: false, isForced: options.isForced)
+            let originals = letters.prefix(outcomes.count).map(\.original)
+            outcomes = try await requestRedrive(of: originals, in: origin, replaced: replaced, isDryRun: false)
         }
         let copies = outcomes.indices.compactMap(copy)
         tally.redriven += outcomes.count { $0 == .redriven }

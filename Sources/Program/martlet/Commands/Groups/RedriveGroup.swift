@@ -69,6 +69,10 @@ struct RedriveGroup: AsyncParsableCommand {
             try show(redrive.tally)
             let left = redrive.tally.expired + redrive.tally.rejected
             if mode.execute, left > 0 { throw KafkaClientError.invalid("\(left) of the matching records could not be redriven") }
+            if mode.execute, !redrive.tally.hasMore, let offset = redrive.unmatchedOffsets.first {
+                throw KafkaClientError.invalid(
+                    "\(redrive.tally.deadLetterTopic) has no matching dead letter for the original offset \(offset)")
+            }
         }
     }
 
