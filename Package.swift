@@ -244,7 +244,7 @@ let package = Package(
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", "Raft",
-                "TransactionCoordinator", bytes, hashTrees,
+                "TransactionCoordinator", "DisplayText", bytes, hashTrees,
             ], flags: settingsSmall),
         module("AllFeatures", ["ArchiveService", "Mirror", "MirrorLinks", "Node", "Publishing", "RegistryService", "ShareGroups"]),
 
