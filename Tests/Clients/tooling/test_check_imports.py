@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.computes
+
 SCRIPT = Path(__file__).resolve().parents[3] / "scripts/check-imports"
 
 
