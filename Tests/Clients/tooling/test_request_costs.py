@@ -6,6 +6,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.computes(seconds=1)
+
 JUDGE = pathlib.Path(__file__).parents[3] / "scripts/lib/request_costs.py"
 
 
