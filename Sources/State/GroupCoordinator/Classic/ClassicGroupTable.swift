@@ -109,7 +109,7 @@ final class ClassicGroupTable {
             member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
             if cause.kind == .coordinatorMoved { member.contact.noteCoordinatorChange() }
             adopted.add(member)
-            if state.mutant != .sessionNotRebuilt { deadlines.armSession(of: member, in: adopted) }
+            if state.mutant != .sessionNotRebuilt { deadlines.watchSession(of: member, in: adopted, at: now) }
         }
         let deadline = now + adopted.rebalanceTimeout
         switch group.phase {

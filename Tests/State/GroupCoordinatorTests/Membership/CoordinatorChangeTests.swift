@@ -52,6 +52,17 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .unknownMemberId)
     }
 
+    @Test func aMemberThatHasFoundItsCoordinatorHasItsOwnSessionTimeoutAgain() {
+        let all = members(2)
+        coordinator.stable(all)
+        coordinator.changeLeader()
+        #expect(all[1].beat() == ErrorCode.none)
+        coordinator.advance(.seconds(9))
+        #expect(all[0].beat() == ErrorCode.none)
+        coordinator.advance(.seconds(2))
+        #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .unknownMemberId)
+    }
+
     /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a
     /// session of 10 s.
     @Test func aMemberThatWaitsForAnUnresponsiveCoordinatorStaysInTheGroup() {

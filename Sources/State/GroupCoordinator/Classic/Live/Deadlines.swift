@@ -22,9 +22,19 @@ struct Deadlines {
     var count: Int { queue.count }
 
     mutating func armSession(of member: LiveMember, in group: LiveGroup) {
-        if replaces(member.sessionArmedAt, member.sessionDeadline) {
-            member.sessionArmedAt = member.sessionDeadline
-            queue.add(.session(group, member), at: member.sessionDeadline)
+        armSession(of: member, until: member.sessionDeadline, in: group)
+    }
+
+    /// For a session that may have been extended. The member's next request shortens it again, without arming anything, so it is checked
+    /// at least once in each session timeout.
+    mutating func watchSession(of member: LiveMember, in group: LiveGroup, at now: Instant) {
+        armSession(of: member, until: min(member.sessionDeadline, now + max(member.sessionTimeout, .milliseconds(100))), in: group)
+    }
+
+    private mutating func armSession(of member: LiveMember, until deadline: Instant, in group: LiveGroup) {
+        if replaces(member.sessionArmedAt, deadline) {
+            member.sessionArmedAt = deadline
+            queue.add(.session(group, member), at: deadline)
         }
     }
 

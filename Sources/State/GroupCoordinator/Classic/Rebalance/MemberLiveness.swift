@@ -31,7 +31,7 @@ package final class MemberLiveness {
     private func sessionPassed(of member: LiveMember, in group: LiveGroup, _ decision: inout GroupDecision) {
         let now = decision.now
         if member.sessionDeadline > now {
-            table.deadlines.armSession(of: member, in: group)
+            table.deadlines.watchSession(of: member, in: group, at: now)
             return
         }
         if member.absence != nil {
