@@ -124,7 +124,7 @@ HOT_DISK = 'package static let diskHot = Self("disk_hot", .degraded, mayStop: .a
 @pytest.fixture
 def problem_tree(tmp_path: Path) -> Path:
     """The table of problems, and what is generated from it."""
-    copied = [PROBLEM_TABLE, "docker/alerts.yaml", "docs/operate/monitoring.md"]
+    copied = [PROBLEM_TABLE, "docker/alerts.yaml", "docs/reference/alerts.md"]
     write_tree(tmp_path, {"PAGE/reference/problems.md": "", **{name: (ROOT / name).read_text() for name in copied}})
     run(ROOT / "scripts/problem-codes", tmp_path)
     run(ROOT / "scripts/problem-codes", "--check", tmp_path)
@@ -157,7 +157,7 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path) -> None:
     expected = {
         "Sources/Base/Environment/ProblemTable+All.swift": ["diskHot,"],
         "docs/reference/problems.md": ["| `disk_hot` | degraded | affected | It is hot. | Cool it. |"],
-        "docs/operate/monitoring.md": ["| `MartletSlowDisk` | `slow_disk`, `disk_hot` |"],
+        "docs/reference/alerts.md": ["| `MartletSlowDisk` | `slow_disk`, `disk_hot` |"],
         "docker/alerts.yaml": ['{kind=~"slow_disk|disk_hot"}', 'kind!~"slow_disk|disk_hot"'],
     }
     for name, parts in expected.items():

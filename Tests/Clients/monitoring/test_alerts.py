@@ -12,7 +12,7 @@ from harness.node import ROOT
 
 pytestmark = pytest.mark.computes
 
-PAGE = (ROOT / "docs/operate/monitoring.md").read_text()
+PAGE = (ROOT / "docs/reference/alerts.md").read_text()
 PROBLEMS = (ROOT / "docs/reference/problems.md").read_text()
 RULES = ROOT / "docker/alerts.yaml"
 
