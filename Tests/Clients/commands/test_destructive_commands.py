@@ -72,9 +72,23 @@ def test_execute_deletes_without_a_question(doomed: Doomed) -> None:
     assert not doomed.exists()
 
 
-def test_a_program_that_captures_the_output_is_not_asked(doomed: Doomed) -> None:
-    assert on_terminal(doomed.deletion, captures_errors=True).returncode == 0
-    assert not doomed.exists()
+@pytest.mark.parametrize(("doomed", "asks"), [("topics", False), ("schemas", False), ("groups", True)], indirect=["doomed"])
+def test_with_captured_output_only_a_command_that_always_asked_asks(doomed: Doomed, asks: bool) -> None:
+    assert on_terminal(doomed.deletion, "no\n", captures_errors=True).returncode == int(asks)
+    assert doomed.exists() == asks
+
+
+def test_a_missing_topic_needs_no_answer(node: Node) -> None:
+    deletion = [binary(), "topics", "delete", "missing", "--bootstrap", node.address]
+    assert on_terminal(deletion).returncode == 1
+    assert on_terminal([*deletion, "--if-exists"]).returncode == 0
+
+
+def test_the_dry_run_of_a_permanent_deletion_needs_a_soft_one(node: Node) -> None:
+    register(node, "live", record("total"))
+    assert "omit --permanent" in node.martlet("schemas", "delete", "live", "--permanent", "--dry-run", status=1)
+    node.martlet("schemas", "delete", "live")
+    assert "would be deleted permanently" in node.martlet("schemas", "delete", "live", "--permanent", "--dry-run")
 
 
 def test_every_command_with_execute_has_a_dry_run() -> None:

@@ -15,9 +15,17 @@ struct Confirmation: ParsableArguments {
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
     }
 
-    /// Asks only if a person can see the question and answer it. A program that captures the output would otherwise hang.
+    /// Whether the input is a terminal, and no flag has decided.
+    var mayAsk: Bool { !execute && !dryRun && isatty(STDIN_FILENO) == 1 }
+
+    /// Whether a person can also see the question. A program that captures the output would otherwise hang.
+    var isRequired: Bool { mayAsk && isatty(STDERR_FILENO) == 1 }
+
     func require(_ question: String) throws(Declined) {
-        guard !execute, !dryRun, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { return }
+        if isRequired { try ask(question) }
+    }
+
+    func ask(_ question: String) throws(Declined) {
         Console.note("\(question) Type yes:")
         guard readLine()?.lowercased().filter({ !$0.isWhitespace }) == "yes" else { throw Declined() }
     }

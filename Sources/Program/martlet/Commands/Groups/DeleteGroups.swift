@@ -52,7 +52,10 @@ struct DeleteGroups: AsyncParsableCommand {
             }
             if confirmation.dryRun { return try preview(groups) }
             let existing = groups.filter(\.exists).map(\.id)
-            if !existing.isEmpty { try confirmation.require("Delete \(existing.joined(separator: ", ")) and all committed offsets?") }
+            // Releases have asked here even if the output is redirected, and users rely on that.
+            if !existing.isEmpty, confirmation.mayAsk {
+                try confirmation.ask("Delete \(existing.joined(separator: ", ")) and all committed offsets?")
+            }
             for group in groups {
                 var removed = 0
                 var wasThere = true

@@ -7,7 +7,6 @@ import PeerCalls
 private var topicsHelp: ArgumentHelp {
     ArgumentHelp("Only the topics that match; may be repeated. Default: all of the link.", valueName: "regex")
 }
-private var executeHelp: ArgumentHelp { "Make the change. Without it, the command is a dry run." }
 
 struct PromoteMirror: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

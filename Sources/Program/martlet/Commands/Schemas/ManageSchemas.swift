@@ -101,7 +101,12 @@ struct DeleteSchemas: AsyncParsableCommand {
     /// The registry has no dry run, so it may still reject the deletion, for example of a schema that another one refers to.
     private func affectedVersions() async throws -> [Int] {
         let path = RegistryClient.path("subjects", subject) + "/versions" + (number.map { "/\($0)" } ?? "")
-        let response = try await options.withRegistry { try await $0.send("GET", "\(path)?deleted=\(permanent)") }
+        let response = try await options.withRegistry { registry in
+            if permanent, try await registry.find(path) != nil {
+                throw CommandRefusal("\(target) must be soft-deleted first: omit --permanent")
+            }
+            return try await registry.send("GET", "\(path)?deleted=\(permanent)")
+        }
         return number.map { [Int($0)] } ?? (response.items ?? []).compactMap(\.integer)
     }
 }

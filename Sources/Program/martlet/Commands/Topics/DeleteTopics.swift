@@ -39,21 +39,23 @@ struct DeleteTopics: AsyncParsableCommand {
             case .table: Console.line(exists ? "\(topic.name) would be deleted" : "\(topic.name) does not exist")
             }
         }
+        Console.note("nothing was changed. The cluster checks ACLs and protected topics only when it deletes")
     }
 
     func run() async throws {
         try await cluster.withClient { client in
             var seen: Set<String> = []
             let names = names.filter { seen.insert($0).inserted }
-            if names.count > 1 || confirmation.dryRun {
+            if names.count > 1 || confirmation.dryRun || confirmation.isRequired {
                 let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: names) }
                 for topic in view.topics where topic.error != .leaderNotAvailable && !(ifExists && topic.error == .unknownTopicOrPartition)
                 {
                     try topic.error.require("topic \(topic.name)", nil)
                 }
                 if confirmation.dryRun { return try preview(view) }
+                let existing = view.topics.filter { $0.error != .unknownTopicOrPartition }.map(\.name).joined(separator: ", ")
+                if !existing.isEmpty { try confirmation.require("Delete \(existing) and all records? This cannot be undone.") }
             }
-            try confirmation.require("Delete \(names.joined(separator: ", ")) and all records? This cannot be undone.")
             for name in names {
                 var wasThere = true
                 do throws(KafkaClientError) {
