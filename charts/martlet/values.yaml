@@ -1,12 +1,23 @@
 # docs/operate/kubernetes.md describes the common tasks. values.schema.json rejects unknown and invalid values.
 
-# At least 3. Change it with `helm upgrade`: `kubectl scale` neither adds nor decommissions nodes.
+# For the `condition` of a chart that has this one as a dependency.
+enabled: true
+# The name of the StatefulSet, and the prefix of all other names. It cannot change later. Default: from the release's name.
+fullnameOverride: ""
+# For all resources and pods.
+commonLabels: {}
+
+# 1 for development, which cannot grow later. Otherwise at least 3.
+# Change it with `helm upgrade`: `kubectl scale` neither adds nor decommissions nodes.
 replicas: 3
 # Whether each upgrade moves replicas to the nodes after the first three, until they have their share.
 rebalance: true
 # Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
 # It also refuses an upgrade while `martlet cluster status --may-stop any` forbids a stop, for example because a disk is failing.
+# A rollback ignores this value.
 allowOutage: false
+# Lets an upgrade turn off authentication or ACLs. A rollback needs no such consent.
+allowSecurityDowngrade: false
 # Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users of the clients.
 schemaRegistry: true
 
@@ -23,6 +34,13 @@ image:
 config:
   # Time for Services, load balancers and clients to find a restarted pod.
   leader-return-delay-ms: 10000
+
+# An upgrade creates or alters these topics, and resets a setting that you remove from one. It never deletes a topic or a partition.
+topics: []
+# - name: orders
+#   partitions: 6          # at least this many
+#   replicationFactor: 3
+#   config: { retention.ms: 7d }
 
 # Kubernetes does not let these change later. To grow the volumes, edit their claims.
 storage:
@@ -59,6 +77,8 @@ tls:
   # The lifetime of the nodes' certificate.
   days: 730
   extraNames: []
+  # The numbers of the generated CAs that the nodes trust. The first issues their certificate. To rotate, upgrade to [1, 2], [2, 1] and [2].
+  authorities: [1]
 
 auth:
   # Requires SCRAM authentication and ACLs. The super user is admin.
@@ -75,7 +95,8 @@ auth:
   #     - { cluster: true, deny: [alter] }
 
 admin:
-  # A Secret with the keys `token`, for the admin port, and `password`, the first password of admin. Default: generated.
+  # A Secret with the keys `token`, for the admin port, and `password`, for admin. Default: generated.
+  # After you change it, an upgrade applies the password.
   existingSecret: ""
 
 external:
@@ -90,6 +111,8 @@ external:
   # For the Services. {id} is replaced as in host.
   annotations: {}
   sourceRanges: []
+  # A Secret with tls.crt and tls.key for external clients, for example from a public CA. Default: the nodes' certificate.
+  tlsSecret: ""
   # Allows external access without auth.enabled.
   allowAnonymous: false
 
@@ -125,9 +148,20 @@ terminationGracePeriodSeconds: 60
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
-podAnnotations: {}
-podLabels: {}
 serviceAccountAnnotations: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+
+# For the nodes' pods.
+podAnnotations: {}
+podLabels: {}
+# Merged into their template, as metadata and spec. Containers, variables, ports and volumes are merged by name, and mounts by path.
+podTemplate: {}
+#   spec:
+#     containers: [{ name: martlet, livenessProbe: { failureThreshold: 12 } }]
+
+# The same for the pods of the hooks and the test. Keep a sidecar that never exits away from them.
+jobAnnotations: {}
+jobLabels: {}
+jobTemplate: {}

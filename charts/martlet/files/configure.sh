@@ -1,13 +1,21 @@
 # shellcheck shell=bash
 # Runs after an installation, an upgrade or a rollback. Every step can be repeated.
-set -euf
-for user in $USERS; do
-    martlet users set "$user" --timeout 240 <"/etc/martlet/passwords/$user"
-done
-echo "$ACLS" | while read -r acl; do
-    [ -z "$acl" ] || martlet acls add $acl
-done
-[ "$REBALANCE" = true ] || exit 0
-for id in $(seq 3 $((REPLICAS - 1))); do
-    martlet cluster add-node "$id" --timeout 240
-done
+observe
+load_ledger
+record_password
+if ! has_access_work && [ -z "$TOPICS$(recorded topic-settings)$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then exit 0; fi
+
+# Without --wait, the nodes may still be restarting.
+await_rollout
+gather_authorities
+connect
+require_connection "configure the cluster"
+end_downgrade
+configure_access
+
+# A pod may have joined just before Kubernetes removed it.
+each "$(surplus_nodes)" decommission
+record joining ""
+record leaving ""
+configure_topics
+each "$(added_nodes)" martlet cluster add-node --timeout 240

@@ -1,43 +1,42 @@
 # shellcheck shell=bash
-# Runs before an installation, an upgrade or a rollback. The mounted ConfigMap still describes the running release, and the variables describe the next one.
-# It contacts the cluster only if they differ, so that an upgrade can repair a cluster that is down.
-set -euf
-sh -c "$CHECK_SETTINGS"
-running=/etc/martlet/chart
-[ -e $running/replicas ] || exit 0
-before=$(cat $running/replicas)
-sh -c "$CHECK_REMOVAL" check-removal "$before"
+# Runs before an installation, an upgrade or a rollback. It judges the step from what is running to what is wanted, and then prepares the cluster.
+check_settings
+observe
+check_name
+check_single_node
+stop_other_hooks
+load_ledger
+if [ "$ALLOW_OUTAGE" = false ]; then
+    await_standstill
+    check_pods
+fi
+gather_authorities
+connect
+if [ "$ALLOW_OUTAGE" = false ]; then
+    check_certificates
+    check_login
+fi
+check_downgrade
 
-# Runs a command, which may fail only with the given text.
-tolerate() {
-    expected=$1
-    shift
-    output=$("$@" 2>&1) || echo "$output" | grep -q "$expected" || { echo "$output" >&2; exit 1; }
-}
-# Prints the lines of the first text that the second lacks.
-without() {
-    echo "$1" | while read -r line; do
-        [ -z "$line" ] || echo "$2" | grep -qxF -- "$line" || echo "$line"
-    done
-}
-
-# Add first: an invalid ACL must fail before any node is decommissioned, and replacing an ACL must interrupt no client.
-if [ -n "${MARTLET_USER:-}" ]; then
-    without "$ACLS" "$(cat $running/acls)" | while read -r acl; do martlet acls add $acl; done
+mapfile -t surplus < <(surplus_nodes)
+returning=$(returning_nodes)
+if [ "$(pod_count)" -gt "$REPLICAS" ] || [ -n "$returning" ]; then require_connection "add or decommission nodes"; fi
+if is_connected; then
+    check_removal "${surplus[@]}"
+    check_topics
+    check_archive
+    if changes_template; then check_feature_level; fi
+    # A rollback, a change of the nodes or the replacement of a broken pod may be the remedy for what the verdict reports.
+    if [[ $HOOK == prepare && $ALLOW_OUTAGE == false && $REPLICAS != 1 && -n $(pods will_restart) && -z ${surplus[*]}$returning$(pods is_down) ]]; then
+        check_health
+    fi
 fi
 
-for id in $(seq $((before - 1)) -1 "$REPLICAS"); do
-    martlet cluster remove-node "$id" && continue
-    echo "Any node after $id is decommissioned already. Repeat the upgrade to finish, or bring it back with martlet cluster add-node." >&2
-    exit 1
-done
-# A node that was decommissioned earlier does not become ready until it is admitted again.
-for id in $(seq "$before" $((REPLICAS - 1))); do
-    martlet cluster add-node "$id" --admit-only
-done
-
-[ -n "${MARTLET_USER:-}" ] || exit 0
-without "$(cat $running/acls)" "$ACLS" | while read -r acl; do tolerate 'no such ACL' martlet acls remove $acl; done
-for user in $(without "$(cat $running/users)" "$USERS"); do
-    tolerate 'there is no user' martlet users delete "$user"
-done
+# Up to here, nothing has changed.
+prepare_access
+each "$returning" admit
+if is_connected; then decommission "${surplus[@]}"; fi
+# That may have taken hours.
+observe
+[ "$ALLOW_OUTAGE" = true ] || check_pods
+begin_downgrade

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Starts a node with the settings that differ between pods.
 set -eu
+# A profile reads the password from its file, which follows the Secret. A variable would keep the first password.
+if [ "${BOOTSTRAP%%:*}" = SASL_SSL ]; then set -- --user admin --password-file /etc/martlet/admin/password; fi
+martlet profile create cluster --replace --bootstrap "$BOOTSTRAP" "$@" >/dev/null
+martlet profile use cluster >/dev/null
+
 id=${POD##*-}
 replicas=$(cat /etc/martlet/chart/replicas)
 if [ "$id" -ge "$replicas" ]; then

@@ -3,7 +3,7 @@
 set -eu
 martlet cluster status
 topic=helm-test-$(date +%s)
-martlet topics create "$topic" --partitions "$REPLICAS" --replication-factor 3
+martlet topics create "$topic" --partitions "$REPLICAS" --replication-factor $((REPLICAS < 3 ? REPLICAS : 3))
 trap 'martlet topics delete "$topic"' EXIT
 ids=$(seq 0 $((REPLICAS - 1)))
 for id in $ids; do

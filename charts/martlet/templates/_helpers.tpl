@@ -1,19 +1,23 @@
 {{- define "martlet.name" -}}
-{{ contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet") }}
+{{ .Values.fullnameOverride | default (contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet")) }}
 {{- end }}
 
-{{- define "martlet.labels" -}}
+{{- define "martlet.identity" -}}
 app.kubernetes.io/name: martlet
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{- define "martlet.labels" -}}
+{{ merge (include "martlet.identity" . | fromYaml) .Values.commonLabels | toYaml }}
+{{- end }}
+
 {{/* Selects the nodes, but not the pods of Jobs. */}}
 {{- define "martlet.selector" -}}
-{{ include "martlet.labels" . }}
+{{ include "martlet.identity" . }}
 app.kubernetes.io/component: node
 {{- end }}
 
-{{/* Takes the root context and the suffix of the name. It ends with the labels, so the caller can add more. */}}
+{{/* Takes the root context and the suffix of the name. */}}
 {{- define "martlet.metadata" -}}
 {{- $root := first . -}}
 name: {{ include "martlet.name" $root }}{{ last . }}
@@ -61,15 +65,26 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 {{- end }}
 
-{{/* Connects `martlet` commands to the running release. */}}
+{{- define "martlet.apiVolume" -}}
+- name: api
+  projected:
+    sources:
+      - serviceAccountToken: { path: token, expirationSeconds: 600 }
+      - configMap: { name: kube-root-ca.crt }
+{{- end }}
+
+{{- define "martlet.bootstrap" -}}
+{{ include "martlet.protocol" . }}://{{ include "martlet.name" . }}.{{ .Release.Namespace }}.svc:9092
+{{- end }}
+
+{{/* Connects the `martlet` commands of a short-lived pod. */}}
 {{- define "martlet.clientEnv" -}}
 - { name: MARTLET_TLS_CA, value: /etc/martlet/tls/ca.crt }
-- name: MARTLET_BOOTSTRAP
-  valueFrom: { configMapKeyRef: { name: {{ include "martlet.name" . }}, key: bootstrap, optional: true } }
-- name: MARTLET_USER
-  valueFrom: { configMapKeyRef: { name: {{ include "martlet.name" . }}, key: user, optional: true } }
-- name: MARTLET_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ include "martlet.adminSecret" . }}, key: password, optional: true } }
+- { name: MARTLET_BOOTSTRAP, value: {{ include "martlet.bootstrap" . | quote }} }
+{{- if .Values.auth.enabled }}
+- { name: MARTLET_USER, value: admin }
+- { name: MARTLET_PASSWORD, valueFrom: { secretKeyRef: { name: {{ include "martlet.adminSecret" . }}, key: password } } }
+{{- end }}
 {{- end }}
 
 {{- define "martlet.users" -}}
@@ -90,6 +105,39 @@ securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false
     {{- end }}
   {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The lines that files/hooks/topics.sh reads. */}}
+{{- define "martlet.topics" -}}
+{{- range .Values.topics }}
+  {{- $config := dict }}
+  {{- include "martlet.flatten" (list $config "" (.config | default dict)) }}
+  {{- printf "%s %d %d" .name (int .partitions) (int .replicationFactor) }}
+  {{- range $key, $value := $config }}{{ printf " %s=%s" $key (kindIs "string" $value | ternary $value (toJson $value)) }}{{ end }}
+  {{- println }}
+{{- end }}
+{{- end }}
+
+{{/* The generated CAs as JSON, each with its Cert, Key and Suffix. The first is the issuer. All templates must see the same ones. */}}
+{{- define "martlet.authorities" -}}
+{{- if not (hasKey . "authorities") }}
+  {{- $all := list }}
+  {{- range eq .Values.tls.source "generated" | ternary .Values.tls.authorities list }}
+    {{- $suffix := eq (int .) 1 | ternary "-ca" (printf "-ca-%d" (int .)) }}
+    {{- $name := print (include "martlet.name" $) $suffix }}
+    {{- $ca := genCAWithKey $name 7300 (genPrivateKey "ecdsa") }}
+    {{- with lookup "v1" "Secret" $.Release.Namespace $name }}
+      {{- $ca = buildCustomCert (get .data "tls.crt") (get .data "tls.key") }}
+    {{- end }}
+    {{- $all = append $all (dict "Cert" $ca.Cert "Key" $ca.Key "Suffix" $suffix) }}
+  {{- end }}
+  {{- $_ := set . "authorities" $all }}
+{{- end }}
+{{- toJson .authorities }}
+{{- end }}
+
+{{- define "martlet.trustBundle" -}}
+{{ range include "martlet.authorities" . | fromJsonArray }}{{ .Cert }}{{ end }}
 {{- end }}
 
 {{/* The names and IP addresses in the nodes' certificate, as JSON. Nodes know each other as node-ID. */}}

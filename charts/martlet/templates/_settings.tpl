@@ -12,14 +12,14 @@
 {{- end }}
 {{- end }}
 
-{{/* The settings that follow from the values. None depends on replicas, so scaling restarts no node. */}}
+{{/* The settings that follow from the values. Scaling changes none, so it restarts no node. */}}
 {{- define "martlet.ownSettings" -}}
 {{- $config := dict }}
 {{- include "martlet.flatten" (list $config "" .Values.config) }}
 {{- $protocol := include "martlet.protocol" . -}}
 data-dir: /var/lib/martlet/data
 peers:
-  {{- range until 3 }}
+  {{- range until (min 3 .Values.replicas | int) }}
   - {{ . }}@{{ include "martlet.name" $ }}-{{ . }}.{{ $.Release.Namespace }}.svc:9094
   {{- end }}
 peer-listen: 0.0.0.0:9094
@@ -30,6 +30,10 @@ tls.key: /etc/martlet/tls/tls.key
 tls.ca: /etc/martlet/tls/ca.crt
 listen: INTERNAL://0.0.0.0:9092{{ if ne .Values.external.mode "none" }},EXTERNAL://0.0.0.0:9096{{ end }}
 listener.security.protocol.map: INTERNAL:{{ $protocol }},EXTERNAL:{{ $protocol }}
+{{- if .Values.external.tlsSecret }}
+listener.name.external.tls.certificate: /etc/martlet/external-tls/tls.crt
+listener.name.external.tls.key: /etc/martlet/external-tls/tls.key
+{{- end }}
 {{- if .Values.schemaRegistry }}
 schema-registry.listen: 0.0.0.0:8081
 schema-registry.listener: INTERNAL
@@ -63,4 +67,14 @@ archive.{{ $key }}: {{ quote $value }}
   {{- end }}
 {{- end }}
 {{- merge $own $config | toYaml }}
+{{- end }}
+
+{{/* What the nodes demand of clients, one on each line. The cluster must agree before its nodes drop one of these. */}}
+{{- define "martlet.protections" -}}
+{{- $settings := include "martlet.settings" . | fromYaml }}
+{{- if .Values.auth.enabled }}{{ println "SASL" }}{{ end }}
+{{- if and (get $settings "authorizer.class.name") (ne (get $settings "authorizer.trial" | toString | lower) "true") }}{{ println "ACLs" }}{{ end }}
+{{- range $key, $value := $settings }}
+  {{- if and (hasSuffix "ssl.client.auth" $key) (eq (toString $value | lower) "required") }}{{ println $key }}{{ end }}
+{{- end }}
 {{- end }}

@@ -1,33 +1,33 @@
 {{- $name := include "martlet.name" . }}
 {{- $names := include "martlet.certificateNames" . | fromJson }}
 {{- if eq .Values.tls.source "generated" }}
-{{- $ca := genCAWithKey (print $name " CA") 7300 (genPrivateKey "ecdsa") }}
-{{- with lookup "v1" "Secret" .Release.Namespace (print $name "-ca") }}
-  {{- $ca = buildCustomCert (get .data "tls.crt") (get .data "tls.key") }}
-{{- end }}
+{{- $authorities := include "martlet.authorities" . | fromJsonArray }}
+{{- $ca := buildCustomCert (b64enc (first $authorities).Cert) (b64enc (first $authorities).Key) }}
 {{- $certificate := genSignedCertWithKey $name $names.ips $names.dns (int .Values.tls.days) $ca (genPrivateKey "ecdsa") }}
+{{- range $authorities }}
 apiVersion: v1
 kind: Secret
-metadata: {{- include "martlet.metadata" (list . "-ca") | nindent 2 }}
+metadata: {{- include "martlet.metadata" (list $ .Suffix) | nindent 2 }}
   annotations: { helm.sh/resource-policy: keep }
 type: kubernetes.io/tls
 data:
-  tls.crt: {{ b64enc $ca.Cert }}
-  tls.key: {{ b64enc $ca.Key }}
+  tls.crt: {{ b64enc .Cert }}
+  tls.key: {{ b64enc .Key }}
 ---
+{{- end }}
 # For clients, which must not read the Secrets.
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "martlet.metadata" (list . "-ca") | nindent 2 }}
 data:
-  ca.crt: {{ quote $ca.Cert }}
+  ca.crt: {{ include "martlet.trustBundle" . | quote }}
 ---
 apiVersion: v1
 kind: Secret
 metadata: {{- include "martlet.metadata" (list . "-tls") | nindent 2 }}
 type: kubernetes.io/tls
 data:
-  ca.crt: {{ b64enc $ca.Cert }}
+  ca.crt: {{ include "martlet.trustBundle" . | b64enc }}
   tls.crt: {{ b64enc $certificate.Cert }}
   tls.key: {{ b64enc $certificate.Key }}
 {{- else if eq .Values.tls.source "cert-manager" }}

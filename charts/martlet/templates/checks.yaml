@@ -1,7 +1,7 @@
 {{- /* The rules that the schema cannot explain well. This file renders nothing. */}}
 {{- $name := include "martlet.name" . }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,47}$" $name) }}
-  {{- fail (printf "choose another release name: %s must begin with a letter, and have no dot and at most 48 characters" $name) }}
+  {{- fail (printf "choose another release name or fullnameOverride: %s must begin with a letter, and have no dot and at most 48 characters" $name) }}
 {{- end }}
 {{- with .Values.tls }}
   {{- if eq (eq .source "secret") (empty .existingSecret) }}{{ fail "set tls.source=secret and tls.existingSecret together" }}{{ end }}
@@ -26,23 +26,16 @@
 {{- with .Values.tieredStorage }}
   {{- if and .url (eq .credentials "keys") (not .existingSecret) }}{{ fail "tieredStorage.credentials=keys needs tieredStorage.existingSecret" }}{{ end }}
 {{- end }}
-
-{{- /* A rolling update begins with the last pod, and does not check the earlier ones. Without a ready majority, it is too late to refuse. */}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if and $running (not .Values.allowOutage) (ge (dig "status" "readyReplicas" 0 $running | int) 2) }}
-  {{- range until (sub (min $running.spec.replicas .Values.replicas) 1 | int) }}
-    {{- $pod := printf "%s-%d" $name . }}
-    {{- $isReady := false }}
-    {{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
-      {{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
-    {{- end }}
-    {{- if not $isReady }}
-      {{- fail (printf "pod %s is not ready, so restarting another one would cause an outage: wait for it, or set allowOutage=true" $pod) }}
-    {{- end }}
-  {{- end }}
+{{- if and .Values.external.tlsSecret (eq .Values.external.mode "none") }}{{ fail "external.tlsSecret needs an external.mode" }}{{ end }}
+{{- $declared := list }}
+{{- range .Values.topics }}
+  {{- if has .name $declared }}{{ fail (printf "topics: %s is declared twice" .name) }}{{ end }}
+  {{- $declared = append $declared .name }}
+  {{- if gt (int .replicationFactor) (int $.Values.replicas) }}{{ fail (printf "topics: the replicationFactor of %s exceeds replicas" .name) }}{{ end }}
 {{- end }}
+{{- if eq (int .Values.replicas) 2 }}{{ fail "two nodes survive no failure: set replicas to 1 for development, or to at least 3" }}{{ end }}
 
 {{- /* Kubernetes would reject this only after the hook has decommissioned nodes. */}}
-{{- with dig "metadata" "annotations" "martlet/storage" "" $running }}
+{{- with dig "metadata" "annotations" "martlet/storage" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
   {{- if ne . (toJson $.Values.storage) }}{{ fail (printf "storage must remain %s: to grow the volumes, edit their claims" .) }}{{ end }}
 {{- end }}

@@ -1,9 +1,9 @@
 {{- $job := printf "%s/%s" .Release.Namespace (include "martlet.name" .) }}
+{{- $metadata := mergeOverwrite (include "martlet.metadata" (list . "") | fromYaml) (dict "labels" .Values.monitoring.labels) }}
 {{- if .Values.monitoring.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- toYaml $metadata | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "martlet.selector" . | nindent 6 }}
@@ -28,7 +28,6 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- toYaml $metadata | nindent 2 }}
 spec: {{- toYaml $alerts | nindent 2 }}
 {{- end }}

@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# What runs in Kubernetes. It can differ from every revision of the release, because an upgrade or a rollback can stop anywhere.
+
+# The loaded fields by their paths, such as statefulset.spec.replicas.
+declare -A fields=()
+
+request() {
+    martlet kubernetes-request "$1" "$2/namespaces/$NAMESPACE/$3" \
+        --host "$KUBERNETES_SERVICE_HOST" --port "$KUBERNETES_SERVICE_PORT" --credentials "$MOUNTS/api"
+}
+
+# load PREFIX API RESOURCE
+load() {
+    local lines path value
+    lines=$(request get "$2" "$3")
+    while IFS=$'\t' read -r path value; do
+        fields[$1$path]+=${fields[$1$path]:+$'\n'}$value
+    done <<<"$lines"
+}
+
+observe() {
+    fields=()
+    load statefulset /apis/apps/v1 "statefulsets/$NAME"
+    load pods /api/v1 "pods?labelSelector=$SELECTOR,app.kubernetes.io/component=node"
+    load configmap /api/v1 "configmaps/$NAME"
+}
+
+field() { echo "${fields[$1]:-}"; }
+pod_field() { field "pods.items.$NAME-$1.$2"; }
+pod_count() { echo "${fields[statefulset.spec.replicas]:-0}"; }
+
+# pods CONDITION: prints the ids of the pods that meet it, in ascending order.
+pods() {
+    local id
+    for id in $(seq 0 $(($(pod_count) - 1))); do
+        if "$1" "$id"; then echo "$id"; fi
+    done
+}
+
+exists() { [ -n "$(pod_field "$1" metadata.name)" ]; }
+is_ready() { [ "$(pod_field "$1" status.conditions.Ready.status)" = True ] && [ -z "$(pod_field "$1" metadata.deletionTimestamp)" ]; }
+is_down() { ! is_ready "$1"; }
+
+check_name() {
+    local path
+    for path in "${!fields[@]}"; do
+        [[ $path == pods.*.metadata.generateName && ${fields[$path]} != "$NAME-" ]] || continue
+        refuse "Under the name $NAME, the nodes would start without their volumes: set fullnameOverride=${fields[$path]%-}."
+    done
+}
+
+# A Job outlives a Helm that was interrupted, and would keep working toward the former values.
+stop_other_hooks() {
+    local hook others deadline=$((SECONDS + PATIENCE))
+    for hook in prepare rollback configure; do
+        [ "$hook" = "$HOOK" ] || request delete /apis/batch/v1 "jobs/$NAME-$hook"
+    done
+    while [ $SECONDS -lt $deadline ]; do
+        others=$(request get /api/v1 "pods?labelSelector=$SELECTOR,app.kubernetes.io/component=hook&fieldSelector=metadata.name!=$POD")
+        # A pod on a lost machine never ends, but it stops being ready.
+        grep -q $'status.conditions.Ready.status\tTrue' <<<"$others" || return 0
+        sleep 1
+    done
+    refuse "A pod of an earlier hook is still running: see kubectl -n $NAMESPACE get pods."
+}
