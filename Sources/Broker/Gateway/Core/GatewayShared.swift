@@ -44,8 +44,14 @@ package final class GatewayShared: Sendable {
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
         release: String = "", problems: NodeProblems = NodeProblems(), registry: (any RegistryBackend)? = nil, servesRegistry: Bool = false
     ) {
-        let (environment, limits, mutant) = (localNode.environment, localNode.limits, localNode.mutant)
-        (self.localNode, self.metadata, self.leaders, self.peerClient, self.peers) = (localNode, metadata, leaders, peerClient, peers)
+        let environment = localNode.environment
+        let limits = localNode.limits
+        let mutant = localNode.mutant
+        self.localNode = localNode
+        self.metadata = metadata
+        self.leaders = leaders
+        self.peerClient = peerClient
+        self.peers = peers
         self.liveCluster = LiveCluster(seenBy: localNode.id, leaders: leaders, sync: sync, nodes: nodes, voters: voters)
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
@@ -55,11 +61,12 @@ package final class GatewayShared: Sendable {
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
+        self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.fetchSessions = FetchSessions(
-            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant)
+            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant
+        ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.shareSessions = ShareSessions(limits, staticConfigs: localNode.staticConfigs)
         self.problems = problems
-        self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archive,
             problems: problems, sources: [forwardingPeers, connections, limitRejections])

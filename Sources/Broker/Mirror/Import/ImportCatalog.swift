@@ -36,10 +36,10 @@ final class ImportCatalog {
         if let former { names[former.id] = nil }
         guard let layout else { return nil }
         let known: [ImportPartition] = former?.layout.generation == layout.generation ? former?.partitions ?? [] : []
-        let partitions: [ImportPartition] = layout.directories.enumerated().map { index, directory in
-            index < known.count && known[index].directory == directory ? known[index] : ImportPartition(directory: directory, files: files)
+        let partitions: [ImportPartition] = layout.directories.enumerated().map { index, path in
+            if index < known.count, known[index].directory == path { return known[index] }
+            return ImportPartition(directory: path, ofTopic: "\(directory)/\(name)", files: files)
         }
-        for partition in partitions { partition.columns = layout.columns }
         // FNV-1a, since the id must be the same on all nodes and in all releases.
         let hash = "\(namespace)/\(name)".utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
         let id = KafkaUUID(high: UInt64(bitPattern: layout.generation), low: hash)
@@ -64,7 +64,8 @@ final class ImportCatalog {
     /// The leader epochs stay hidden, because only the partition's leader has a reason to read its index.
     private static func metadata(of topic: Topic?, named name: String) -> MetadataResponse.MetadataResponseTopic {
         var described = MetadataResponse.MetadataResponseTopic()
-        (described.name, described.topicId) = (name, topic?.id ?? .zero)
+        described.name = name
+        described.topicId = topic?.id ?? .zero
         described.errorCode = topic == nil ? .unknownTopicOrPartition : .none
         described.partitions = (0..<(topic?.partitions.count ?? 0)).map { index in .with { $0.partitionIndex = Int32(index) } }
         return described
@@ -73,7 +74,8 @@ final class ImportCatalog {
     /// With this cluster's default retention, old records would be deleted as soon as they are imported.
     func settings(of name: String) -> DescribeConfigsResponse.DescribeConfigsResult {
         var result = DescribeConfigsResponse.DescribeConfigsResult()
-        (result.resourceType, result.resourceName) = (2, name)
+        result.resourceType = 2
+        result.resourceName = name
         guard let layout = topics[name]?.layout else {
             result.errorCode = .unknownTopicOrPartition
             return result
