@@ -1,15 +1,20 @@
 """A release of the chart in a namespace of its own, and clients that run beside it."""
 
+import base64
 import json
 import secrets
+import shlex
+import signal
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-CHART = HERE.parents[1] / "charts/martlet"
+ROOT = HERE.parents[1]
+CHART = ROOT / "charts/martlet"
 TIMEOUT = 400
 
 
@@ -17,11 +22,11 @@ class Failure(Exception):
     """A command failed, or a check does not hold."""
 
 
-def run(*command: str, stdin: str = "") -> str:
+def run(*command: str, stdin: str = "", with_errors: bool = False) -> str:
     done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=3 * TIMEOUT)
     if done.returncode:
         raise Failure(f"{' '.join(command)}:\n{done.stdout}{done.stderr}")
-    return done.stdout
+    return done.stdout + done.stderr if with_errors else done.stdout
 
 
 def until(what: str, condition: Callable[[], object]) -> None:
@@ -46,12 +51,21 @@ class Release:
         self.helm_command = ("helm", "--kube-context", context, "--namespace", self.name)
         repository, _, tag = image.rpartition(":")
         self.values: dict[str, Any] = {"image": {"repository": repository, "tag": tag}}
+        self.client_machine = ""
+        """Where the clients run. Empty for any machine."""
+        self.former_pods: set[str] = set()
+        """The ids of the pods before the last interrupted upgrade."""
 
     def kubectl(self, *arguments: str, stdin: str = "") -> str:
         return run(*self.kubectl_command, *arguments, stdin=stdin)
 
     def helm(self, command: str, *arguments: str, stdin: str = "") -> str:
-        return run(*self.helm_command, command, self.name, *arguments, f"--timeout={TIMEOUT}s", stdin=stdin)
+        return run(*self.helm_command, command, self.name, f"--timeout={TIMEOUT}s", *arguments, stdin=stdin, with_errors=True)
+
+    def shell(self, commands: str) -> str:
+        """Runs commands as an operator would, in the clone, with this release's context and namespace."""
+        functions = [f'{command[0]}() {{ command {shlex.join(command)} "$@"; }}' for command in (self.kubectl_command, self.helm_command)]
+        return run("bash", "-ec", "\n".join([*functions, 'cd "$0"', commands]), str(ROOT))
 
     def get(self, *arguments: str) -> dict[str, Any]:
         return json.loads(self.kubectl("get", *arguments, "-o", "json"))
@@ -69,10 +83,59 @@ class Release:
         """Fails unless the cluster is healthy."""
         return json.loads(self.martlet("cluster", "status", "--output", "json"))["nodes"]
 
-    def apply(self, **changes: object) -> None:
+    def secret(self, name: str) -> dict[str, str]:
+        return {key: base64.b64decode(value).decode() for key, value in self.get("secret", name)["data"].items()}
+
+    def put_secret(self, name: str, keys: dict[str, str]) -> None:
+        self.kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": keys}))
+
+    def machines(self) -> list[str]:
+        return [machine["metadata"]["name"] for machine in self.get("nodes")["items"] if not machine["spec"].get("taints")]
+
+    @staticmethod
+    def confined_to(machines: list[str]) -> dict[str, object]:
+        """A podTemplate."""
+        terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]} for name in machines]
+        return {"spec": {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}}}}
+
+    def is_unschedulable(self, node: int) -> bool:
+        return any(condition.get("reason") == "Unschedulable" for condition in self.get("pod", self.pod(node))["status"].get("conditions", []))
+
+    def is_running_update(self, node: int) -> bool:
+        """Whether the interrupted attempt has started this node."""
+        pod = self.get("pod", self.pod(node))
+        return pod["metadata"]["uid"] not in self.former_pods and pod["status"]["phase"] == "Running"
+
+    def apply(self, **changes: object) -> str:
         values = {**self.values, **changes}
-        self.helm("upgrade", str(CHART), "--install", "--wait", "--values", "-", stdin=json.dumps(values))
+        printed = self.helm("upgrade", str(CHART), "--install", "--wait", "--history-max=0", "--values", "-", stdin=json.dumps(values))
         self.values = values
+        return printed
+
+    def interrupt(self, condition: Callable[[], object], *, kill: bool = False, **changes: object) -> None:
+        """Begins an upgrade, and cancels or kills Helm as soon as the condition holds."""
+        self.former_pods = {pod["metadata"]["uid"] for pod in self.pods()}
+        before = self.revision()
+        with tempfile.NamedTemporaryFile("w") as values:
+            print(json.dumps({**self.values, **changes}), file=values, flush=True)
+            command = [*self.helm_command, "upgrade", self.name, str(CHART), "--wait", "--history-max=0", "--values", values.name]
+            helm = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            try:
+                until("the upgrade has come far enough", lambda: helm.poll() is not None or condition())
+            finally:
+                helm.send_signal(signal.SIGKILL if kill else signal.SIGTERM)
+                printed, _ = helm.communicate(timeout=TIMEOUT)
+        if self.revision() != before or not condition():
+            raise Failure(f"the upgrade was not interrupted halfway: {printed}")
+
+    def revision(self) -> int:
+        """The last one that succeeded."""
+        history = json.loads(run(*self.helm_command, "history", self.name, "--output", "json"))
+        return max(entry["revision"] for entry in history if entry["status"] == "deployed")
+
+    def roll_back(self, revision: int) -> None:
+        self.helm("rollback", str(revision), "--wait", "--history-max=0")
+        self.values = json.loads(run(*self.helm_command, "get", "values", self.name, "--output", "json"))
 
     def await_rollout(self) -> None:
         self.kubectl("rollout", "status", f"statefulset/{self.name}", f"--timeout={TIMEOUT}s")
@@ -88,7 +151,7 @@ class Release:
         container = {"name": "clients", "image": image, "imagePullPolicy": "IfNotPresent", "command": ["sleep", "7200"], "securityContext": security}
         # Without a request, a busy machine starves the clients, and the pauses would be their own.
         container["resources"] = {"requests": {"cpu": "500m"}}
-        spec = {"containers": [container], "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": False}
+        spec = {"containers": [container], "nodeName": self.client_machine, "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": False}
         self.kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "clients"}, "spec": spec}))
         self.kubectl("wait", "pod/clients", "--for=condition=Ready", f"--timeout={TIMEOUT}s")
 

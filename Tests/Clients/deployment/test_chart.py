@@ -1,38 +1,16 @@
 """What the Helm chart renders. scripts/test-kubernetes runs it on a real Kubernetes."""
 
-import json
-import os
-import pathlib
+import base64
 import re
 import subprocess
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 import yaml
 
-from harness.cluster import Cluster
+from harness.chart import CHART, helm_template, render
 from harness.node import ROOT, binary
-from harness.waiting import until
 
 pytestmark = pytest.mark.computes(seconds=3)
-
-HELM = ROOT / ".build/helm/bin/helm"
-CHART = ROOT / "charts/martlet"
-
-
-def helm_template(values: dict[str, object]) -> subprocess.CompletedProcess[str]:
-    if not HELM.exists():
-        pytest.skip("scripts/setup-clients has not installed Helm")
-    command = [HELM, "template", "martlet", CHART, "--namespace", "prod", "--set", "image.repository=martlet", "--values", "-"]
-    return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
-
-
-def render(**values: object) -> dict[str, Any]:
-    """The resources by KIND/NAME."""
-    done = helm_template(values)
-    assert done.returncode == 0, done.stderr
-    return {f"{resource['kind']}/{resource['metadata']['name']}": resource for resource in yaml.safe_load_all(done.stdout) if resource}
 
 
 def test_the_chart_has_the_version_of_the_program() -> None:
@@ -78,6 +56,10 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
         ({"config": {"tls": {"ca": "/a"}}}, "remove tls.ca"),
         ({"config": {"num.partitions": 2, "num": {"partitions": 3}}}, "set twice"),
         ({"external": {"mode": "single", "host": "a", "type": "NodePort", "allowAnonymous": True}}, "a node port"),
+        ({"topics": [{"name": "a"}, {"name": "a"}]}, "declared twice"),
+        ({"topics": [{"name": "a", "replicationFactor": 4}]}, "exceeds replicas"),
+        ({"topics": [{"name": "a", "config": {"cleanup.policy": "compact, delete"}}]}, "cleanup.policy"),
+        ({"external": {"tlsSecret": "outside"}}, "needs an external.mode"),
         ({"tls": {"source": "secret"}}, "tls.existingSecret"),
         ({"external": {"mode": "single", "host": "kafka.example.com"}}, "would have full access"),
         ({"external": {"mode": "perNode", "host": "kafka.example.com"}, "auth": {"enabled": True}}, "its own external.host"),
@@ -88,74 +70,41 @@ def test_invalid_values_are_rejected(values: dict[str, object], complaint: str) 
     assert done.returncode != 0 and complaint in done.stderr
 
 
-@pytest.fixture
-def shell(tmp_path: pathlib.Path) -> Callable[..., subprocess.CompletedProcess[str]]:
-    """Runs a script of the chart with the given variables, and with the tested program as `martlet`."""
-    (tmp_path / "martlet").symlink_to(os.path.abspath(binary()))
+def test_labels_annotations_and_templates_reach_every_pod() -> None:
+    def template(kind: str) -> dict[str, object]:
+        container = {"name": "martlet", "env": [{"name": "KIND", "value": kind}], "securityContext": {"readOnlyRootFilesystem": False}}
+        return {"spec": {"runtimeClassName": kind, "containers": [container, {"name": "agent"}]}}
 
-    def run(script: str, *arguments: str, **variables: str) -> subprocess.CompletedProcess[str]:
-        variables |= {"PATH": f"{tmp_path}:{os.environ['PATH']}", "TMPDIR": str(tmp_path)}
-        return subprocess.run(["bash", CHART / "files" / script, *arguments], env=variables, capture_output=True, text=True, timeout=120)
-
-    return run
-
-
-MOUNTS = [{"name": "extra", "mountPath": "/extra"}]
-
-
-@pytest.mark.parametrize(
-    ("values", "complaint"),
-    [
-        ({"auth": {"enabled": True}, "external": {"mode": "single", "host": "a"}}, ""),
-        ({"tieredStorage": {"url": "s3://records/a", "endpoint": "http://127.0.0.1:1", "credentials": "web-identity"}}, ""),
-        ({"config": {"num.partitons": 6}}, "did you mean"),
-        ({"config": {"num.partitions": "many"}}, "num.partitions=many"),
-        ({"config": {"listener.name.internal.tls.ca": "/extra/ca"}}, "mount the file"),
-        ({"config": {"listener.name.internal.tls.ca": "/extra/ca"}, "extraVolumeMounts": MOUNTS}, ""),
-        ({"config": {"listener.name.internal.tls.ca": "/extra/ca", "num.partitons": 6}, "extraVolumeMounts": MOUNTS}, "did you mean"),
-    ],
-)
-def test_the_hook_rejects_only_invalid_settings(shell: Callable, values: dict[str, object], complaint: str) -> None:
-    variables = render(**values)["Job/martlet-prepare"]["spec"]["template"]["spec"]["containers"][0]["env"]
-    done = shell("check-settings.sh", **{variable["name"]: variable["value"] for variable in variables if "value" in variable})
-    assert done.returncode == bool(complaint) and complaint in done.stderr, done.stderr
+    values = {f"{kind}{part}": {"kind": kind} for kind in ("pod", "job") for part in ("Labels", "Annotations")}
+    common = {"team": "streams", "app.kubernetes.io/name": "other"}
+    resources = render(**values, podTemplate=template("pod"), jobTemplate=template("job"), commonLabels=common, monitoring={"podMonitor": True})
+    assert all(resource["metadata"]["labels"]["team"] == "streams" for resource in resources.values())
+    pods = {name: resource["spec"].get("template", resource) for name, resource in resources.items() if resource["kind"] in ("StatefulSet", "Job", "Pod")}
+    assert len(pods) == 6
+    for name, pod in pods.items():
+        kind = "pod" if name.startswith("StatefulSet") else "job"
+        assert {"team": "streams", "kind": kind, "app.kubernetes.io/name": "martlet"}.items() <= pod["metadata"]["labels"].items(), name
+        assert pod["metadata"]["annotations"]["kind"] == pod["spec"]["runtimeClassName"] == kind
+        main, added = pod["spec"]["containers"]
+        assert main["image"] and main["env"][-1] == {"name": "KIND", "value": kind} and added == {"name": "agent"}
+        assert main["securityContext"] == {"readOnlyRootFilesystem": False, "allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
+    assert "team" not in resources["StatefulSet/martlet"]["spec"]["selector"]["matchLabels"], "a selector cannot change"
 
 
-def test_the_hook_checks_all_removals_together(shell: Callable, new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(5, {"limits.groups.shards": 2}, start=False)
-    # As in the chart, ids begin at 0, and the first three nodes bootstrap the cluster.
-    addresses = [peer.partition("@")[2] for peer in cluster.peers.split(",")]
-    peers = ",".join(f"{number}@{addresses[number]}" for number in range(3))
-    for number, (node, rack) in enumerate(zip(cluster.nodes, "aabcc", strict=True)):
-        node.arguments = ["--node-id", str(number), "--peers", peers, "--peer-listen", addresses[number], "--set", f"broker.rack={rack}"]
-        node.arguments += ["--expected-nodes", "5"]
-    for node in cluster.nodes[:4]:
-        node.launch()
-    assert cluster.nodes[0].says("still waiting for 1 more of the expected-nodes"), "the absent pod may have a cluster's data"
-    cluster.nodes[4].launch()
-    for node in cluster.nodes:
-        node.wait_ready()
-
-    def refusal(replicas: int, before: int) -> str:
-        done = shell("check-removal.sh", str(before), REPLICAS=str(replicas), MARTLET_BOOTSTRAP=cluster.address)
-        return f"status {done.returncode}: {done.stderr}" if done.returncode else ""
-
-    until("the loss of a rack is refused", lambda: "racks would fall from 3 to 2" in refusal(3, 5))
-    subprocess.run([binary(), "topics", "create", "wide", "--replication-factor", "4", "--bootstrap", cluster.address], check=True)
-    until("the loss of a replica is refused", lambda: "replication factor of wide (4)" in refusal(3, 5))
-    until("a node that is gone already is no obstacle", lambda: not refusal(4, 6))
+def test_a_single_node_with_another_name_is_its_own_only_peer() -> None:
+    resources = render(replicas=1, fullnameOverride="kafka", enabled=True)
+    assert all("kafka" in name and "martlet" not in name for name in resources)
+    assert yaml.safe_load(resources["ConfigMap/kafka"]["data"]["martlet.yaml"])["peers"] == ["0@kafka-0.prod.svc:9094"]
 
 
-def test_the_hook_refuses_an_upgrade_only_if_the_verdict_forbids_a_stop(shell: Callable, new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(3, {"limits.groups.shards": 2})
-    first, _, third = cluster.nodes
+def test_scaling_and_declarations_restart_no_pod() -> None:
+    changed = render(replicas=5, topics=[{"name": "orders"}], jobLabels={"team": "streams"}, allowSecurityDowngrade=True)
+    assert changed["StatefulSet/martlet"]["spec"]["template"] == render()["StatefulSet/martlet"]["spec"]["template"]
 
-    def check() -> tuple[int, str]:
-        done = shell("check-health.sh", ATTEMPTS="1", MARTLET_BOOTSTRAP=first.address)
-        return done.returncode, done.stderr
 
-    first.martlet("cluster", "drain", "2")
-    until("a warning is no obstacle", lambda: check() == (0, ""))
-    assert third.stop() == 0
-    status, said = until("the missing node is reported", lambda: "[node_down]" in (result := check())[1] and result)
-    assert status == 1 and "set allowOutage=true" in said, said
+def test_the_hook_judges_the_same_generated_authorities_that_the_nodes_get() -> None:
+    resources = render(tls={"authorities": [2, 1]})
+    variables = {each["name"]: each.get("value") for each in resources["Job/martlet-prepare"]["spec"]["template"]["spec"]["containers"][0]["env"]}
+    second, first = (base64.b64decode(resources[f"Secret/martlet-{name}"]["data"]["tls.crt"]).decode() for name in ("ca-2", "ca"))
+    assert variables["AUTHORITIES"] == resources["ConfigMap/martlet-ca"]["data"]["ca.crt"] == second + first
+    assert variables["ISSUER"] == second

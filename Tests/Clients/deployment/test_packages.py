@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 
 from adapters.confluent import Confluent
 from harness.certificates import Certificates
@@ -190,6 +191,8 @@ def test_the_defaults_in_the_packaged_settings_are_the_real_ones() -> None:
 def test_the_image_serves_as_its_configuration_says(packages: Path, root: Path, tmp_path: Path) -> None:
     run("tar", "-xf", *packages.glob("*-image-*.tar.gz"), "-C", tmp_path)
     (manifest,) = json.loads((tmp_path / "manifest.json").read_text())
+    chart = yaml.safe_load((ROOT / "charts/martlet/Chart.yaml").read_text())
+    assert f"martlet:{chart['appVersion']}" in manifest["RepoTags"], "the chart's default tag"
     image = json.loads((tmp_path / manifest["Config"]).read_text())
     (layer,) = (tmp_path / name for name in manifest["Layers"])
     assert image["rootfs"]["diff_ids"] == [f"sha256:{hashlib.sha256(layer.read_bytes()).hexdigest()}"]

@@ -55,11 +55,11 @@ stop_other_hooks() {
     for hook in prepare rollback configure; do
         [ "$hook" = "$HOOK" ] || request delete /apis/batch/v1 "jobs/$NAME-$hook"
     done
-    while [ $SECONDS -lt $deadline ]; do
+    while true; do
         others=$(request get /api/v1 "pods?labelSelector=$SELECTOR,app.kubernetes.io/component=hook&fieldSelector=metadata.name!=$POD")
         # A pod on a lost machine never ends, but it stops being ready.
         grep -q $'status.conditions.Ready.status\tTrue' <<<"$others" || return 0
+        [ $SECONDS -lt $deadline ] || refuse "A pod of an earlier hook is still running: see kubectl -n $NAMESPACE get pods."
         sleep 1
     done
-    refuse "A pod of an earlier hook is still running: see kubectl -n $NAMESPACE get pods."
 }
