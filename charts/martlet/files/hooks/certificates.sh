@@ -52,6 +52,6 @@ check_certificates() {
         [ -e "running/$(tls_secret "$id")" ] && [ "$(cat "running/$(tls_secret "$id")")" = "$(cat wanted.crt)" ] && continue
         # Only the handshake matters.
         output=$(martlet topics list --bootstrap "$(node_address "$id")" --tls-ca wanted.crt --timeout 5 2>&1 </dev/null) && continue
-        [[ $output != *"its certificate is not trusted here"* ]] || refuse_certificate "$output" "The wanted CAs would reject the certificate of $NAME-$id."
+        [[ $output != *"a CA that is not trusted here"* ]] || refuse_certificate "$output" "The wanted CAs would reject the certificate of $NAME-$id."
     done
 }
