@@ -1,7 +1,7 @@
 """Runs in a pod: an idempotent producer and a consumer group of two, with librdkafka's default timeouts.
 
 The first input line is the client configuration. For each further line, it waits until all records so far are consumed, and prints a report on the time
-since the last one. The argument is the name of the topic and of the group.
+since the last one. The arguments are the name of the topic and of the group, and the records per second.
 """
 
 import collections
@@ -14,7 +14,8 @@ from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Produ
 
 
 class Load:
-    def __init__(self, name: str, config: dict[str, str]) -> None:
+    def __init__(self, name: str, rate: int, config: dict[str, str]) -> None:
+        self.rate = rate
         self.name, self.config = name, {**config, "log_level": 0}
         self.sent: list[float] = []
         self.acknowledged: dict[int, float] = {}
@@ -41,7 +42,7 @@ class Load:
             number = str(len(self.sent))
             self.sent.append(time.monotonic())
             producer.produce(self.name, number, number)
-            time.sleep(0.05)
+            time.sleep(1 / self.rate)
             producer.poll(0)
 
     def consume(self) -> None:
@@ -63,7 +64,7 @@ class Load:
             uncommitted = []
 
     def report(self) -> dict[str, object]:
-        numbers = range(self.reported, len(self.sent) + 40)
+        numbers = range(self.reported, len(self.sent) + 2 * self.rate)
         self.reported, deadline = numbers.stop, time.monotonic() + 90
         while (missing := sum(n not in self.committed or n not in self.acknowledged for n in numbers)) and time.monotonic() < deadline:
             time.sleep(0.2)
@@ -82,6 +83,6 @@ class Load:
 
 
 if __name__ == "__main__":
-    load = Load(sys.argv[1], json.loads(sys.stdin.readline()))
+    load = Load(sys.argv[1], int(sys.argv[2]), json.loads(sys.stdin.readline()))
     for _ in sys.stdin:
         print(json.dumps(load.report()), flush=True)

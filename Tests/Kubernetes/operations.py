@@ -14,7 +14,7 @@ class Operations(Scenario):
     def run(self) -> None:
         for step in (self.install, self.secure, self.register_schema, self.refuse_setting, self.ignore_application):
             self.check(step)
-        with contextlib.closing(Clients(self.release, "app-load", self.config)) as clients:
+        with contextlib.closing(Clients(self.release, "app-load", self.options.rate, self.config)) as clients:
             clients.report()
             for step in (self.restart, self.upgrade, self.drain, self.lose_volume, self.grow, self.refuse_to_shrink, self.shrink, self.roll_back):
                 self.check(step, clients)

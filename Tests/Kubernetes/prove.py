@@ -38,6 +38,7 @@ def parse_options() -> Options:
     parser.add_argument("--context", required=True, help="the kubectl context of a test cluster")
     parser.add_argument("--image", required=True, metavar="REPOSITORY:TAG", help="Martlet's image; `manual` also needs the chart's appVersion as a tag")
     parser.add_argument("--client-image", required=True, help="an image with Python 3.10 or later and `pip install confluent-kafka`")
+    parser.add_argument("--rate", type=int, default=20, help="records per second of the checking load (default: 20)")
     parser.add_argument("--pause-max", type=float, default=2, metavar="SECONDS", help="the longest that planned work may delay a record (default: 2)")
     parser.add_argument("--machine", nargs=3, metavar=("NAME", "STOP", "START"), help="for `lost-machine`: a machine, and commands that power it off and on")
     parser.add_argument("--only", nargs="+", choices=SCENARIOS, help="run only these scenarios")

@@ -38,7 +38,7 @@ def until(what: str, condition: Callable[[], object]) -> None:
                 return
         except Failure as failure:
             last = str(failure)
-        time.sleep(1)
+        time.sleep(2)
     raise Failure(f"timed out until {what}. {last}")
 
 
@@ -159,9 +159,9 @@ class Release:
 class Clients:
     """Runs load.py in the client pod, on a new topic."""
 
-    def __init__(self, release: Release, topic: str, config: dict[str, str]) -> None:
+    def __init__(self, release: Release, topic: str, rate: int, config: dict[str, str]) -> None:
         release.martlet("topics", "create", topic, "--partitions", "6")
-        command = [*release.kubectl_command, "exec", "-i", "clients", "--", "python3", "-c", (HERE / "load.py").read_text(), topic]
+        command = [*release.kubectl_command, "exec", "-i", "clients", "--", "python3", "-c", (HERE / "load.py").read_text(), topic, str(rate)]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         print(json.dumps(config), file=self.process.stdin, flush=True)
 

@@ -33,6 +33,7 @@ class Options:
     context: str
     image: str
     client_image: str
+    rate: int
     pause_max: float
     machine: list[str] | None
     only: list[str] | None
@@ -62,9 +63,11 @@ class Scenario:
         raise NotImplementedError
 
     def start(self, **values: object) -> None:
-        """Installs the chart with shorter waits than the default ones."""
+        """Installs the chart with shorter waits, fewer shards and smaller requests than by default."""
         patience = {"spec": {"containers": [{"name": "martlet", "env": [{"name": "PATIENCE", "value": "25"}]}]}}
-        self.release.apply(**{"config": {"leader-return-delay-ms": 4000}, "jobTemplate": patience, **values})
+        config = {"leader-return-delay-ms": 4000, "limits.groups.shards": 3}
+        resources = {"requests": {"cpu": "300m"}}
+        self.release.apply(**{"config": config, "resources": resources, "jobResources": resources, "jobTemplate": patience, **values})
         self.release.start_client_pod(self.options.client_image)
         self.trust_generated()
 
@@ -99,7 +102,7 @@ class Scenario:
     @contextlib.contextmanager
     def load(self, config: dict[str, str] | None = None) -> Iterator[Clients]:
         self.loads += 1
-        with contextlib.closing(Clients(self.release, f"app-{self.loads}", self.config | (config or {}))) as clients:
+        with contextlib.closing(Clients(self.release, f"app-{self.loads}", self.options.rate, self.config | (config or {}))) as clients:
             clients.report()
             yield clients
 

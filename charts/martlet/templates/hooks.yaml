@@ -1,6 +1,11 @@
 {{- /* If a Job before the change fails, Helm applies nothing. A rollback runs the Jobs that were rendered for its target revision. */}}
-{{- $jobs := dict "pull-image" "pre-install,pre-upgrade,pre-rollback" "prepare" "pre-install,pre-upgrade" "rollback" "pre-rollback" }}
-{{- $_ := set $jobs "configure" "post-install,post-upgrade,post-rollback" }}
+{{- $jobs := dict "prepare" "pre-install,pre-upgrade" "rollback" "pre-rollback" "configure" "post-install,post-upgrade,post-rollback" }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "martlet.name" .) }}
+{{- $pod := dig "spec" "template" dict $running }}
+{{- /* An image that this chart's hooks have run in needs no second trial. */}}
+{{- if not (and (dig "metadata" "annotations" "martlet/template" "" $pod) (eq (first $pod.spec.containers).image (include "martlet.container" . | fromYaml).image)) }}
+  {{- $_ := set $jobs "pull-image" "pre-install,pre-upgrade" }}
+{{- end }}
 {{- range $hook, $events := $jobs }}
 ---
 apiVersion: batch/v1
