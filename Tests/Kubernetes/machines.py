@@ -22,7 +22,7 @@ class DownPod(Scenario):
         release.interrupt(lambda: release.is_unschedulable(1), podTemplate=release.confined_to([machines[0], machines[2]]))
         with refused("would cause an outage"):
             release.apply(allowOutage=False)
-        self.replace_pod_first(lambda: release.roll_back(1))
+        self.replace_pod_first("rollback", lambda: release.roll_back(1))
         require(all("nodeAffinity" not in pod["spec"]["affinity"] for pod in release.pods()), "a pod was not rolled back")
 
 
@@ -51,7 +51,7 @@ class LostMachine(Scenario):
         if node == 2:
             release.apply(spread={"machines": "preferred"})
         else:
-            self.replace_pod_first(lambda: release.apply(spread={"machines": "preferred"}))
+            self.replace_pod_first("prepare", lambda: release.apply(spread={"machines": "preferred"}))
         require({pod["spec"]["nodeName"] for pod in release.pods()} == set(self.others), "the pod has not moved")
 
 

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import secrets
 import shlex
 import signal
@@ -134,7 +135,13 @@ class Release:
         return max(entry["revision"] for entry in history if entry["status"] == "deployed")
 
     def roll_back(self, revision: int) -> None:
-        self.helm("rollback", str(revision), "--wait", "--history-max=0")
+        """After a refusal, it runs the printed command that unblocks the release."""
+        try:
+            self.helm("rollback", str(revision), "--wait", "--history-max=0")
+        except Failure as failure:
+            if remedy := re.search(r"kubectl -n \S+ delete secret -l \S+pending-rollback", str(failure)):
+                self.shell(remedy[0])
+            raise
         self.values = json.loads(run(*self.helm_command, "get", "values", self.name, "--output", "json"))
 
     def await_rollout(self) -> None:

@@ -16,14 +16,11 @@ def require(condition: object, detail: object) -> None:
 
 
 @contextlib.contextmanager
-def refused(reason: str) -> Iterator[list[str]]:
-    """Yields a list that gets the lines of the refusal."""
-    lines: list[str] = []
+def refused(reason: str) -> Iterator[None]:
     try:
-        yield lines
+        yield
     except Failure as failure:
         require(reason in str(failure).partition("\n")[2], failure)
-        lines += str(failure).splitlines()
     else:
         raise Failure(f"expected a refusal with `{reason}`")
 
@@ -134,7 +131,7 @@ class Scenario:
         return json.loads(self.release.martlet("topics", "describe", topic, "--output", "json"))
 
     @contextlib.contextmanager
-    def refusal(self, reason: str) -> Iterator[list[str]]:
+    def refusal(self, reason: str) -> Iterator[None]:
         """Helm prints the hook's reason, and neither a pod, a node nor the ledger changes."""
         release = self.release
 
@@ -144,17 +141,17 @@ class Scenario:
 
         until("the cluster is healthy", release.nodes)
         before = state()
-        with refused(reason) as lines:
-            yield lines
+        with refused(reason):
+            yield
         require(before == state(), "the refused step has changed something")
 
-    def replace_pod_first(self, attempt: Callable[[], object]) -> None:
+    def replace_pod_first(self, hook: str, attempt: Callable[[], object]) -> None:
         """The attempt is refused because a pod is down. Follows the commands in the refusal."""
         before = self.pod_ids()
-        with refused("would cause an outage") as lines:
+        with refused("would cause an outage"):
             attempt()
         require(before == self.pod_ids(), "a pod was replaced")
-        for line in lines:
+        for line in self.release.kubectl("logs", f"job/{self.release.name}-{hook}").splitlines():
             if line.startswith("  kubectl"):
                 self.release.shell(line)
             elif line.startswith("  (repeat"):

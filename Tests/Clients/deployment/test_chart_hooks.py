@@ -117,6 +117,7 @@ def test_a_rollback_restarts_no_pod_while_an_earlier_one_is_down(hooks: Hooks, u
     hooks.set_running(new, [new if pod in updated else old for pod in range(3)], down)
     refusal = hooks.refusal(old, "rollback")
     assert f"martlet-{down[0]} is not ready" in refusal if is_refused else not refusal, refusal
+    assert ("name=martlet,status=pending-rollback" in refusal) == is_refused
 
 
 def test_a_pod_that_never_joined_can_be_removed_and_its_job_is_stopped(hooks: Hooks, new_cluster: Callable[..., Cluster]) -> None:

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Runs before an installation, an upgrade or a rollback. It judges the step from what is running to what is wanted, and then prepares the cluster.
+trap explain_failure EXIT
 check_settings
 observe
 check_name

@@ -88,6 +88,7 @@ spec:
 {{- $authorities := include "martlet.authorities" . | fromJsonArray }}
 HOOK: {{ $hook }}
 NAME: {{ quote $name }}
+RELEASE: {{ quote .Release.Name }}
 NAMESPACE: {{ quote .Release.Namespace }}
 SELECTOR: app.kubernetes.io/name=martlet,app.kubernetes.io/instance={{ .Release.Name }}
 COMMON_LABELS: {{ toJson .Values.commonLabels | toJson }}

@@ -63,3 +63,13 @@ stop_other_hooks() {
         sleep 1
     done
 }
+
+explain_failure() {
+    [ $? != 0 ] || return 0
+    if [ "$HOOK" = rollback ]; then
+        echo "Helm keeps this rollback pending, which blocks upgrades. Before anything else, run:"
+        echo "  kubectl -n $NAMESPACE delete secret -l owner=helm,name=$RELEASE,status=pending-rollback"
+    fi
+    # Helm 4 prints the log as one line, with escapes.
+    echo "To read this again: kubectl -n $NAMESPACE logs job/$NAME-$HOOK"
+} >&2
