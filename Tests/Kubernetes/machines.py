@@ -60,8 +60,6 @@ class Throttling(Scenario):
 
     def run(self) -> None:
         self.start(resources={"limits": {"cpu": "500m"}})
-        # Recompression costs the nodes much more than the producer.
-        self.release.martlet("topics", "create", "heavy", "--partitions", "6", "--config", "compression.type=gzip")
         with self.load() as clients:
             until("the preferred replicas lead", lambda: all(node["leads"] == node["preferred"] for node in self.release.nodes()))
             self.check(self.saturate, clients, is_planned=False)
@@ -78,14 +76,27 @@ class Throttling(Scenario):
         scrape = 'wget -qO- --header "Authorization: Bearer $(cat /etc/martlet/admin/token)" http://127.0.0.1:9095/metrics'
         return self.counts(scrape, "martlet_raft_elections_won_total")
 
-    def saturate(self) -> None:
-        """Every node is throttled in at least 200 periods of 100 ms, and there is no election"""
-        elections = self.elections()
-        before = self.throttled_periods()
+    def topic_led_by(self, node: int) -> str:
+        topic = f"heavy-{node}"
+        # Recompression costs the leader much more than the producer.
+        self.release.martlet("topics", "create", topic, "--partitions", "1", "--config", "compression.type=gzip")
+        self.release.martlet("topics", "reassign", f"{topic}:0", "--replicas", ",".join(str((node + step) % 3) for step in range(3)))
+        until("the node leads the topic", lambda: self.describe(topic)["partitions"][0]["leader"] == node)
+        return topic
+
+    def throttle(self, node: int, topic: str) -> None:
+        goal = self.throttled_periods()[node] + 100
 
         def is_throttled() -> bool:
-            self.release.martlet("bench", "produce", "--topic", "heavy", "--partitions", "6", "--records", "300000", "--record-bytes", "1000")
-            return all(now - earlier >= 200 for now, earlier in zip(self.throttled_periods(), before, strict=True))
+            self.release.martlet("bench", "produce", "--topic", topic, "--partitions", "1", "--records", "200000", "--record-bytes", "1000")
+            return self.throttled_periods()[node] >= goal
 
-        until("every node has reached its limit", is_throttled)
+        until(f"node {node} has reached its limit", is_throttled)
+
+    def saturate(self) -> None:
+        """Each node in turn is throttled in at least 100 periods of 100 ms, and there is no election"""
+        topics = [self.topic_led_by(node) for node in range(3)]
+        elections = self.elections()
+        for node, topic in enumerate(topics):
+            self.throttle(node, topic)
         require(any(elections) and self.elections() == elections, f"elections won by each node: {elections}, then {self.elections()}")

@@ -129,10 +129,12 @@ class Release:
         if self.revision() != before or not condition():
             raise Failure(f"the upgrade was not interrupted halfway: {printed}")
 
+    def history(self) -> list[dict[str, Any]]:
+        return json.loads(run(*self.helm_command, "history", self.name, "--output", "json"))
+
     def revision(self) -> int:
         """The last one that succeeded."""
-        history = json.loads(run(*self.helm_command, "history", self.name, "--output", "json"))
-        return max(entry["revision"] for entry in history if entry["status"] == "deployed")
+        return max(entry["revision"] for entry in self.history() if entry["status"] == "deployed")
 
     def roll_back(self, revision: int) -> None:
         """After a refusal, it runs the printed command that unblocks the release."""

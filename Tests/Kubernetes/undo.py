@@ -142,6 +142,8 @@ class Authentication(Undo):
     def upgrade_back(self) -> None:
         with refused("set allowSecurityDowngrade=true"):
             super().upgrade_back()
+        with refused("set allowSecurityDowngrade=true"):
+            self.release.roll_back(self.release.history()[-1]["revision"])
         self.release.apply(allowSecurityDowngrade=True)
         self.release.values = self.original
 
@@ -176,7 +178,8 @@ class Declarations(Undo):
         return "added" in self.release.martlet("users", "list")
 
     def obstacle(self) -> dict[str, object]:
-        return {"auth": {"enabled": True, "users": [*self.users, {"name": "late", "passwordSecret": {"name": "missing", "key": "password"}}]}}
+        """The hook fails at the last user, whose password is empty."""
+        return {"auth": {"enabled": True, "users": [*self.users, self.declare_user("late", "")]}}
 
     def is_changed(self) -> list[bool]:
         orders = self.describe("orders")

@@ -31,11 +31,12 @@ image:
   pullSecrets: []
 
 # Settings of docs/reference/configuration.md. A change causes a rolling restart.
+# They appear in the pods' annotations, so pass secrets with extraEnv.
 config:
   # Time for Services, load balancers and clients to find a restarted pod.
   leader-return-delay-ms: 10000
 
-# An upgrade creates or alters these topics, and resets a setting that you remove from one. It never deletes a topic or a partition.
+# An upgrade creates or alters these topics, and restores a setting that you remove from one. It never deletes a topic or a partition.
 topics: []
 # - name: orders
 #   partitions: 6          # at least this many

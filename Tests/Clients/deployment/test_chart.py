@@ -50,6 +50,7 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
     ("values", "complaint"),
     [
         ({"replica": 5}, "replica"),
+        (dict.fromkeys(["allowSecurityDowngrade", "commonLabels", "podTemplate", "jobTemplate"]), "--reset-then-reuse-values"),
         ({"replicas": 2}, "replicas"),
         ({"config": {"peers": "1@a:1"}}, "remove peers"),
         ({"config": {"expected-nodes": 3}}, "remove expected-nodes"),

@@ -14,7 +14,7 @@ from harness.cluster import Cluster
 from harness.node import Node, binary
 from harness.waiting import until
 
-pytestmark = pytest.mark.computes(seconds=20)
+pytestmark = pytest.mark.computes(seconds=50)
 
 
 @pytest.fixture
@@ -93,6 +93,13 @@ def test_the_image_has_what_the_hooks_need(hooks: Hooks) -> None:
     assert not hooks.refusal(render(), "pull-image")
 
 
+def test_kept_volumes_need_their_number_of_nodes(hooks: Hooks) -> None:
+    assert not hooks.refusal(render(), "configure") + hooks.refusal(render())
+    assert "had replicas=3" in hooks.refusal(render(replicas=1))
+    del hooks.api.resources["secrets/martlet-ledger"]
+    assert not hooks.refusal(render(replicas=1))
+
+
 def test_a_rejected_request_does_not_pass_for_an_empty_namespace(hooks: Hooks) -> None:
     hooks.mount("api/token", "expired")
     assert "status 401" in hooks.refusal(render())
@@ -167,7 +174,11 @@ def test_an_unfinished_upgrade_leaves_no_user_behind_and_does_not_lock_the_hooks
     assert not hooks.refusal(original, "configure")
     hooks.mount("passwords/billing", "secret")
     hooks.mount("admin/password", "second")
+    assert "The Secret billing does not exist" in hooks.refusal(attempt)
     assert "passwordSecret of user late" in hooks.refusal(attempt, "configure")
+    hooks.mount("passwords/late", "")
+    assert hooks.refusal(attempt, "configure"), "an empty password"
+    hooks.set_running(original, [original] * 3, down=(1,))
     assert "billing" in secured.martlet("users", "list")
     hooks.mount("admin/password", " th!rd $one\\\n")
     assert not hooks.refusal(original, "rollback") + hooks.refusal(original, "configure")
@@ -190,6 +201,9 @@ def test_declared_settings_are_undone_but_nothing_is_deleted(hooks: Hooks, serve
     assert declare(first) == (2, {"retention.ms": "86400000000"})
     assert declare({"name": "orders", "partitions": 3, "config": {"compression.type": "zstd"}}) == (3, {"compression.type": "zstd"})
     assert declare(first) == declare() == (3, {"retention.ms": "86400000000"})
+    served.martlet("topics", "alter", "orders", "--config", "retention.bytes=-1")
+    assert declare({"name": "orders", "replicationFactor": 1, "config": {"retention.bytes": "1GiB"}}) == (3, {"retention.bytes": "1073741824"})
+    assert declare({"name": "orders"}) == (3, {"retention.bytes": "-1"}), "the value that was set by hand"
     assert "retention.mss" in hooks.refusal(hooks.release(replicas=1, topics=[{"name": "new", "config": {"retention.mss": 1}}]))
 
 

@@ -55,12 +55,13 @@ class Hooks:
         return render(**{"tls": {"source": "secret", "existingSecret": "given"}, **values})
 
     def mount(self, path: str, text: str) -> None:
-        (self.directory / path).parent.mkdir(exist_ok=True)
+        (self.directory / path).parent.mkdir(parents=True, exist_ok=True)
         (self.directory / path).write_text(text)
 
     def mount_certificate(self, certificates: Certificates) -> None:
         for name, path in {"ca.crt": certificates.ca, "tls.crt": certificates.certificate("node-1"), "tls.key": certificates.key("node-1")}.items():
-            self.mount(f"tls/{name}", Path(path).read_text())
+            for directory in ("tls", "required/given", "required/next"):
+                self.mount(f"{directory}/{name}", Path(path).read_text())
 
     def set_running(self, applied: dict[str, Any], pods: list[dict[str, Any]], down: tuple[int, ...] = ()) -> None:
         """Takes the release that Helm has applied last, and the release of each pod."""

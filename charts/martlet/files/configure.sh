@@ -3,7 +3,8 @@
 observe
 load_ledger
 record_password
-if ! has_access_work && [ -z "$TOPICS$(recorded topic-settings)$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then exit 0; fi
+record replicas "$REPLICAS"
+if ! has_access_work && [ -z "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then exit 0; fi
 
 # Without --wait, the nodes may still be restarting.
 await_rollout
@@ -17,5 +18,5 @@ configure_access
 each "$(surplus_nodes)" decommission
 record joining ""
 record leaving ""
-configure_topics
+each "$TOPICS" reconcile_topic apply
 each "$(added_nodes)" martlet cluster add-node --timeout 240

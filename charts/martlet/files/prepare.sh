@@ -5,8 +5,10 @@ check_settings
 observe
 check_name
 check_single_node
+check_secrets
 stop_other_hooks
 load_ledger
+check_kept_volumes
 if [ "$ALLOW_OUTAGE" = false ]; then
     await_standstill
     check_pods
@@ -24,7 +26,7 @@ returning=$(returning_nodes)
 if [ "$(pod_count)" -gt "$REPLICAS" ] || [ -n "$returning" ]; then require_connection "add or decommission nodes"; fi
 if is_connected; then
     check_removal "${surplus[@]}"
-    check_topics
+    each "$TOPICS" reconcile_topic check
     check_archive
     if changes_template; then check_feature_level; fi
     # A rollback, a change of the nodes or the replacement of a broken pod may be the remedy for what the verdict reports.
@@ -33,7 +35,7 @@ if is_connected; then
     fi
 fi
 
-# Up to here, nothing has changed.
+# Up to here, the cluster has not changed.
 prepare_access
 each "$returning" admit
 if is_connected; then decommission "${surplus[@]}"; fi

@@ -1,5 +1,9 @@
 {{- define "martlet.name" -}}
-{{ .Values.fullnameOverride | default (contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet")) }}
+{{- /* Every template begins here. */}}
+{{- if not (hasKey .Values "allowSecurityDowngrade") }}
+  {{- fail "--reuse-values leaves out the new values of this chart: use --reset-then-reuse-values" }}
+{{- end }}
+{{- .Values.fullnameOverride | default (contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet")) }}
 {{- end }}
 
 {{- define "martlet.identity" -}}
@@ -107,12 +111,26 @@ securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false
 {{- end }}
 {{- end }}
 
+{{/* SECRET/KEY for what the release needs and does not create, as JSON. A parent chart may create any of them in the same step. */}}
+{{- define "martlet.requiredKeys" -}}
+{{- $keys := list }}
+{{- with .Values.tls.existingSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key") (print . "/ca.crt")) }}{{ end }}
+{{- with .Values.external.tlsSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key")) }}{{ end }}
+{{- with .Values.admin.existingSecret }}
+  {{- $keys = append $keys (print . "/token") }}
+  {{- if $.Values.auth.enabled }}{{ $keys = append $keys (print . "/password") }}{{ end }}
+{{- end }}
+{{- range .Values.auth.users }}{{ $keys = append $keys (print .passwordSecret.name "/" .passwordSecret.key) }}{{ end }}
+{{- .Chart.IsRoot | ternary (uniq $keys) list | toJson }}
+{{- end }}
+
 {{/* The lines that files/hooks/topics.sh reads. */}}
 {{- define "martlet.topics" -}}
 {{- range .Values.topics }}
   {{- $config := dict }}
   {{- include "martlet.flatten" (list $config "" (.config | default dict)) }}
-  {{- printf "%s %d %d" .name (int .partitions) (int .replicationFactor) }}
+  {{- with .replicationFactor }}{{ $_ := set $config "replication-factor" . }}{{ end }}
+  {{- printf "%s %d" .name (int .partitions) }}
   {{- range $key, $value := $config }}{{ printf " %s=%s" $key (kindIs "string" $value | ternary $value (toJson $value)) }}{{ end }}
   {{- println }}
 {{- end }}

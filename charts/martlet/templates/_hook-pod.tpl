@@ -11,6 +11,7 @@
 {{- $runsFirst := has $hook (list "prepare" "rollback") }}
 {{- $usesAPI := or $runsFirst (eq $hook "configure") }}
 {{- $hasPasswords := and (eq $hook "configure") .Values.auth.users }}
+{{- $required := $runsFirst | ternary (include "martlet.requiredKeys" . | fromJsonArray) list }}
 {{- $script := "" }}
 {{- if $usesAPI }}
   {{- range $path, $_ := .Files.Glob "files/hooks/*.sh" }}{{ $script = print $script ((first $).Files.Get $path) }}{{ end }}
@@ -58,6 +59,9 @@ spec:
         - { name: admin, mountPath: /etc/martlet/admin }
         - { name: api, mountPath: /etc/martlet/api }
         {{- end }}
+        {{- if $required }}
+        - { name: required, mountPath: /etc/martlet/required }
+        {{- end }}
         {{- if $hasPasswords }}
         - { name: passwords, mountPath: /etc/martlet/passwords }
         {{- end }}
@@ -67,6 +71,14 @@ spec:
     {{- if $usesAPI }}
     - { name: admin, secret: { secretName: {{ include "martlet.adminSecret" . }}, defaultMode: 0440, optional: {{ $runsFirst }} } }
     {{- include "martlet.apiVolume" . | nindent 4 }}
+    {{- end }}
+    {{- with $required }}
+    - name: required
+      projected:
+        sources:
+          {{- range . }}
+          - secret: { name: {{ dir . | quote }}, optional: true, items: [{ key: {{ base . | quote }}, path: {{ quote . }} }] }
+          {{- end }}
     {{- end }}
     {{- if $hasPasswords }}
     - name: passwords
@@ -98,6 +110,7 @@ SETTINGS: {{ include "martlet.settings" . | toJson }}
 HAS_EXTRA_VOLUMES: {{ or .Values.extraVolumeMounts (dig "spec" "volumes" list .Values.podTemplate) | empty | not }}
 PROTECTIONS: {{ include "martlet.protections" . | toJson }}
 ADMIN_SECRET: {{ include "martlet.adminSecret" . | quote }}
+REQUIRED_KEYS: {{ include "martlet.requiredKeys" . | fromJsonArray | join " " | quote }}
 TLS_SECRET: {{ include "martlet.tlsSecret" . | quote }}
 AUTHORITIES: {{ include "martlet.trustBundle" . | toJson }}
 ISSUER: {{ (first $authorities | default dict).Cert | default "" | toJson }}
@@ -108,6 +121,9 @@ TOPICS: {{ include "martlet.topics" . | toJson }}
 REBALANCE: {{ .Values.rebalance }}
 {{- /* The consent to one upgrade's outage does not cover a later rollback. */}}
 ALLOW_OUTAGE: {{ and .Values.allowOutage (ne $hook "rollback") }}
-ALLOW_DOWNGRADE: {{ .Values.allowSecurityDowngrade }}
+{{- /* A rollback needs no consent, unless its target is an upgrade that was refused for the lack of it. */}}
+{{- $lost := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" "metadata" "annotations" "martlet/protections" "" | splitList "\n" }}
+{{- range include "martlet.protections" . | splitList "\n" }}{{ $lost = without $lost . }}{{ end }}
+ALLOW_DOWNGRADE: {{ or .Values.allowSecurityDowngrade (and (eq $hook "rollback") (empty $lost)) }}
 {{- end }}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- define "martlet.nodePod" -}}
 {{- $pod := include "martlet.plainNodePod" . | fromYaml }}
 {{- include "martlet.override" (list $pod .Values.podTemplate) }}
+{{- $_ := mergeOverwrite $pod.metadata.labels (include "martlet.selector" . | fromYaml) }}
 {{- toYaml $pod }}
 {{- end }}
 

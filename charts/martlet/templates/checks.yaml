@@ -39,3 +39,10 @@
 {{- with dig "metadata" "annotations" "martlet/storage" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
   {{- if ne . (toJson $.Values.storage) }}{{ fail (printf "storage must remain %s: to grow the volumes, edit their claims" .) }}{{ end }}
 {{- end }}
+
+{{- /* cert-manager would replace the mounted Secret, whose next CA no hook can know. */}}
+{{- if eq .Values.tls.source "cert-manager" }}
+  {{- if lookup "v1" "Secret" .Release.Namespace (print $name "-tls") | dig "metadata" "annotations" "meta.helm.sh/release-name" "" }}
+    {{- fail "first move the nodes to the issuer's CA with tls.source=secret: see Certificates in docs/reference/helm-chart.md" }}
+  {{- end }}
+{{- end }}

@@ -5,7 +5,7 @@ lost_protections() { without "$(each "$(pods exists)" protections)" "$PROTECTION
 
 check_downgrade() {
     [ -n "$(lost_protections)" ] || return 0
-    if [ "$HOOK" != rollback ] && [ "$ALLOW_DOWNGRADE" = false ]; then
+    if [ "$ALLOW_DOWNGRADE" != true ]; then
         refuse "These values remove protection from the cluster ($(lost_protections | xargs)). If you intend that, set allowSecurityDowngrade=true."
     fi
     [ "$REPLICAS" = 1 ] || require_connection "allow weaker security settings"
@@ -23,9 +23,9 @@ begin_downgrade() {
     fail "The cluster has not allowed weaker security settings, so no pod was changed. See martlet cluster status."
 }
 
-# The cluster resets the setting after a complete downgrade, but not after one that was abandoned.
+# The cluster resets the setting after a complete downgrade, but not after one that was abandoned. A node that is down may still need it.
 end_downgrade() {
-    [ -n "$(recorded downgrade)" ] && [ -z "$(pods is_outdated)" ] || return 0
+    [ -n "$(recorded downgrade)" ] && [ -z "$(pods is_outdated)$(pods is_down)" ] || return 0
     martlet cluster configure --delete security.downgrade.enable
     record downgrade ""
 }
@@ -45,7 +45,7 @@ prepare_access() {
     elif is_connected && [ "$(pods uses_sasl)" = "$(pods true)" ]; then
         # The wanted settings may begin to enforce ACLs that clients need.
         record_also acls "$ACLS"
-        each "$(without "$ACLS" "$(field configmap.data.acls)")" martlet acls add
+        each "$(without "$ACLS" "$(field configmap.data.acls)" | sed '/ --deny=/d')" martlet acls add
     fi
 }
 

@@ -10,7 +10,7 @@ fail() {
     exit 1
 }
 
-refuse() { fail "$@" "Nothing has changed."; }
+refuse() { fail "$@" "The cluster has not changed."; }
 
 # tolerate PATTERN COMMAND...: the command may fail only with a matching message.
 tolerate() {

@@ -49,6 +49,15 @@ check_name() {
     done
 }
 
+# A new release can wait for its Secrets, but a running one would lose a node meanwhile.
+check_secrets() {
+    local key
+    [ "$(pod_count)" != 0 ] || return 0
+    for key in $REQUIRED_KEYS; do
+        [ -e "$MOUNTS/required/$key" ] || refuse "The Secret ${key%/*} does not exist, or lacks the key ${key#*/}. Create it first."
+    done
+}
+
 # A Job outlives a Helm that was interrupted, and would keep working toward the former values.
 stop_other_hooks() {
     local hook others deadline=$((SECONDS + PATIENCE))

@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # What the hooks may have done to the cluster. Each change is recorded before it is made, so that a later hook can finish or undo it.
-# The Secret is not part of the release, because a rollback would reset it. Each key holds lines:
+# The Secret is not part of the release, because a rollback would reset it. With the release's labels, Argo CD would prune it. Each key holds lines:
 #
-#   passwords                      one of them is that of admin
-#   users, acls, topic-settings    those that came from the values
-#   joining, leaving               nodes that were being added or decommissioned
-#   downgrade                      not empty if a hook has set security.downgrade.enable
-declare -A ledger=([passwords]="" [users]="" [acls]="" [topic-settings]="" [joining]="" [leaving]="" [downgrade]="")
+#   passwords           one of them is that of admin
+#   users, acls         those that came from the values
+#   topic-settings      what topics had before the values changed it
+#   replicas            the number of nodes that the volumes belong to
+#   joining, leaving    nodes that were being added or decommissioned
+#   downgrade           not empty if a hook has set security.downgrade.enable
+declare -A ledger=([passwords]="" [users]="" [acls]="" [topic-settings]="" [replicas]="" [joining]="" [leaving]="" [downgrade]="")
 
 load_ledger() {
     local key

@@ -17,6 +17,14 @@ check_single_node() {
     fi
 }
 
+check_kept_volumes() {
+    local count
+    count=$(recorded replicas)
+    if [[ $(pod_count) == 0 && -n $count && $count != "$REPLICAS" ]]; then
+        refuse "An earlier installation had replicas=$count. Install with that number, or delete its volumes and the Secret $NAME-ledger."
+    fi
+}
+
 # Prints those of the given nodes that are members. Fails if one of them cannot be decommissioned.
 removable_members() {
     local id output

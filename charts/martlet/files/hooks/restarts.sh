@@ -42,8 +42,19 @@ await_standstill() {
     done
 }
 
+# Waits until all nodes that serve clients run the wanted release. A pod that stays down must not keep a password from being changed.
 await_rollout() {
+    local awaited="" deadline=$((SECONDS + PATIENCE))
     until is_status_current && [ -z "$(pods is_unfinished)" ]; do
+        if [ "$(pods is_unfinished)" != "$awaited" ]; then
+            awaited=$(pods is_unfinished)
+            echo "waiting for pods: $(xargs <<<"$awaited")"
+        fi
+        if ! is_status_current || [ -n "$(pods awaits_restart)" ] || [ "$(pods is_ready | wc -l)" -lt 2 ]; then
+            deadline=$((SECONDS + PATIENCE))
+        elif [ $SECONDS -ge $deadline ]; then
+            break
+        fi
         sleep 2
         observe
     done
