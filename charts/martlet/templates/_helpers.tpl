@@ -1,19 +1,27 @@
 {{- define "martlet.name" -}}
-{{ contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet") }}
+{{- /* Every template begins here. */}}
+{{- if not (hasKey .Values "allowSecurityDowngrade") }}
+  {{- fail "--reuse-values leaves out the new values of this chart: use --reset-then-reuse-values" }}
+{{- end }}
+{{- .Values.fullnameOverride | default (contains "martlet" .Release.Name | ternary .Release.Name (print .Release.Name "-martlet")) }}
 {{- end }}
 
-{{- define "martlet.labels" -}}
+{{- define "martlet.identity" -}}
 app.kubernetes.io/name: martlet
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{- define "martlet.labels" -}}
+{{ merge (include "martlet.identity" . | fromYaml) .Values.commonLabels | toYaml }}
+{{- end }}
+
 {{/* Selects the nodes, but not the pods of Jobs. */}}
 {{- define "martlet.selector" -}}
-{{ include "martlet.labels" . }}
+{{ include "martlet.identity" . }}
 app.kubernetes.io/component: node
 {{- end }}
 
-{{/* Takes the root context and the suffix of the name. It ends with the labels, so the caller can add more. */}}
+{{/* Takes the root context and the suffix of the name. */}}
 {{- define "martlet.metadata" -}}
 {{- $root := first . -}}
 name: {{ include "martlet.name" $root }}{{ last . }}
@@ -61,15 +69,26 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 {{- end }}
 
-{{/* Connects `martlet` commands to the running release. */}}
+{{- define "martlet.apiVolume" -}}
+- name: api
+  projected:
+    sources:
+      - serviceAccountToken: { path: token, expirationSeconds: 600 }
+      - configMap: { name: kube-root-ca.crt }
+{{- end }}
+
+{{- define "martlet.bootstrap" -}}
+{{ include "martlet.protocol" . }}://{{ include "martlet.name" . }}.{{ .Release.Namespace }}.svc:9092
+{{- end }}
+
+{{/* Connects the `martlet` commands of a short-lived pod. */}}
 {{- define "martlet.clientEnv" -}}
 - { name: MARTLET_TLS_CA, value: /etc/martlet/tls/ca.crt }
-- name: MARTLET_BOOTSTRAP
-  valueFrom: { configMapKeyRef: { name: {{ include "martlet.name" . }}, key: bootstrap, optional: true } }
-- name: MARTLET_USER
-  valueFrom: { configMapKeyRef: { name: {{ include "martlet.name" . }}, key: user, optional: true } }
-- name: MARTLET_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ include "martlet.adminSecret" . }}, key: password, optional: true } }
+- { name: MARTLET_BOOTSTRAP, value: {{ include "martlet.bootstrap" . | quote }} }
+{{- if .Values.auth.enabled }}
+- { name: MARTLET_USER, value: admin }
+- { name: MARTLET_PASSWORD, valueFrom: { secretKeyRef: { name: {{ include "martlet.adminSecret" . }}, key: password } } }
+{{- end }}
 {{- end }}
 
 {{- define "martlet.users" -}}
@@ -90,6 +109,53 @@ securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false
     {{- end }}
   {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* SECRET/KEY for what the release needs and does not create, as JSON. A parent chart may create any of them in the same step. */}}
+{{- define "martlet.requiredKeys" -}}
+{{- $keys := list }}
+{{- with .Values.tls.existingSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key") (print . "/ca.crt")) }}{{ end }}
+{{- with .Values.external.tlsSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key")) }}{{ end }}
+{{- with .Values.admin.existingSecret }}
+  {{- $keys = append $keys (print . "/token") }}
+  {{- if $.Values.auth.enabled }}{{ $keys = append $keys (print . "/password") }}{{ end }}
+{{- end }}
+{{- range .Values.auth.users }}{{ $keys = append $keys (print .passwordSecret.name "/" .passwordSecret.key) }}{{ end }}
+{{- .Chart.IsRoot | ternary (uniq $keys) list | toJson }}
+{{- end }}
+
+{{/* The lines that files/hooks/topics.sh reads. */}}
+{{- define "martlet.topics" -}}
+{{- range .Values.topics }}
+  {{- $config := dict }}
+  {{- include "martlet.flatten" (list $config "" (.config | default dict)) }}
+  {{- with .replicationFactor }}{{ $_ := set $config "replication-factor" . }}{{ end }}
+  {{- printf "%s %d" .name (int .partitions) }}
+  {{- range $key, $value := $config }}{{ printf " %s=%s" $key (kindIs "string" $value | ternary $value (toJson $value)) }}{{ end }}
+  {{- println }}
+{{- end }}
+{{- end }}
+
+{{/* The generated CAs as JSON, each with its Cert, Key and Suffix. The first is the issuer. All templates must see the same ones. */}}
+{{- define "martlet.authorities" -}}
+{{- if not (hasKey . "authorities") }}
+  {{- $all := list }}
+  {{- range eq .Values.tls.source "generated" | ternary .Values.tls.authorities list }}
+    {{- $suffix := eq (int .) 1 | ternary "-ca" (printf "-ca-%d" (int .)) }}
+    {{- $name := print (include "martlet.name" $) $suffix }}
+    {{- $ca := genCAWithKey $name 7300 (genPrivateKey "ecdsa") }}
+    {{- with lookup "v1" "Secret" $.Release.Namespace $name }}
+      {{- $ca = buildCustomCert (get .data "tls.crt") (get .data "tls.key") }}
+    {{- end }}
+    {{- $all = append $all (dict "Cert" $ca.Cert "Key" $ca.Key "Suffix" $suffix) }}
+  {{- end }}
+  {{- $_ := set . "authorities" $all }}
+{{- end }}
+{{- toJson .authorities }}
+{{- end }}
+
+{{- define "martlet.trustBundle" -}}
+{{ range include "martlet.authorities" . | fromJsonArray }}{{ .Cert }}{{ end }}
 {{- end }}
 
 {{/* The names and IP addresses in the nodes' certificate, as JSON. Nodes know each other as node-ID. */}}
