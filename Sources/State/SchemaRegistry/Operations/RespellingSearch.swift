@@ -52,8 +52,13 @@ struct RespellingSearch {
     private func reducedByConfluent(_ comparableText: String) throws -> ParsedSchema? {
         let emptyNamespace = #","namespace":"""#
         guard content.type == .avro, normalizes, comparableText.contains(emptyNamespace) else { return try parsed.withoutCustomOptions() }
-        // If two types now have the same name, Confluent cannot have stored it.
-        return try? ParsedSchema(type: .avro, text: comparableText.replacing(emptyNamespace, with: ""), strict: false)
+        do {
+            return try ParsedSchema(type: .avro, text: comparableText.replacing(emptyNamespace, with: ""), strict: false)
+        } catch {
+            if error.isOverLimit { throw error }
+            // If two types now have the same name, Confluent cannot have stored it.
+            return nil
+        }
     }
 
     /// Parses none of them.
