@@ -72,7 +72,7 @@ class Operations(Scenario):
         release.martlet("groups", "configure", "mailers", "--dead-letter-topic", "dlq.mail", "--config", "share.auto.offset.reset=earliest")
         release.martlet("topics", "delete", "dlq.mail")
         release.martlet("produce", "mail", stdin="job\n")
-        release.martlet("consume", "mail", "--share-group", "mailers", "--acknowledge", "reject")
+        release.martlet("consume", "mail", "--share-group", "mailers", "--acknowledge", "reject", "--follow", "--max", "1")
         until("the problem is reported", lambda: "dead_letters_stalled" in release.martlet("cluster", "status"))
         printed = release.apply(podAnnotations={"restart": "1"})
         require("the cluster's health allows a rolling restart" in printed, f"the hook did not check: {printed}")
