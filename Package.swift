@@ -92,6 +92,7 @@ let package = Package(
         module("Environment", [bytes]),
         module("DisplayText", ["Environment"]),
         module("RegularExpressions", ["CPCRE2"]),
+        module("PrometheusText", ["Environment", bytes]),
         module("KafkaProtocol", [bytes]),
         module("KafkaMessages", ["KafkaProtocol", bytes]),
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
@@ -158,20 +159,6 @@ let package = Package(
                 deque,
             ]),
         module(
-            "Mirror",
-            [
-                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
-                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
-                "RecordFormats", bytes, deque,
-            ]),
-        module(
-            "MirrorLinks",
-            [
-                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
-                "ClusterMetadata",
-                "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Mirror", bytes, hashTrees,
-            ], flags: settingsSmall),
-        module(
             "AdminHandlers",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
@@ -215,25 +202,69 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Raft", "Journal",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
-                "ShareDelivery", "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat",
-                "SchemaRegistry", "Mirror", "MirrorLinks", "RecordFormats", bytes, deque, algorithms,
+                "Gateway", "AdminHandlers", "PeerProtocol", "PeerCalls", "TieredStorage", "ArchiveFormat", "PrometheusText", bytes, deque,
+                algorithms,
             ]),
+
+        // Features
+        module(
+            "ShareGroups",
+            [
+                "Authorization", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaMessages",
+                "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft", "RecordLog", "Replication", "ShareDelivery", "Storage",
+                "PrometheusText", deque, bytes,
+            ]),
+        module(
+            "RegistryService",
+            [
+                "ArchiveFormat", "ClusterMetadata", "Environment", "Gateway", "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft",
+                "Replication", "SchemaRegistry", "Storage", bytes,
+            ]),
+        module(
+            "ArchiveService",
+            [
+                "ArchiveFormat", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaProtocol", "Node",
+                "PeerCalls", "Raft", "RecordLog", "Replication", "Storage", "TieredStorage", "TransactionCoordinator", deque, bytes,
+            ]),
+        module(
+            "Publishing",
+            [
+                "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaProtocol", "KafkaRecords", "Node",
+                "RecordFormats", "SchemaRegistry", "Storage", bytes,
+            ]),
+        module(
+            "Mirror",
+            [
+                "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
+                "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
+                "Node", "RecordFormats", "PrometheusText", bytes, deque,
+            ]),
+        module(
+            "MirrorLinks",
+            [
+                "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
+                "ClusterMetadata", "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", "Raft",
+                "TransactionCoordinator", "DisplayText", bytes, hashTrees,
+            ], flags: settingsSmall),
+        module("AllFeatures", ["ArchiveService", "Mirror", "MirrorLinks", "Node", "Publishing", "RegistryService", "ShareGroups"]),
+
+        // What runs nodes, and their clients
         module(
             "AdminAPI",
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Quotas", "Gateway", "Node", "NetworkErrors",
-                "ShareDelivery", "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "Mirror", logging, bytes, nioPosix, nioHTTP1,
-                metrics, "CProfiler", "KafkaRecords",
+                "Platform", "PeerCalls", "CConsoleFiles", "SchemaRegistry", "CProfiler", "KafkaRecords", "PrometheusText", logging, bytes,
+                nioPosix, nioHTTP1, metrics,
             ], flags: settingsSmall),
         module("SimulatedDisk", ["Environment"]),
         module(
             "Simulator",
             [
-                "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog", "Replication", "Coordination",
-                "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway", "Node", "KafkaProtocol",
-                "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls", "Mirror", "SimulatedDisk",
-                "ArchiveRestore", bytes,
+                "AllFeatures", "ShareGroups", "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog",
+                "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway",
+                "Node", "KafkaProtocol", "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls",
+                "Mirror", "SimulatedDisk", "ArchiveRestore", bytes,
             ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",
@@ -271,10 +302,10 @@ let package = Package(
         module(
             "NodeServer",
             [
-                "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform", "ClientListeners",
-                "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig", "ClusterTools",
-                "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", bytes, logging, metrics, nioPosix,
-                "Mirror",
+                "AllFeatures", "Environment", "Authentication", "Replication", "PeerProtocol", "ClusterMetadata", "Gateway", "Platform",
+                "ClientListeners", "TransportSecurity", "ObjectStorage", "SeaweedMQ", "Node", "AdminAPI", "KafkaClient", "NodeConfig",
+                "ClusterTools", "WebConsole", "PeerCalls", "HTTPFetch", "NameResolution", "TieredStorage", "DisplayText", "Mirror", bytes,
+                logging, metrics, nioPosix,
             ], flags: settingsUnoptimised),
         module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
         executable("martlet-simulator", ["Environment", "SimulateOptions", "Simulator", argumentParser], flags: settingsUnoptimised),
@@ -300,7 +331,7 @@ let package = Package(
         // Tests
         module(
             "NodeFixtures",
-            ["Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
+            ["AllFeatures", "Environment", "Gateway", "KafkaMessages", "KafkaProtocol", "ClusterMetadata", "Node", "SimulatedDisk", bytes],
             path: "Tests/Broker/NodeFixtures"),
         executable(
             "request-costs", ["NodeFixtures", "Environment", "Gateway", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes],
@@ -351,17 +382,17 @@ let package = Package(
         tests(
             "GatewayTests",
             [
-                "ClusterHealth", "NodeFixtures", "Environment", "Authentication", "Authorization", "Quotas", "Gateway", "GroupCoordinator",
-                "KafkaMessages", "KafkaProtocol", "KafkaRecords", "ClusterMetadata", "Node", "TransactionCoordinator", "Raft",
-                "Coordination", "Journal", "RecordLog", "Replication", "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls",
-                "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
+                "AllFeatures", "ShareGroups", "Publishing", "ClusterHealth", "NodeFixtures", "Environment", "Authentication",
+                "Authorization", "Quotas", "Gateway", "GroupCoordinator", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
+                "ClusterMetadata", "Node", "TransactionCoordinator", "Raft", "Coordination", "Journal", "RecordLog", "Replication",
+                "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls", "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
             "AdminAPITests",
             [
-                "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", logging, bytes, nioPosix, nioHTTP1,
-                metrics,
+                "AllFeatures", "AdminAPI", "ClusterMetadata", "Environment", "Node", "Platform", "Raft", "Replication", "PrometheusText",
+                logging, bytes, nioPosix, nioHTTP1, metrics,
             ]),
         tests("KafkaClientTests", ["KafkaClient", "KafkaMessages", "KafkaProtocol", "KafkaRecords", bytes, nioPosix]),
         tests("BenchTests", ["Bench", "KafkaClient", "KafkaRecords", bytes]),
@@ -376,10 +407,10 @@ let package = Package(
         tests(
             "SimulatorTests",
             [
-                "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
-                "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator", "ArchiveFormat",
-                "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator", "Journal",
-                "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
+                "ShareGroups", "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol",
+                "KafkaRecords", "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator",
+                "ArchiveFormat", "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator",
+                "Journal", "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
             ]),
         tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),
@@ -398,7 +429,7 @@ let package = Package(
 
 // Each module is in the folder of its layer, in Sources and in Tests. The lowest layer is first.
 let layers: KeyValuePairs<String, [String]> = [
-    "Base": ["Environment", "DisplayText", "RegularExpressions"],
+    "Base": ["Environment", "DisplayText", "PrometheusText", "RegularExpressions"],
     "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
     "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
@@ -409,6 +440,7 @@ let layers: KeyValuePairs<String, [String]> = [
     ],
     "Broker": [
         "ClusterHealth", "PeerCalls", "TieredStorage", "Gateway", "Mirror", "MirrorLinks", "AdminHandlers", "Node", "ArchiveRestore",
+        "ShareGroups", "RegistryService", "ArchiveService", "Publishing", "AllFeatures",
     ],
     "Simulation": ["SimulatedDisk", "Simulator"],
     "Host": [
@@ -433,6 +465,7 @@ let documented = [
     "AdminAPI", "ClusterMetadata", "Coordination", "Gateway", "GroupCoordinator", "Journal", "Node", "Platform", "Raft", "RecordLog",
     "Replication", "Storage", "TransactionCoordinator", "ClusterHealth", "ObjectStorage", "NodeConfig", "NodeServer", "martlet",
     "ShareDelivery", "AdminHandlers", "ArchiveRestore", "SchemaRegistry", "Mirror", "MirrorLinks",
+    "ShareGroups", "ArchiveService", "Publishing",
     "PeerCalls", "GroupAssignment", "RecordFormats", "ArchiveFormat", "TieredStorage", "SeaweedMQ",
 ]
 for target in package.targets where documented.contains(target.name) { target.exclude.append("README.md") }

@@ -1,3 +1,4 @@
+import AllFeatures
 import ClusterMetadata
 package import Environment
 package import Gateway
@@ -22,6 +23,7 @@ package final class NodeFixture {
     private let features: ClosedRange<FeatureLevel>
     /// Changes the configuration at each restart.
     package var reconfigure: (inout NodeConfiguration) -> Void = { _ in }
+    package var featuresAfterRestart = allFeatures
 
     /// - Parameter features: the feature levels that the node knows.
     package init(
@@ -32,7 +34,7 @@ package final class NodeFixture {
         self.features = features
         self.partitions = partitions
         environment = NodeFixtureEnvironment(disk: disk, now: .origin, seed: seed)
-        node = try Node(Self.configuration(limits, features), environment: environment)
+        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
         try begin()
         let made = CreateTopicsRequest.with {
             $0.timeoutMs = 1000
@@ -51,7 +53,7 @@ package final class NodeFixture {
     package init(on disk: SimulatedDisk) throws {
         (limits, partitions, features) = (Limits(), 0, FeatureLevel.known)
         environment = NodeFixtureEnvironment(disk: disk, now: .origin)
-        node = try Node(Self.configuration(limits, features), environment: environment)
+        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
         try begin()
     }
 
@@ -77,7 +79,7 @@ package final class NodeFixture {
             disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
         var configuration = Self.configuration(limits, features)
         reconfigure(&configuration)
-        node = try Node(configuration, environment: environment)
+        node = try Node(configuration, features: featuresAfterRestart, environment: environment)
         try begin(opened)
     }
 

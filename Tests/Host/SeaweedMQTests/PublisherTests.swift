@@ -97,6 +97,42 @@ private struct Listener {
     #expect(seaweed.disk.withLock { $0.makings } == 1)
 }
 
+@Test(arguments: [false, true])
+func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    seaweed.disk.withLock { disk in
+        disk.hasTopic = hasTopic
+        disk.checksUntilReady = 3
+    }
+    var patience = PublisherTimeouts.short
+    patience.searching = .zero
+    var impatient = Listener(seaweed.publisher(patience))
+    impatient.send(0..<1)
+    let failure = await impatient.next { _ in true }
+    #expect(String(describing: failure).contains("it has not found a filer"))
+    var listener = Listener(seaweed.publisher())
+    listener.send(0..<1)
+    #expect(await listener.next { _ in true } == .taken(before: 1))
+    #expect(seaweed.disk.withLock { $0.hasCrashed } == false)
+}
+
+@Test func aSecondTopicWithTheSameDestinationIsToldToUseItsOwn() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var patience = PublisherTimeouts.short
+    patience.ending = .milliseconds(5)
+    let publisher = seaweed.publisher(patience)
+    var first = Listener(publisher)
+    let opened = await first.first()
+    var second = Listener(publisher)
+    #expect(await second.reason()?.contains("another topic is published to a/b") == true)
+    var moved = Listener(publisher, topic: "c")
+    #expect(await moved.first() == opened)
+    first.stream.close()
+    moved.stream.close()
+}
+
 @Test func aTopicWithAnotherCountIsLeftAsItIs() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }

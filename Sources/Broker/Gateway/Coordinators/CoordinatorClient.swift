@@ -1,10 +1,10 @@
 import ClusterMetadata
-import Coordination
-import Environment
-import GroupCoordinator
+package import Coordination
+package import Environment
+package import GroupCoordinator
 import KafkaProtocol
 import Replication
-import TransactionCoordinator
+package import TransactionCoordinator
 
 /// The state machine of a kind of coordinator that this node hosts.
 protocol HostedLogic: CoordinatorLogic, SendableMetatype {
@@ -24,9 +24,9 @@ extension Transactions: HostedLogic {
 }
 
 /// An operation of a coordinator: see `ConsumerGroups` and `Transactions`.
-typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
+package typealias CoordinatorOperation<Logic: CoordinatorLogic, Value> =
     @Sendable (Logic, @escaping Reply<Value>, inout Decision<Logic.Image.Record, Logic.Effect>) -> Void
-typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
+package typealias GroupOperation<Value> = CoordinatorOperation<ConsumerGroups, Value>
 
 /// An operation for a coordinator shard, with its options.
 struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
@@ -42,12 +42,12 @@ struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
 
 /// Passes operations to the group and transaction coordinators of this node, on the cores that own them. Confined to its core.
 package final class CoordinatorClient: CorePart {
-    let runtime: CoreRuntime
+    package let runtime: CoreRuntime
     private let localNode: LocalNode
     private let liveCluster: LiveCluster
     private let inboxes: [Inbox<GatewayCore>]
     private let cluster: ClusterState
-    fileprivate let groupShards: OwnedShards<ConsumerGroups>
+    package let groupShards: OwnedShards<ConsumerGroups>
     fileprivate let transactionShards: OwnedShards<Transactions>
 
     init(
@@ -64,7 +64,7 @@ package final class CoordinatorClient: CorePart {
         self.transactionShards = transactionShards
     }
 
-    static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
+    package static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
 
     /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core, unless the connection's
     /// ``MemberRelay`` forwards the request to another coordinator.
@@ -74,7 +74,7 @@ package final class CoordinatorClient: CorePart {
     /// - Parameters:
     ///   - request: the request that waits; nil: the operation runs even if no client waits.
     ///   - again: replaces the operation in retries; nil: the same operation is retried.
-    func onGroup<Value: Sendable>(
+    package func onGroup<Value: Sendable>(
         _ group: String, for request: Request?, bytes: Int = 0, onFullDisk: Bool = true, again: GroupOperation<Value>? = nil,
         _ operation: @escaping GroupOperation<Value>, done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
@@ -84,6 +84,14 @@ package final class CoordinatorClient: CorePart {
         ask(call, for: request, until: nil) { result in
             if !relay.takesOver(request, after: result) { done(result) }
         }
+    }
+
+    /// Lets a shard of the transaction coordinator decide on an operation for which no client waits.
+    package func onTransactionShard<Value: Sendable>(
+        _ shard: RaftGroupID, _ operation: @escaping CoordinatorOperation<Transactions, Value>,
+        done: @escaping (Result<Value, CoordinatorError>) -> Void
+    ) {
+        ask(CoordinatorCall(shard: shard, operation: operation), for: nil, until: nil, done)
     }
 
     /// Lets the coordinator of a transactional id decide on an operation, with the same retries.

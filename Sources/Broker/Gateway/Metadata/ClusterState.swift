@@ -37,6 +37,9 @@ package final class ClusterState {
     /// The version of ``metadata``. It does not copy the image.
     var metadataVersion: UInt64 { metadataCell.version }
 
+    /// The number of registered nodes. It does not copy the image.
+    package var nodeCount: Int { metadataCell.version == image.version ? image.nodes.count : metadata.nodes.count }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 
@@ -67,7 +70,7 @@ package final class ClusterState {
         image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
     }
 
-    func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
+    package func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: localNode.id, staticConfigs: localNode.staticConfigs)
     }
 
@@ -132,7 +135,8 @@ package final class ClusterState {
             }
         }
         let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
-        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        var absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        if BrokerListing.omitsStoppedNodesAtOnce(for: request) { absent.formUnion(presence.gone) }
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)
