@@ -13,7 +13,9 @@ spec:
   # No node becomes ready alone. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector: {{ $selector }}
-  template: {{- toYaml $pod | nindent 4 }}
+  {{- /* Scripts that search the manifest for images expect the quotes of chart 0.4.0. */}}
+  {{- $image := (include "martlet.container" . | fromYaml).image }}
+  template: {{- toYaml $pod | replace (printf " image: %s\n" $image) (printf " image: %q\n" $image) | nindent 4 }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
