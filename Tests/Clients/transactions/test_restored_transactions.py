@@ -293,6 +293,18 @@ def test_a_transaction_that_spans_the_restore_of_a_single_node_cannot_commit(new
         until(f"{kind.__name__} has committed two transactions", lambda name=name: committed(node, name) == [b"kept", b"later"])
 
 
+def append_at(offset: int, topic: str, wire: Wire) -> None:
+    """Writes one record, also if the node holds its one election for a higher leader epoch at that moment."""
+    not_leader = 6
+    response = wire.produce(topic, 0, batch([b"x"]))
+    if response[0] == not_leader:
+        until("the partition has a leader again", lambda: wire.list_offset(topic, 0, -1)[0] == 0)
+        if wire.fetch(topic, 0, offset)[:2] == (0, offset + 1):
+            return  # The former leader had appended it.
+        response = wire.produce(topic, 0, batch([b"x"]))
+    assert response == (0, offset)
+
+
 @pytest.mark.parametrize("declared", [True, False], ids=["declared", "undeclared"])
 def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[..., Node], declared: bool) -> None:
     node = new_node()
@@ -305,7 +317,7 @@ def test_consumers_that_know_a_lost_leader_epoch_continue(new_node: Callable[...
             for group in (java, librdkafka):
                 with Wire(node.host, node.port) as wire:
                     for offset in offsets:
-                        assert wire.produce(group.topic, 0, batch([b"x"])) == (0, offset)
+                        append_at(offset, group.topic, wire)
                 group.wait_for(f"{group.library} has read offset {offsets[-1]}", lambda group=group: (0, offsets[-1]) in group.consumed())
 
         for group in (java, librdkafka):
