@@ -9,6 +9,7 @@ import pytest
 
 from behaviour import DIFFERENCES, FAMILIES, listed
 from harness.node import ROOT
+from measurements.chart import comparison
 
 pytestmark = pytest.mark.computes
 
@@ -21,12 +22,6 @@ def stated_scenarios() -> tuple[int, int]:
     """How many scenarios match Kafka, and how many there are, according to the manual."""
     [(matching, total)] = re.findall(r"In ([\d,]+) of ([\d,]+) scenarios", page("docs/kafka/differences.md"))
     return int(matching.replace(",", "")), int(total.replace(",", ""))
-
-
-def comparison() -> list[list[str]]:
-    """The cells of the table that compares Martlet with Kafka, without its header."""
-    section = page("docs/operate/performance.md").partition("## Compared with Apache Kafka")[2].partition("\n## ")[0]
-    return [[cell.strip() for cell in line.strip("|").split("|")] for line in section.splitlines() if line.startswith("| ")][1:]
 
 
 def test_the_number_of_differences_is_that_of_the_list() -> None:
@@ -63,7 +58,7 @@ def test_the_tested_java_clients_are_those_that_the_tests_install() -> None:
 def test_the_chart_has_the_rates_of_the_table() -> None:
     texts = [element.text or "" for element in ElementTree.parse(ROOT / "docs/operate/comparison.svg").iterfind(".//{*}text")]
     drawn = [text for text in texts if re.fullmatch(r"[\d,–]+", text)]
-    assert drawn and drawn == [cell.split()[0] for row in comparison() for cell in row[1:]][: len(drawn)]
+    assert drawn and drawn == [cell.split()[0] for row in comparison() for cell in row[1:]]
 
 
 def test_the_cpu_example_uses_the_measured_costs() -> None:
