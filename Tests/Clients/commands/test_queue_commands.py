@@ -197,6 +197,33 @@ def test_inspection_and_redrive_need_acls_on_the_group_and_the_topic(new_node: C
     assert as_alice(*redrive).startswith("6 redriven")
 
 
+def test_copies_of_dead_letters_need_acls_on_both_ends(new_node: Callable[..., Node]) -> None:
+    node = new_node(CONFIG)
+    add_users(node)
+    queue = Queue(node)
+    queue.reject_all()
+    letters = f"dlq.{queue.name}"
+    node.martlet("topics", "delete-records", queue.name, "--before-offset", "6", "--execute")
+    for topic in ("own", "foreign"):
+        node.martlet("topics", "create", topic, "--partitions", "1")
+    acls(node, "add", "alice", "--allow", "read", "--group", queue.name, "--topic", queue.name, "--topic", "foreign")
+    acls(node, "add", "alice", "--allow", "write", "--topic", "own", "--topic", letters)
+
+    def copy(target: str, status: int) -> str:
+        login = {"bootstrap": f"127.0.0.1:{node.login_port}", "MARTLET_USER": "alice", "MARTLET_PASSWORD": "secret"}
+        return node.martlet("groups", "redrive", queue.name, "--dead-letter-topic", letters, "--copy-expired-to", target, "--execute", status=status, **login)
+
+    def copies(target: str) -> list[str]:
+        return re.findall(r"(?m)^v\d$", node.martlet("consume", target))
+
+    assert "TOPIC_AUTHORIZATION_FAILED" in copy("own", status=1)
+    acls(node, "add", "alice", "--allow", "read", "--topic", letters)
+    assert "TOPIC_AUTHORIZATION_FAILED" in copy("foreign", status=1)
+    assert copies("own") == copies("foreign") == []
+    copy("own", status=0)
+    assert copies("own") == [f"v{number}" for number in range(6)]
+
+
 def test_share_groups_are_not_offered_below_their_feature_level(new_node: Callable[..., Node]) -> None:
     node = new_node({"feature-level-max": 11})
     node.martlet("topics", "create", "jobs")
