@@ -96,6 +96,10 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let deadLetterSearch = FeatureLevel(15)
     /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
     public static let deadLetterOwners = FeatureLevel(15)
+    /// A share group's state stores the backlog of a blocked key by key, not by offset.
+    public static let storedBacklogs = FeatureLevel(15)
+    /// All nodes pause a share group's member while it has a record's last delivery.
+    public static let isolatedDeliveries = FeatureLevel(15)
     /// A link can have SeaweedMQ as its source.
     public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.

@@ -43,7 +43,8 @@ package struct ShareGroupFeature: NodeFeature {
             producerIDs: core.producerIDs, problems: shared.problems, accessControl: core.accessControl)
         let leaders = ShareLeaders(
             runtime: core.runtime, localNode: shared.localNode, cluster: core.cluster, engine: core.engine,
-            budget: sessions.budget, rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets)
+            budget: sessions.budget, rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets,
+            liveCluster: shared.liveCluster, peerClient: shared.peerClient)
         return ShareRequests(
             leaders: leaders, sessions: sessions, liveCluster: shared.liveCluster, accessControl: core.accessControl, quotas: core.quotas,
             fetchWaits: core.fetchWaits, groupGate: core.groupGate)
@@ -60,6 +61,13 @@ package struct ShareGroupFeature: NodeFeature {
         }
         table.add(DeadLetterSearchCall.self) { call, _, respond in
             cores.owner(of: call.partition).post { $0.gateway.shareLeaders.deadLetterSearch.perform(call, done: respond) }
+        }
+        table.add(PauseMemberCall.self) { call, _, respond in
+            cores.gather { core, deliver in
+                deliver(core.gateway.shareLeaders.perform(call))
+            } done: { (areBusy: [Bool]) in
+                respond(areBusy.contains(true))
+            }
         }
         table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions, on: cores) { respond($0?.map(\.start)) }
         }

@@ -14,7 +14,7 @@ package struct DeletedRecordCounter {
     package mutating func proposed(_ action: DeliveryCommand.Action, _ dispatcher: Dispatcher, _ state: DeliveryState) {
         guard case .trim(let logStart) = action else { return }
         floor = logStart
-        uncommitted = 0
+        uncommitted = state.backlogs.recordCount(below: logStart)
         var next = state.startOffset
         while next < logStart {
             let stored = state.span(at: next)

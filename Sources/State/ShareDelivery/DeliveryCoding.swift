@@ -14,15 +14,17 @@ extension DeliveryCommand {
         case .reset(let offset): writer.write(kind: 1) { $0.write(offset) }
         case .delete: writer.write(kind: 2) { _ in }
         case .start(let offset): writer.write(kind: 3) { $0.write(offset) }
-        case .change(let changes):
-            writer.write(kind: 4) { writer in
-                writer.write(Int64(changes.count))
-                for change in changes { writer.write(change.offsets, change.status) }
-            }
+        case .change(let changes): writer.write(kind: 4) { $0.write(changes) }
         case .trim(let offset): writer.write(kind: 5) { $0.write(offset) }
         case .forgetFailures(let offset): writer.write(kind: 6) { $0.write(offset) }
         case .beginDeadLetters(let write): writer.write(kind: 7) { $0.write(write) }
         case .archive(let offsets): writer.write(kind: 8) { $0.write(offsets) }
+        case .moveBacklogs(let moves): writer.write(kind: 9) { $0.write(moves) }
+        case .restore(let changes, let backlogs):
+            writer.write(kind: 10) { writer in
+                writer.write(changes)
+                writer.write(backlogs)
+            }
         }
         return ByteBuffer(bytes: writer.bytes)
     }
@@ -42,6 +44,8 @@ extension DeliveryCommand {
         case 6: action = .forgetFailures(below: reader.offset())
         case 7: action = .beginDeadLetters(reader.deadLetterWrite())
         case 8: action = .archive(reader.offsets())
+        case 9: action = .moveBacklogs((0..<reader.count()).map { _ in reader.move() })
+        case 10: action = .restore((0..<reader.count()).map { _ in reader.change() }, reader.backlogs())
         default: return nil
         }
         guard reader.isValid, reader.bytes.readableBytes == 0 else { return nil }
@@ -49,6 +53,10 @@ extension DeliveryCommand {
 }
 
 extension DeliveryTable {
+    /// The bits that say which optional parts follow a state's ranges.
+    private static let deadLetterWriteFlag: Int64 = 1
+    private static let backlogsFlag: Int64 = 2
+
     /// The same table always gives the same bytes.
     package func encode(into buffer: inout ByteBuffer) {
         var writer = DeliveryWriter()
@@ -59,8 +67,10 @@ extension DeliveryTable {
             for run in state.unfinished.runs { writer.write(run.range, run.value) }
             writer.write(Int64(state.failed.runCount))
             for run in state.failed.runs { writer.write(run.range) }
-            writer.write(state.deadLetterWrite == nil ? 0 : 1)
+            let flags: Int64 = state.deadLetterWrite == nil ? 0 : Self.deadLetterWriteFlag
+            writer.write(state.hasStoredBacklogs ? flags | Self.backlogsFlag : flags)
             if let write = state.deadLetterWrite { writer.write(write) }
+            if state.hasStoredBacklogs { writer.write(state.backlogs) }
         }
         buffer.writeBytes(writer.bytes)
     }
@@ -79,7 +89,9 @@ extension DeliveryTable {
                 if change.status.isArchiving { state.archiving.insert(change.offsets) }
             }
             for _ in 0..<reader.count() { state.failed.insert(reader.range()) }
-            if reader.number() != 0 { state.deadLetterWrite = reader.deadLetterWrite() }
+            let flags = reader.number(in: 0...Self.deadLetterWriteFlag | Self.backlogsFlag)
+            if flags & Self.deadLetterWriteFlag != 0 { state.deadLetterWrite = reader.deadLetterWrite() }
+            if flags & Self.backlogsFlag != 0 { state.backlogs = reader.backlogs() }
             states[group] = state
         }
         guard reader.isValid else { return nil }
@@ -128,6 +140,32 @@ private struct DeliveryWriter {
     mutating func write(_ offsets: [Int64]) {
         write(Int64(offsets.count))
         for offset in offsets { write(offset..<offset + 1) }
+    }
+
+    mutating func write(_ changes: [RecordChange]) {
+        write(Int64(changes.count))
+        for change in changes { write(change.offsets, change.status) }
+    }
+
+    mutating func write(_ moves: [BacklogMove]) {
+        write(Int64(moves.count))
+        for move in moves {
+            write(Int64(bitPattern: move.key))
+            write(move.isStoring ? 1 : 0)
+            write(move.span)
+            write(Int64(move.offsets.count))
+            for offsets in move.offsets { write(offsets) }
+        }
+    }
+
+    mutating func write(_ backlogs: StoredBacklogs) {
+        write(Int64(backlogs.byKey.count))
+        for (key, backlog) in backlogs.byKey.sorted(by: { $0.key < $1.key }) {
+            write(Int64(bitPattern: key))
+            write(backlog.recordCount)
+            write(Int64(backlog.spans.runCount))
+            for run in backlog.spans.runs { write(run.range) }
+        }
     }
 
     mutating func write(_ letters: DeadLetterWrite) {
@@ -189,6 +227,29 @@ private struct DeliveryReader {
     }
 
     mutating func offsets() -> [Int64] { (0..<count()).map { _ in range().lowerBound } }
+
+    mutating func move() -> BacklogMove {
+        var move = BacklogMove(key: UInt64(bitPattern: number()), isStoring: number(in: 0...1) == 1, span: range())
+        for _ in 0..<count() where isValid {
+            let offsets = range()
+            let earliest = move.offsets.last?.upperBound ?? move.span.lowerBound
+            if offsets.lowerBound < earliest || offsets.upperBound > move.span.upperBound { isValid = false }
+            move.offsets.append(offsets)
+        }
+        return move
+    }
+
+    mutating func backlogs() -> StoredBacklogs {
+        var backlogs = StoredBacklogs()
+        for _ in 0..<count() where isValid {
+            let key = UInt64(bitPattern: number())
+            var backlog = StoredBacklogs.Backlog(recordCount: offset())
+            for _ in 0..<count() { backlog.spans.insert(range()) }
+            backlogs.set(backlog, for: key)
+            if backlogs.recordCount > Self.offsetMax { isValid = false }
+        }
+        return backlogs
+    }
 
     mutating func deadLetterWrite() -> DeadLetterWrite {
         DeadLetterWrite(

@@ -60,15 +60,18 @@ package struct DeliveryState: Hashable, Sendable {
     /// The part of `unfinished` that waits for dead letters.
     var archiving = OffsetSet()
     var failed = OffsetSet()
+    /// Further unfinished records below `end`. Since `FeatureLevel.storedBacklogs`.
+    var backlogs = StoredBacklogs()
     package internal(set) var deadLetterWrite: DeadLetterWrite?
 
     package var hasStarted: Bool { end >= 0 }
-    package var startOffset: Int64 { unfinished.first?.range.lowerBound ?? end }
+    package var startOffset: Int64 { min(unfinished.first?.range.lowerBound ?? end, backlogs.firstStart() ?? end) }
+    package var hasStoredBacklogs: Bool { !backlogs.isEmpty }
     package var rangeCount: Int { unfinished.runCount }
     package var archivingCount: Int64 { archiving.offsetCount }
-    package var byteCount: Int { unfinished.byteCount + archiving.byteCount + failed.byteCount }
+    package var byteCount: Int { unfinished.byteCount + archiving.byteCount + failed.byteCount + backlogs.byteCount }
 
-    /// nil if the record is finished.
+    /// nil if the record is finished, or in a stored backlog.
     package func status(at offset: Int64) -> RecordStatus? { span(at: offset).value }
 
     func span(at offset: Int64) -> (value: RecordStatus?, end: Int64) {
@@ -91,7 +94,8 @@ package struct DeliveryState: Hashable, Sendable {
     /// The number of unfinished offsets among those that the log has (KIP-1226).
     package func lag(in log: Range<Int64>) -> Int64 {
         let deleted = unfinished.runs(in: 0..<log.lowerBound).reduce(0) { $0 + $1.range.length }
-        return unfinished.offsetCount - deleted + max(0, log.upperBound - max(end, log.lowerBound))
+        let stored = backlogs.recordCount - backlogs.recordCount(below: log.lowerBound)
+        return unfinished.offsetCount - deleted + stored + max(0, log.upperBound - max(end, log.lowerBound))
     }
 
     /// What the leader should log so that the state describes no deleted records, and remembers no more failures than it may.
@@ -110,7 +114,15 @@ package struct DeliveryState: Hashable, Sendable {
         case .create, .reset, .delete: break
         case .start(let offset): if !hasStarted { end = offset }
         case .change(let changes): if hasStarted { for change in changes { apply(change) } }
+        case .moveBacklogs(let moves): if hasStarted { for move in moves { apply(move) } }
+        case .restore(let changes, let saved):
+            guard hasStarted else { return }
+            for change in changes { apply(change) }
+            backlogs = saved
+            backlogs.remove(0..<floor)
+            backlogs.remove(end..<Int64.max)
         case .trim(let offset):
+            backlogs.remove(0..<offset)
             for run in unfinished.runs(in: 0..<offset) where !run.value.isArchiving { unfinished.remove(run.range) }
             failed.remove(0..<offset)
             (floor, end) = (max(floor, offset), max(end, offset))
@@ -132,6 +144,12 @@ package struct DeliveryState: Hashable, Sendable {
         for offsets in kept {
             for run in old.unfinished.runs(in: offsets) { apply(RecordChange(offsets: run.range, status: run.value)) }
         }
+    }
+
+    private mutating func apply(_ move: BacklogMove) {
+        let status = RecordStatus(phase: move.isStoring ? .finished : .available)
+        for offsets in move.offsets { apply(RecordChange(offsets: offsets, status: status)) }
+        backlogs.apply(move, floor: floor)
     }
 
     private mutating func apply(_ change: RecordChange) {
@@ -165,6 +183,10 @@ package struct DeliveryCommand: Equatable, Sendable {
         case beginDeadLetters(DeadLetterWrite)
         /// The dead letters of these records are written, or are no longer wanted.
         case archive([Int64])
+        /// Since `FeatureLevel.storedBacklogs`.
+        case moveBacklogs([BacklogMove])
+        /// Returns a state that has stored backlogs from a recovery point. Since `FeatureLevel.storedBacklogs`.
+        case restore([RecordChange], StoredBacklogs)
     }
 
     package var group: Name
@@ -184,6 +206,7 @@ package struct DeliveryTable: Hashable, Sendable {
     package var isEmpty: Bool { states.isEmpty }
     package var count: Int { states.count }
     package var byteCount: Int { states.values.reduce(0) { $0 + $1.byteCount } }
+    package var hasStoredBacklogs: Bool { states.values.contains { $0.hasStoredBacklogs } }
     package var groups: [Name] { states.keys.sorted() }
     package subscript(group: Name) -> DeliveryState? { states[group] }
 

@@ -60,6 +60,7 @@ extension Dispatcher {
             guard offset >= state.floor, exists(offset) else { return .expired }
             guard state.hasStarted else { return .notFailed }
             guard state.status(at: offset) == nil, !settling.contains(offset), !chosen.contains(offset) else { return .alreadyUnfinished }
+            guard !planner.moving.contains(offset) else { return .alreadyUnfinished }
             guard isForced || state.failed.contains(offset) else { return .notFailed }
             guard chosen.runCount < room else { return .stateFull }
             chosen.insert(offset..<offset + 1)

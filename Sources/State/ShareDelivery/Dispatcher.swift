@@ -1,5 +1,5 @@
 package import Environment
-import KafkaProtocol
+package import KafkaProtocol
 import NIOCore
 
 /// Hands the records of one partition to the members of one share group, while this node leads the partition.
@@ -22,7 +22,7 @@ package struct Dispatcher {
     }
 
     package private(set) var rules: DeliveryRules
-    package private(set) var tally = DeliveryTally()
+    package internal(set) var tally = DeliveryTally()
     /// Changes that no client waits for. The host removes those that it has proposed.
     package var unproposed: [RecordChange] = []
 
@@ -30,16 +30,21 @@ package struct Dispatcher {
     private(set) var ready = OffsetSet()
     private(set) var locks = RangeMap<Lock>()
     /// The number of locked records of each session that has any.
-    private var lockCounts: [UInt64: Int64] = [:]
-    private var paces = WorkerPaces()
+    private(set) var lockCounts: [UInt64: Int64] = [:]
+    var paces = WorkerPaces()
     /// Have a change that is not committed yet.
-    private(set) var settling = OffsetSet()
+    var settling = OffsetSet()
     private(set) var retries = RetryQueue()
     /// Empty without order per key.
     private(set) var keys: KeyOrder
+    private(set) var planner = BacklogPlanner()
+    /// Where the stored backlogs begin that remain after order per key was turned off.
+    private(set) var firstLeftoverBacklog: Int64?
+    /// Would be ready, but wait for a member that is being isolated for their last delivery.
+    private(set) var reserved = OffsetSet()
     /// No lock needs to be expired before this.
     private var nextExpiry: Instant?
-    private var random: SeededRandom
+    var random: SeededRandom
 
     /// Expiry visits all locks, so it runs no more often than this.
     private static let expiryInterval: Duration = .milliseconds(20)
@@ -54,6 +59,7 @@ package struct Dispatcher {
 
     /// When ``advance(logStart:at:)`` next has work.
     package var nextDeadline: Instant? { Instant.earliest(locks.isEmpty ? nil : nextExpiry, retries.nextDue) }
+    package var isMovingBacklogs: Bool { planner.uncommittedCount > 0 }
     package var keyedCount: Int { keys.count }
     package var firstUnkeyed: Int64? { keys.firstUnkeyed }
     package var busiestKeyOffset: Int64? { keys.busiestKeyOffset }
@@ -62,7 +68,7 @@ package struct Dispatcher {
     package var deliverableEnd: Int64 { firstUnkeyed.map { locks.first(from: $0) == nil ? $0 : 0 } ?? .max }
 
     package var byteCount: Int {
-        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + keys.byteCount + paces.byteCount
+        ready.byteCount + locks.byteCount + settling.byteCount + retries.byteCount + keys.byteCount + paces.byteCount + planner.byteCount
     }
 
     /// How many more records a member may lock.
@@ -74,7 +80,9 @@ package struct Dispatcher {
     package func firstReady(from offset: Int64 = 0) -> Int64? { ready.first(from: offset)?.range.lowerBound }
 
     /// The first record that is ready, or may be once its key is read.
-    package var nextToDeliver: Int64? { [firstReady(), firstUnkeyed, keys.firstRefill(from: 0)].compactMap { $0 }.min() }
+    package var nextToDeliver: Int64? {
+        [firstReady(), firstUnkeyed, keys.firstRefill(from: 0), firstLeftoverBacklog].compactMap { $0 }.min()
+    }
 
     package mutating func configure(_ new: DeliveryRules, _ state: DeliveryState, at time: DeliveryTime) {
         let old = rules
@@ -92,7 +100,10 @@ package struct Dispatcher {
     private mutating func rebuild(_ state: DeliveryState, at time: DeliveryTime) {
         (ready, retries, keys) = (OffsetSet(), RetryQueue(), KeyOrder(recordsMax: keys.recordsMax))
         guard state.hasStarted else { return }
-        let isNew = locks.isEmpty && settling.isEmpty
+        planner.restart()
+        if rules.ordersByKey { keys.add(state.backlogs) }
+        firstLeftoverBacklog = rules.ordersByKey ? nil : state.backlogs.firstStart()
+        let isNew = locks.isEmpty && settling.isEmpty && reserved.isEmpty && !isMovingBacklogs
         for run in state.unfinished.runs {
             if rules.ordersByKey {
                 keys.addUnkeyed(run.range)
@@ -105,13 +116,16 @@ package struct Dispatcher {
         if rules.ordersByKey { keys.addUnkeyed(state.end..<Int64.max) } else { offer(state.end..<Int64.max, state, at: time) }
     }
 
-    /// Schedules those of the records that are neither finished, acquired nor settling. Their keys must not be blocked.
+    /// Schedules those of the records that are unfinished and not in use. Their keys must not be blocked.
     private mutating func offer(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         var next = offsets.lowerBound
         while next < offsets.upperBound {
             let (stored, lock, change) = (state.span(at: next), locks.span(at: next), settling.span(at: next))
-            let end = min(stored.end, lock.end, change.end, offsets.upperBound)
-            if let status = stored.value, lock.value == nil, change.value == nil { schedule(next..<end, status, at: time) }
+            let move = planner.moving.span(at: next)
+            let reservation = reserved.span(at: next)
+            let end = min(min(stored.end, lock.end, change.end), min(move.end, reservation.end, offsets.upperBound))
+            let isFree = lock.value == nil && change.value == nil && move.value == nil && reservation.value == nil
+            if let status = stored.value, isFree { schedule(next..<end, status, at: time) }
             next = end
         }
     }
@@ -132,7 +146,7 @@ package struct Dispatcher {
     }
 
     /// Handles records that have left their lock, or whose change is committed.
-    private mutating func reconsider(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
+    mutating func reconsider(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         guard rules.ordersByKey else { return offer(offsets, state, at: time) }
         // A gap that compaction has left can span billions of offsets, of which few have keys.
         if offsets.length > max(keys.count, 4096), case (nil, let end) = state.span(at: offsets.lowerBound), end >= offsets.upperBound {
@@ -153,12 +167,56 @@ package struct Dispatcher {
     /// Call it with the keys of the window that ``KeyRead`` has asked for.
     /// - Parameter records: all records in `offsets` that have keys, in order.
     package mutating func learnKeys(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
+        guard !isMovingBacklogs else { return }
+        let backlogs = state.backlogs
+        let isStored = { (record: KeyedOffset) in
+            offsets.contains(record.offset) && backlogs.contains(record) && state.status(at: record.offset) == nil
+        }
+        guard rules.ordersByKey else { return planner.takeOut(records.filter(isStored), in: offsets, backlogs) { _ in .max } }
+
+        let isRefill = !backlogs.isEmpty && keys.firstRefill(from: offsets.lowerBound) ?? .max < offsets.upperBound
+        let stored = isRefill ? records.filter { offsets.contains(keys.backlog(of: $0.key)?.lowerBound ?? -1) && isStored($0) } : []
+        for record in stored { keys.park(record.offset) }
+        queueByKey(records, in: offsets, state, at: time)
+        for record in stored { keys.forget(record.offset..<record.offset + 1) }
+        if isRefill { planner.takeOut(stored, in: offsets, backlogs) { [keys] in keys.backlog(of: $0)?.lowerBound ?? .max } }
+
+        let isFragmented = keys.parked.runCount >= rules.parkedRangesMax
+        guard isFragmented || !backlogs.isEmpty else { return }
+        let starts = { [keys] (key: UInt64) in keys.backlog(of: key)?.lowerBound ?? .max }
+        planner.store(records.filter { offsets.contains($0.offset) }, in: offsets, backlogs, backlogStart: starts) {
+            [keys, locks, settling, reserved] record in
+            let offset = record.offset
+            guard isFragmented || backlogs.byKey[record.key] != nil, keys.parked.contains(offset) else { return false }
+            return state.status(at: offset) == RecordStatus() && locks[offset] == nil && !settling.contains(offset)
+                && !reserved.contains(offset)
+        }
+    }
+
+    private mutating func queueByKey(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         let (locks, mayBeLocked) = (locks, locks.first(from: offsets.lowerBound) != nil)
         let changes = keys.learn(records, in: offsets) { mayBeLocked && locks[$0] != nil }
         for freed in changes.freed { offer(freed, state, at: time) }
         for run in changes.blocked.runs { ready.remove(run.range) }
         let mayWait = changes.blocked.runs.contains { state.unfinished.runs(in: $0.range).contains { $0.value.due != 0 } }
         if mayWait { reschedule(without: changes.blocked, state, at: time) }
+    }
+
+    /// The next entry that the host should propose for the stored backlogs. It then calls ``proposedMoves()``.
+    package var unproposedMoves: [BacklogMove]? { planner.unproposed.first }
+    package mutating func proposedMoves() { planner.unproposed.removeFirst() }
+
+    private mutating func committed(_ moves: [BacklogMove], _ state: DeliveryState, at time: DeliveryTime) {
+        invariant(isMovingBacklogs, "a committed move must have been planned")
+        planner.uncommittedCount -= 1
+        for move in moves {
+            for offsets in move.offsets {
+                planner.moving.remove(offsets)
+                if move.isStoring { keys.forget(offsets) } else if !planner.needsRebuild { reconsider(offsets, state, at: time) }
+            }
+        }
+        if planner.needsRebuild { rebuild(state, at: time) }
+        if !isMovingBacklogs, state.backlogs.isEmpty { planner.restart() }
     }
 
     /// Expires locks, makes due retries ready, and forgets deleted records. Call it before acquiring.
@@ -177,8 +235,10 @@ package struct Dispatcher {
 
     /// Call it for each of this dispatcher's commands, right after its replay.
     package mutating func committed(_ action: DeliveryCommand.Action, _ state: DeliveryState, at time: DeliveryTime) {
+        firstLeftoverBacklog = rules.ordersByKey ? nil : state.backlogs.firstStart()
         switch action {
-        case .start: rebuild(state, at: time)
+        case .start, .restore: rebuild(state, at: time)
+        case .moveBacklogs(let moves): committed(moves, state, at: time)
         case .change(let changes):
             for change in changes {
                 settling.remove(change.offsets)
@@ -187,6 +247,8 @@ package struct Dispatcher {
                 if rules.ordersByKey, change.status == RecordStatus() { keys.addUnkeyed(change.offsets) }
                 reconsider(change.offsets, state, at: time)
             }
+            // A forced redrive has listed a record that is just leaving its stored backlog.
+            if isMovingBacklogs, changes.contains(where: { !planner.moving.runs(in: $0.offsets).isEmpty }) { rebuild(state, at: time) }
         case .archive(let offsets):
             tally.failed += Int64(offsets.count)
             for offset in offsets { reconsider(offset..<offset + 1, state, at: time) }
@@ -236,6 +298,14 @@ package struct Dispatcher {
         return taken
     }
 
+    package mutating func endReservation(of offset: Int64, _ state: DeliveryState, at time: DeliveryTime) {
+        invariant(reserved.contains(offset), "a reservation must end once")
+        reserved.remove(offset..<offset + 1)
+        reconsider(offset..<offset + 1, state, at: time)
+    }
+
+    package func hasLocks(of member: Name) -> Bool { locks.runs.contains { $0.value.holder.member == member } }
+
     /// How many more records a fetch may acquire, even to complete a batch.
     private func room(for holder: LockHolder, _ allowance: FetchAllowance) -> Int64 {
         min(freeLocks(for: holder), Int64(pacedRoom(for: holder, allowance)))
@@ -254,14 +324,24 @@ package struct Dispatcher {
         _ state: DeliveryState, at time: DeliveryTime
     ) -> Bool {
         var next = batch.lowerBound
+        // A portion goes on past finished records, or each of its ranges would cost a round trip.
+        var begun: (left: Int64, deliveryCount: Int16)?
         while let run = ready.first(from: next)?.range, run.lowerBound < batch.upperBound {
             let stored = state.span(at: run.lowerBound)
             guard let status = stored.value else { violated("a ready record must be unfinished") }
-            var count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, room(for: holder, allowance))
+            var left = room(for: holder, allowance)
             let isLast = Int(status.deliveryCount) + 1 >= rules.deliveryCountLimit
             let portion = isLast ? 1 : portion(of: min(batchSize, Int64(allowance.records)), status)
-            if let portion { count = allowance.hasAcquired ? 0 : min(count, portion) }
+            if let portion { left = allowance.hasAcquired ? 0 : min(left, portion) }
+            if let begun { left = begun.deliveryCount == status.deliveryCount ? begun.left : 0 }
+            let count = min(min(run.upperBound, stored.end, batch.upperBound) - run.lowerBound, left)
             guard count > 0 else { break }
+            if isLast, allowance.reservesLastDelivery {
+                ready.remove(run.prefix(1))
+                reserved.insert(run.prefix(1))
+                taken.reserved = run.lowerBound
+                break
+            }
 
             let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
             if lockCounts[holder.session] == nil { paces.begin(holder.session, at: time.instant) }
@@ -277,7 +357,7 @@ package struct Dispatcher {
             tally.delivered += count
             allowance.take(Int(count), isExclusive: portion != nil)
             next = offsets.upperBound
-            if portion != nil { break }
+            if portion != nil { begun = (left - count, status.deliveryCount) }
         }
         return next > batch.lowerBound
     }
@@ -290,7 +370,7 @@ package struct Dispatcher {
     }
 
     /// Gives the lock a new deadline.
-    private mutating func setLock(_ offsets: Range<Int64>, _ lock: Lock, at time: DeliveryTime) {
+    mutating func setLock(_ offsets: Range<Int64>, _ lock: Lock, at time: DeliveryTime) {
         var lock = lock
         lock.deadline = time.instant + rules.lockDuration
         locks.set(offsets, to: lock)
@@ -298,97 +378,10 @@ package struct Dispatcher {
         nextExpiry = Instant.earliest(nextExpiry, lock.deadline)
     }
 
-    private mutating func unlock(_ offsets: Range<Int64>, of holder: LockHolder) {
+    mutating func unlock(_ offsets: Range<Int64>, of holder: LockHolder) {
         locks.remove(offsets)
         let left = lockCounts[holder.session, default: 0] - offsets.length
+        invariant(left >= 0, "a session must not unlock more records than it holds")
         lockCounts[holder.session] = left > 0 ? left : nil
-    }
-
-    // MARK: - Ending locks
-
-    /// Validates a member's acknowledgements, which count all or none. As in Kafka, offsets below the start offset are ignored, unless
-    /// they are known to have failed.
-    package mutating func plan(
-        _ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, _ state: DeliveryState, at time: DeliveryTime
-    ) throws(AcknowledgementError) -> Plan {
-        paces.note(acknowledgements, by: holder.session, lockDuration: rules.lockDuration, at: time.instant)
-        var (plan, covered) = (Plan(), Int64(0))
-        // Records that are released together become due together, so that one read serves their retry.
-        let jitter = Double.random(in: 0...1, using: &random)
-        for acknowledgement in acknowledgements {
-            let (offsets, kind) = (acknowledgement.offsets, acknowledgement.kind)
-            guard kind != .renew || rules.allowsRenewal else { throw .renewalDisabled }
-            var next = offsets.lowerBound
-            guard next >= covered else { throw .notAcquired(offset: next) }
-            while next < offsets.upperBound {
-                let span = locks.span(at: next)
-                let part = next..<min(span.end, offsets.upperBound)
-                next = part.upperBound
-                guard let lock = span.value, lock.holder.member == holder.member else {
-                    let isPast = part.upperBound <= state.startOffset && kind != .renew && state.failed.runs(in: part).isEmpty
-                    if isPast || kind == .undelivered { continue }
-                    throw .notAcquired(offset: part.lowerBound)
-                }
-                plan.held.append((part, lock, kind))
-                let status: RecordStatus? =
-                    switch kind {
-                    case .gap, .accept: RecordStatus(phase: .finished)
-                    case .reject: failure(.rejected, of: lock)
-                    case .release: retry(.available, of: lock, jitter: jitter, at: time)
-                    case .renew, .undelivered: nil
-                    }
-                if let status { plan.changes.append(RecordChange(offsets: part, status: status)) }
-            }
-            covered = offsets.upperBound
-        }
-        return plan
-    }
-
-    /// Call it right after the plan's changes were proposed.
-    package mutating func confirm(_ plan: Plan, _ state: DeliveryState, at time: DeliveryTime) {
-        for change in plan.changes { settling.insert(change.offsets) }
-        for (offsets, lock, kind) in plan.held {
-            unlock(offsets, of: lock.holder)
-            switch kind {
-            case .renew: setLock(offsets, lock, at: time)
-            case .undelivered: reconsider(offsets, state, at: time)
-            case .accept: tally.accepted += offsets.length
-            case .release: tally.released += offsets.length
-            case .gap, .reject: break
-            }
-        }
-    }
-
-    /// Frees the records of a session that has ended, without a back-off.
-    package mutating func release(session: UInt64, at time: DeliveryTime) {
-        paces.remove(session)
-        abandon(backsOff: false, at: time) { $0.holder.session == session }
-    }
-
-    private mutating func abandon(backsOff: Bool, at time: DeliveryTime, where hasEnded: (Lock) -> Bool) {
-        let jitter = backsOff ? Double.random(in: 0...1, using: &random) : nil
-        for run in locks.runs.filter({ hasEnded($0.value) }) {
-            unlock(run.range, of: run.value.holder)
-            paces.noteExpiry(of: run.value.holder.session)
-            tally.abandoned += run.range.length
-            settle(RecordChange(offsets: run.range, status: retry(.abandoned, of: run.value, jitter: jitter, at: time)))
-        }
-    }
-
-    private mutating func settle(_ change: RecordChange) {
-        settling.insert(change.offsets)
-        unproposed.append(change)
-    }
-
-    /// - Parameter jitter: nil for no back-off.
-    private func retry(_ phase: RecordStatus.Phase, of lock: Lock, jitter: Double?, at time: DeliveryTime) -> RecordStatus {
-        if lock.isAlone, lock.deliveryCount >= rules.deliveryCountLimit { return failure(.exhausted, of: lock) }
-        let wait = jitter.map { rules.wait(afterDelivery: lock.deliveryCount, jitter: $0) } ?? 0
-        // The wall clock is rounded down.
-        return RecordStatus(due: wait > 0 ? time.milliseconds + wait + 1 : 0, deliveryCount: lock.deliveryCount, phase: phase)
-    }
-
-    private func failure(_ phase: RecordStatus.Phase, of lock: Lock) -> RecordStatus {
-        RecordStatus(deliveryCount: lock.deliveryCount, phase: rules.writesDeadLetters ? phase : .failed)
     }
 }

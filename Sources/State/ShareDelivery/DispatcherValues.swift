@@ -13,6 +13,8 @@ package struct DeliveryRules: Equatable, Sendable {
     package var ordersByKey = false
     package var readsCommitted = false
     package var writesDeadLetters = false
+    /// From this many ranges of parked records on, further ones go into ``StoredBacklogs``.
+    package var parkedRangesMax = Int.max
 
     package init() {}
 
@@ -62,6 +64,8 @@ package struct FetchAllowance: Sendable {
     package var rangeSize: Int
     /// How many records the worker may get before ``WorkerPaces`` knows its speed.
     package var trustedRecords = 0
+    /// A record that is due for its last delivery is only reserved, because the member may have records from other nodes.
+    package var reservesLastDelivery = false
     /// The first batch is sent even if it exceeds `bytes`.
     package var hasAcquired: Bool { acquiredCount > 0 }
     private(set) var acquiredCount = 0
@@ -100,6 +104,8 @@ package struct FetchAllowance: Sendable {
 package struct Acquisition: Sendable {
     package var ranges: [(offsets: Range<Int64>, deliveryCount: Int16)] = []
     package var batches: [ByteBuffer] = []
+    /// See ``FetchAllowance/reservesLastDelivery``. Nothing is acquired then.
+    package var reserved: Int64?
 
     package init() {}
 

@@ -5,7 +5,7 @@ package struct KeyedOffset: Sendable {
     var offset: Int64
     var key: UInt64
 
-    /// Uses FNV-1a, which gives the same hash in every run of the simulator.
+    /// Uses FNV-1a, which must never change, because ``StoredBacklogs`` has the hashes.
     package init(offset: Int64, key bytes: UnsafeRawBufferPointer) {
         self.offset = offset
         key = bytes.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
@@ -42,6 +42,8 @@ struct KeyOrder {
     private(set) var parked = OffsetSet()
     /// Backlogs and new records take turns to be read, so that neither starves the other.
     private(set) var hasJustRefilled = false
+    /// The backlogs need not cover the offsets below this one.
+    private(set) var logStart: Int64 = 0
     /// Where the backlogs begin whose queues are empty.
     private var refills = OffsetSet()
     private var links: [Int64: Link] = [:]
@@ -90,6 +92,19 @@ struct KeyOrder {
 
     mutating func addUnkeyed(_ offsets: Range<Int64>) { unkeyed.insert(offsets) }
 
+    /// Makes the later records of each key wait for its stored backlog.
+    mutating func add(_ stored: StoredBacklogs) {
+        for (key, backlog) in stored.byKey {
+            for run in backlog.spans.runs { extendBacklog(of: key, over: run.range) }
+            requestRefill(of: key)
+        }
+    }
+
+    func backlog(of key: UInt64) -> Range<Int64>? { backlogs[key] }
+
+    /// Lets the next ``learn(_:in:isLocked:)`` queue a record of a stored backlog.
+    mutating func park(_ offset: Int64) { parked.insert(offset..<offset + 1) }
+
     /// Places the records of a part of the log. It leaves out those that would overtake records in an earlier part.
     /// - Parameter records: all records in `offsets` that have keys, in order.
     mutating func learn(_ records: [KeyedOffset], in offsets: Range<Int64>, isLocked: (Int64) -> Bool) -> Changes {
@@ -113,6 +128,7 @@ struct KeyOrder {
 
     /// Moves the backlogs past deleted records.
     mutating func trim(below logStart: Int64) {
+        self.logStart = max(self.logStart, logStart)
         forget(0..<logStart)
         if let first = firstRefill(from: 0), first < logStart { _ = learn([], in: 0..<logStart) { _ in false } }
     }

@@ -11,7 +11,12 @@ package enum KeyRead: Equatable, Sendable {
     ///   - wanted: how many records a fetch would take.
     ///   - mayGrow: whether there is memory for further keys.
     package static func next(for dispatcher: Dispatcher, in offsets: Range<Int64>, wanted: Int, mayGrow: Bool) -> KeyRead? {
+        guard !dispatcher.isMovingBacklogs else { return nil }
         let end = offsets.upperBound
+        if let stored = dispatcher.firstLeftoverBacklog {
+            let isNext = offsets.contains(stored) && stored <= dispatcher.firstReady(from: offsets.lowerBound) ?? .max
+            return isNext && mayGrow ? .at(stored) : nil
+        }
         let refill = dispatcher.keys.firstRefill(from: offsets.lowerBound).flatMap { $0 < end ? KeyRead.at($0) : nil }
         guard let offset = dispatcher.firstUnkeyed, offset < end else { return refill }
         // A redriven record holds up those after it.

@@ -45,6 +45,28 @@ def test_only_the_waiting_record_comes_again_and_dead_letters_survive(new_node: 
     assert sorted(work(new, "java", lambda worker: {"retry", "new"} <= set(worker.values))) == [("new", 1), ("retry", 2)]
 
 
+def test_an_interleaved_backlog_stops_no_other_key_and_survives_a_restart_and_a_restore(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    config = {**CONFIG, "limits.shares.unfinished-ranges-max": 600}
+    old = archiving_node(new_node, store.endpoint, config)
+    old.martlet("topics", "create", "jobs", "--partitions", "1", "--config", "remote.storage.enable=true")
+    settings = ("share.auto.offset.reset=earliest", "share.retry.backoff.ms=600000", "share.ordering=key")
+    old.martlet("groups", "configure", "workers", *(f"--config={setting}" for setting in settings))
+    busy = ["retry", *(f"busy-{number}" for number in range(1500))]
+    old.martlet("produce", "jobs", "-K:", stdin="".join(f"busy:{value}\n{number}:other\n" for number, value in enumerate(busy)))
+    delivered = work(old, "librdkafka", lambda worker: len(worker.values) > len(busy))
+    assert sorted(delivered) == [("other", 1)] * len(busy) + [("retry", 1)]
+    assert old.stop() == 0
+    old.start()
+    until("the backlog is the lag", lambda: f"total lag: {len(busy)}" in old.martlet("groups", "describe", "workers", status=None), pause=0.2)
+    flush(old)
+    old.kill()
+
+    new = archiving_node(new_node, store.endpoint, config)
+    restore(new)
+    new.martlet("groups", "configure", "workers", "--config=share.retry.backoff.ms=0")
+    assert [value for value, _ in work(new, "librdkafka", lambda worker: busy[-1] in worker.values)] == busy
+
+
 def test_an_automatically_created_dead_letter_topic_is_tiered_like_its_queue(new_node: Callable[..., Node], store: FaultyStore) -> None:
     node = archiving_node(new_node, store.endpoint, {**CONFIG, "errors.deadletterqueue.auto.create.topics.enable": "true"})
     node.martlet("topics", "create", "jobs", "--partitions", "1", "--config", "remote.storage.enable=true")

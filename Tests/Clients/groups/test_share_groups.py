@@ -98,6 +98,23 @@ def test_a_large_batch_is_delivered_in_portions_and_a_busy_key_delays_no_other(m
         assert worker.deliveries[0]["polled"] < len(others), "a new worker that cannot renew its locks gets only a part of the batch"
 
 
+def test_a_worker_that_releases_whole_polls_from_three_leaders_loses_only_the_bad_records(new_cluster: Callable[..., Cluster], start: Start) -> None:
+    cluster = new_cluster()
+    node = cluster.nodes[0]
+    name = new_queue(node, "share.delivery.count.limit=2", partitions=3)
+    until("each node leads a partition", lambda: len({cluster.leader(name, partition).address for partition in range(3)}) == 3, pause=0.2)
+    values = [f"{'good' if number % 4 == 3 else 'poison'}-{number}" for number in range(48)]
+    producer = Producer({"bootstrap.servers": cluster.address})
+    for number, value in enumerate(values):
+        producer.produce(name, value, partition=number % 3)
+    assert producer.flush(DEADLINE) == 0
+    worker = start("java", cluster.address, name, name)
+    until("all records are finished", lambda: len(worker.values) >= len(values) and is_finished(node, name), pause=0.2)
+    worker.close()
+    assert sorted(node.martlet("consume", f"dlq.{name}").split()) == sorted(value for value in values if value.startswith("poison"))
+    assert {delivery["polled"] for delivery in worker.deliveries if delivery["count"] == 2} == {1}
+
+
 def test_java_limits_its_polls_renews_a_lock_and_administers_the_group(martlet: Node, start: Start) -> None:
     name, admin = new_queue(martlet), Java(martlet.address)
     martlet.martlet("produce", name, "--compression", "zstd", stdin="one\nslow\nthree\n")

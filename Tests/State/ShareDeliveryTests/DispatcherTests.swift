@@ -83,6 +83,15 @@ import Testing
         #expect(try queue.fetch() == [4, 5, 6, 7])
     }
 
+    @Test func aPortionGoesOnPastFinishedRecords() throws {
+        let queue = TestQueue(records: 8, batchSize: 8)
+        for _ in 0..<2 { try queue.acknowledge(queue.fetch(), .release) }
+        try queue.fetch()
+        try queue.acknowledge([1, 3], .accept)
+        try queue.acknowledge([0, 2, 4, 5, 6, 7], .release)
+        #expect(try queue.fetch() == [0, 2, 4, 5])
+    }
+
     @Test(arguments: [2, 3, 5]) func aWorkerThatReleasesWholePollsLosesOnlyTheBadRecord(limit: Int) throws {
         let queue = TestQueue(records: 40, batchSize: 40) { $0.deliveryCountLimit = limit }
         for _ in 0..<100 {

@@ -15,9 +15,10 @@ final class TestQueue {
     var window: RecordWindow
     var readsPerFetch = Int.max
     var trustedRecords = 0
-    /// Whether acknowledgements and redrives wait for ``commitPending()``.
+    /// Whether acknowledgements, redrives and moves of backlogs wait for ``commitPending()``.
     var delaysCommits = false
-    private var pending: [[RecordChange]] = []
+    var onCommit: (DeliveryCommand.Action) -> Void = { _ in }
+    private var pending: [DeliveryCommand.Action] = []
     private let keys: [KeyedOffset]
     private let readSize: Int64
     private let keyedMax: Int
@@ -58,11 +59,12 @@ final class TestQueue {
         let command = DeliveryCommand(group: Name("g"), epoch: 1, action: action)
         try #require(DeliveryCommand(decoding: command.encoded) == command)
         table.replay(command)
+        onCommit(action)
         dispatcher.committed(action, state, at: time)
     }
 
     func commitPending() throws {
-        while !pending.isEmpty { try commit(.change(pending.removeFirst())) }
+        while !pending.isEmpty { try commit(pending.removeFirst()) }
     }
 
     /// The new leader starts from a snapshot.
@@ -98,6 +100,11 @@ final class TestQueue {
             let part = (offset..<offset + readSize).clamped(to: window.offsets)
             let (first, end) = (keyIndex(of: part.lowerBound), keyIndex(of: part.upperBound))
             dispatcher.learnKeys(Array(keys[first..<end]), in: part, state, at: time)
+            while let moves = dispatcher.unproposedMoves {
+                pending.append(.moveBacklogs(moves))
+                dispatcher.proposedMoves()
+            }
+            if !delaysCommits { try commitPending() }
         }
         var allowance = FetchAllowance(records: max, bytes: .max, isStrict: isStrict)
         allowance.trustedRecords = trustedRecords
@@ -117,7 +124,7 @@ final class TestQueue {
 
     private func execute(_ plan: Dispatcher.Plan) throws {
         dispatcher.confirm(plan, state, at: time)
-        pending.append(plan.changes)
+        pending.append(.change(plan.changes))
         if !delaysCommits { try commitPending() }
     }
 

@@ -36,6 +36,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     ShareStartsCall.self,  // 212
     ShareStatesCall.self,  // 213
     DeadLetterSearchCall.self,  // 214
+    PauseMemberCall.self,  // 215
     MirrorAdminCall.self,  // 220
     PartitionProgressCall.self,  // 221
     GroupArrivalCall.self,  // 222

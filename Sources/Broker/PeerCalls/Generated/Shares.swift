@@ -320,3 +320,47 @@ package struct ShareSnapshot: PeerValue, Equatable {
         self.deliveries.write(to: &writer)
     }
 }
+
+/// Has a node deliver nothing to a member for a short time, because another partition has a last delivery for it. The response says whether
+/// that delivery must still wait. Since `FeatureLevel.isolatedDeliveries`.
+package struct PauseMemberCall: PeerCall {
+    package static let kind: UInt8 = 215
+    package typealias Response = Bool
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var group: String
+    package var member: String
+    /// The partition that has the last delivery.
+    package var partition: RaftGroupID
+    /// Tells the pauses of one leader apart.
+    package var number: Int64
+    /// Ends the pause instead.
+    package var isOver: Bool
+
+    package init(group: String, member: String, partition: RaftGroupID, number: Int64, isOver: Bool) {
+        self.group = group
+        self.member = member
+        self.partition = partition
+        self.number = number
+        self.isOver = isOver
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try String(from: &reader)
+        let member = try String(from: &reader)
+        let partition = try RaftGroupID(from: &reader)
+        let number = try Int64(from: &reader)
+        let isOver = try Bool(from: &reader)
+        self.init(group: group, member: member, partition: partition, number: number, isOver: isOver)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.member.write(to: &writer)
+        self.partition.write(to: &writer)
+        self.number.write(to: &writer)
+        self.isOver.write(to: &writer)
+    }
+}

@@ -24,7 +24,7 @@ final class ShareClaim: Sendable {
         /// The partition has nothing more now, and keeps the claim.
         case waiting
         case failed(ShareFailure)
-        /// Follows each successful ``ShareClaim/acquire(_:)``. nil: the node turned out not to lead any more.
+        /// Follows each successful ``ShareClaim/acquire(isIsolated:_:)``. nil: the node turned out not to lead any more.
         case granted(Acquisition?)
     }
 
@@ -38,25 +38,27 @@ final class ShareClaim: Sendable {
     let holder: LockHolder
     /// The fetch's core, and its number there.
     let home: (core: Int, fetch: UInt64)
+    private let needsIsolation: Bool
     private let state: Mutex<State>
 
     init(group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), allowance: FetchAllowance) {
         self.group = group
         self.holder = holder
         self.home = home
+        needsIsolation = allowance.reservesLastDelivery
         state = Mutex(State(allowance: allowance))
     }
 
     /// nil if the fetch takes no more records.
     var allowance: FetchAllowance? { state.withLock { $0.isClosed || $0.allowance.isUsedUp ? nil : $0.allowance } }
 
-    /// - Returns: nil if nothing was acquired.
-    func acquire(_ body: (inout FetchAllowance) -> Acquisition) -> Acquisition? {
+    /// - Parameter isIsolated: the member has no records from any node, so it may get a last delivery.
+    func acquire(isIsolated: Bool, _ body: (inout FetchAllowance) -> Acquisition) -> Acquisition {
         state.withLock { state in
-            guard !state.isClosed else { return nil }
+            guard !state.isClosed else { return Acquisition() }
+            state.allowance.reservesLastDelivery = needsIsolation && !isIsolated
             let taken = body(&state.allowance)
-            guard !taken.ranges.isEmpty else { return nil }
-            state.grants += 1
+            if !taken.ranges.isEmpty { state.grants += 1 }
             return taken
         }
     }

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Environment
 import Gateway
 import KafkaProtocol
 import ShareDelivery
@@ -13,7 +14,10 @@ struct ShareDeliverySettings: Equatable {
     /// nil if the dead letters were configured without authorization, or below `FeatureLevel.deadLetterOwners`.
     let deadLetterOwner: ConfigOwner?
 
-    init(of group: Name, in cluster: ClusterState) {
+    /// Fewer ranges than this are not worth the log entries that move them.
+    private static let parkedRangesMax = 4096
+
+    init(of group: Name, in cluster: ClusterState, limits: ShareLimits) {
         let own = cluster.metadata.groupConfigs[group.text] ?? [:]
         let broker = cluster.settings
         // Releases without share groups stored any text.
@@ -31,6 +35,9 @@ struct ShareDeliverySettings: Equatable {
         rules.ordersByKey = ShareDeliveryConfigs.ordering.value(in: own) == "key"
         rules.readsCommitted = committedOnly
         rules.writesDeadLetters = !deadLetterTopic.isEmpty
+        if cluster.metadata.featureLevel >= FeatureLevel.storedBacklogs {
+            rules.parkedRangesMax = max(2, min(Self.parkedRangesMax, limits.orderedRecordsMax / 32, limits.unfinishedRangesMax / 4))
+        }
     }
 
     static func deliveryCountLimit(of group: Name, in cluster: ClusterState) -> Int {

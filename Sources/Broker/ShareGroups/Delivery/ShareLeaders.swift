@@ -17,12 +17,15 @@ package final class ShareLeaders: CorePart {
     let budget: ShareBudget
     let rejections: LimitRejections
     let deadLetterTargets: DeadLetterTargets
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    private(set) var pauses = MemberPauses()
 
     private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine, budget: ShareBudget,
-        rejections: LimitRejections, deadLetterTargets: DeadLetterTargets
+        rejections: LimitRejections, deadLetterTargets: DeadLetterTargets, liveCluster: LiveCluster, peerClient: any PeerClient
     ) {
         self.runtime = runtime
         self.localNode = localNode
@@ -31,6 +34,8 @@ package final class ShareLeaders: CorePart {
         self.budget = budget
         self.rejections = rejections
         self.deadLetterTargets = deadLetterTargets
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
         engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
         engine.observeShareRoles { [weak self] partition in
             self?.stopLeaders(of: partition) { _ in true }
@@ -100,12 +105,30 @@ package final class ShareLeaders: CorePart {
     func release(session: UInt64, of group: Name) {
         for core in 0..<localNode.coreCount {
             post(to: core) { owner in
-                for leader in owner.byPartition.values.compactMap({ $0[group] }).sorted(by: { $0.id < $1.id }) {
-                    leader.release(session: session)
-                }
+                for leader in owner.leaders(of: group) { leader.release(session: session) }
             }
         }
     }
+
+    /// - Returns: whether the caller's last delivery must wait. Of two partitions that isolate one member, the lower one goes first.
+    func perform(_ call: PauseMemberCall) -> Bool {
+        let group = Name(call.group)
+        let id = Name(call.member)
+        let member = MemberPauses.Member(id, of: group)
+        guard !call.isOver else {
+            if pauses.end(member, for: call.partition, number: call.number) { scheduleLeaders(of: group) }
+            return false
+        }
+        pauses.renew(member, for: call.partition, number: call.number, at: runtime.now)
+        _ = runtime.setTimer(at: runtime.now + MemberPauses.duration) { [weak self] in
+            if let self, pauses.expire(member, for: call.partition, at: runtime.now) { scheduleLeaders(of: group) }
+        }
+        return leaders(of: group).contains { $0.dispatcher.hasLocks(of: id) || $0.id < call.partition && $0.isolator.phase(of: id) != nil }
+    }
+
+    private func leaders(of group: Name) -> [SharePartitionLeader] { byPartition.values.compactMap { $0[group] }.sorted { $0.id < $1.id } }
+
+    private func scheduleLeaders(of group: Name) { for leader in leaders(of: group) { leader.schedule() } }
 
     // MARK: - Reports
 
@@ -131,6 +154,7 @@ package final class ShareLeaders: CorePart {
         for leader in (byPartition[partition] ?? [:]).values {
             guard let state = engine.shares(of: partition)?.table[leader.group], state.epoch == leader.epoch else { continue }
             DeliveryInvariants.check(state, leader.dispatcher, &audit)
+            DeliveryInvariants.checkReservations(leader.isolator.reservedOffsets, leader.dispatcher, &audit)
         }
     }
 

@@ -14,13 +14,6 @@ import Storage
 ///
 /// Every event only schedules ``run()``, which does all work that has become possible.
 final class SharePartitionLeader {
-    private struct Waiter {
-        var claim: ShareClaim
-        var position: Int
-        /// The last entry when the fetch arrived.
-        var since: LogIndex
-    }
-
     let group: Name
     let id: RaftGroupID
     let epoch: Int64
@@ -34,15 +27,13 @@ final class SharePartitionLeader {
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private lazy var stalls = ShareStallReporter(self, host: host)
     private(set) lazy var backlogWatchers = BacklogWatchers(self)
+    private(set) lazy var isolator = MemberIsolator(self, host: host)
+    private lazy var startChooser = ShareStartChooser(self)
     private var windows = WindowCache()
     private let cutter: BatchCutter
-    private var waiters = Deque<Waiter>()
-    /// The waiters that have not been told yet that there is nothing for them.
-    private var newcomers: [Waiter] = []
-    private var purgeAt = 64
+    private var waiters = ShareWaiters()
     private var settingsVersion: UInt64
     private var isScheduled = false
-    /// Whether records, or the start offset, are being looked up.
     private var isReading = false
     /// While a read from tiered storage is slow or has failed, the records there are skipped, so that local ones do not wait.
     private var postponed: (below: Int64, until: Instant)?
@@ -69,7 +60,7 @@ final class SharePartitionLeader {
         reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
         cutter = BatchCutter(runtime: host.runtime)
         settingsVersion = host.cluster.metadata.version
-        settings = ShareDeliverySettings(of: group, in: host.cluster)
+        settings = ShareDeliverySettings(of: group, in: host.cluster, limits: host.localNode.limits.shares)
         let environment = host.runtime.environment
         dispatcher = Dispatcher(
             state, rules: settings.rules, keyedMax: host.localNode.limits.shares.orderedRecordsMax,
@@ -91,6 +82,7 @@ final class SharePartitionLeader {
         if let timer { host.runtime.cancelTimer(timer.id) }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         charge.end()
+        isolator.stop()
         deadLetters.noteSuccess()
         deletions.endProblem()
         stalls.endProblem()
@@ -108,14 +100,7 @@ final class SharePartitionLeader {
     }
 
     func add(_ claim: ShareClaim, position: Int, isConfirmed: Bool) {
-        if waiters.count >= purgeAt {
-            waiters.removeAll { $0.claim.allowance == nil }
-            newcomers.removeAll { $0.claim.allowance == nil }
-            purgeAt = 2 * waiters.count + 64
-        }
-        let waiter = Waiter(claim: claim, position: position, since: isConfirmed ? .zero : partition.lastEntry)
-        waiters.append(waiter)
-        newcomers.append(waiter)
+        waiters.add(ShareWaiters.Entry(claim: claim, position: position, since: isConfirmed ? .zero : partition.lastEntry))
         schedule()
     }
 
@@ -146,20 +131,28 @@ final class SharePartitionLeader {
         }
         dispatcher.confirm(plan, state, at: time)
         if plan.changes.isEmpty { confirmLeadership(since: partition.lastEntry, respond) }
-        if !waiters.isEmpty { schedule() }
+        if !waiters.isEmpty || !isolator.isIdle { schedule() }
     }
 
     /// For a fetch that has not added its claim yet.
     func prepareToDeliver() {
         refreshSettings()
-        if !state.hasStarted { chooseStart() }
+        if !state.hasStarted { startChooser.choose() }
     }
 
     func release(session: UInt64) {
         refreshSettings()
         dispatcher.release(session: session, at: time)
+        isolator.release(session: session)
         if !dispatcher.unproposed.isEmpty { schedule() }
     }
+
+    func endReservation(of offset: Int64) {
+        dispatcher.endReservation(of: offset, state, at: time)
+        schedule()
+    }
+
+    func retrySoon() { wake(at: host.runtime.now + Self.retryPause) }
 
     /// - Parameter done: gets whether the action has taken effect, and this leader is still running.
     /// - Returns: why the log has rejected the action. `done` is not called then.
@@ -184,12 +177,13 @@ final class SharePartitionLeader {
         isScheduled = false
         if let until = postponed?.until, until <= host.runtime.now { postponed = nil }
         refreshSettings()
+        isolator.advance()
         dispatcher.advance(logStart: max(partition.offsets.lowerBound, state.floor), at: time)
-        while let first = waiters.first, first.claim.allowance == nil { waiters.removeFirst() }
-        if !waiters.isEmpty || readAhead > 0 { if state.hasStarted { serveWaiters() } else { chooseStart() } }
-        if !isReading, !isScheduled {
-            let told = newcomers
-            newcomers = []
+        while waiters.queue.first?.isOpen == false { waiters.queue.removeFirst() }
+        if !waiters.isEmpty || readAhead > 0 { if state.hasStarted { serveWaiters() } else { startChooser.choose() } }
+        if !mayFindMore, !isScheduled {
+            // An isolation usually takes one round trip, so even a fetch that does not wait gets its record.
+            let told = waiters.takeNewcomers { [isolator] in isolator.phase(of: $0.member) != nil }
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
         }
         proposeOwnChanges()
@@ -206,7 +200,10 @@ final class SharePartitionLeader {
         charge.set(2048 + group.text.utf8.count + state.byteCount + dispatcher.byteCount + windows.byteCount + cutter.byteCount)
         if let next = Instant.earliest(dispatcher.nextDeadline, windows.nextEviction) { wake(at: next) }
         if let next = Instant.earliest(deadLetters.nextAttempt, postponed?.until) { wake(at: next) }
+        if let next = isolator.nextCall { wake(at: next) }
     }
+
+    private var mayFindMore: Bool { isReading || startChooser.isChoosing || dispatcher.isMovingBacklogs }
 
     private func wake(at deadline: Instant) {
         guard deadline < timer?.at ?? .distantFuture else { return }
@@ -221,7 +218,7 @@ final class SharePartitionLeader {
     private func refreshSettings() {
         let version = host.cluster.metadata.version
         guard version != settingsVersion else { return }
-        let new = ShareDeliverySettings(of: group, in: host.cluster)
+        let new = ShareDeliverySettings(of: group, in: host.cluster, limits: host.localNode.limits.shares)
         if new.committedOnly != settings.committedOnly { windows.shrink(to: 0) }
         if new != settings { schedule() }
         (settings, settingsVersion) = (new, version)
@@ -231,8 +228,12 @@ final class SharePartitionLeader {
     private func proposeOwnChanges() {
         while !dispatcher.unproposed.isEmpty {
             let changes = Array(dispatcher.unproposed.prefix(Self.changesPerEntry))
-            guard propose(.change(changes)) == nil else { return wake(at: host.runtime.now + Self.retryPause) }
+            guard propose(.change(changes)) == nil else { return retrySoon() }
             dispatcher.unproposed.removeFirst(changes.count)
+        }
+        while let moves = dispatcher.unproposedMoves {
+            guard propose(.moveBacklogs(moves)) == nil else { return retrySoon() }
+            dispatcher.proposedMoves()
         }
         guard !isTrimming, state.hasStarted,
             let trim = state.neededTrim(
@@ -242,54 +243,27 @@ final class SharePartitionLeader {
         isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
     }
 
-    private func chooseStart() {
-        guard !isReading else { return }
-        isReading = true
-        let end = partition.offsets.upperBound
-        switch settings.offsetReset {
-        case .earliest: start(at: .success(partition.offsets.lowerBound))
-        case .latest: start(at: partition.latestOffset.map(Result.success) ?? .failure(.endUnknown))
-        case .byDuration(let milliseconds):
-            let since = max(0, host.runtime.environment.clock.wallTime.milliseconds - milliseconds)
-            host.engine.offset(OffsetQuery(.atOrAfter(timestamp: since)), in: id) { [weak self] found in
-                if let self, !isStopped { start(at: found.map { $0.offset < 0 ? end : $0.offset }) }
-            }
-        }
-    }
-
-    private func start(at offset: Result<Int64, StorageError>) {
-        do throws(StorageError) {
-            if let error = propose(.start(try offset.get()), done: { [weak self] _ in self?.isReading = false }) { throw error }
-        } catch {
-            isReading = false
-            // A mirror is still copying its backlog.
-            if error == .endUnknown { return wake(at: host.runtime.now + Self.retryPause) }
-            failWaiters(ShareFailure(ErrorCode(error, to: .shareFetch)))
-        }
-    }
-
     // MARK: - Serving fetches
 
     private func serveWaiters() {
         let readable = partition.readableEnd(committedOnly: settings.committedOnly)
         let end = hasRoom() ? readable : min(readable, state.end)
+        if !isolator.isIdle { waiters.moveToFront { [isolator] in isolator.offer(to: $0.member) } }
         if let next = nextRead(below: end) { read(from: next.offset, withKeys: next.withKeys) }
-        var withoutLocks: [Waiter] = []
-        while let waiter = waiters.first {
-            let taken = waiter.claim.acquire { allowance in
-                dispatcher.acquire(from: windows.inOrder, below: end, for: waiter.claim.holder, within: &allowance, state, at: time)
-            }
+        var passedOver: [ShareWaiters.Entry] = []
+        while let waiter = waiters.queue.first {
+            let taken = waiter.isOpen && !isolator.isPaused(waiter.member) ? acquire(for: waiter, below: end) : nil
             if taken == nil, waiter.claim.allowance?.hasAcquired == false {
-                // If a fetch with free locks and no records yet gets nothing, neither do those after it.
-                if hasFreeLocks(waiter) { break }
-                withoutLocks.append(waiter)
+                // If a fetch that may acquire and has no records yet gets nothing, neither do those after it.
+                if mayAcquire(waiter) { break }
+                passedOver.append(waiter)
             }
-            waiters.removeFirst()
+            waiters.queue.removeFirst()
             if let taken { grant(taken, to: waiter) }
         }
-        waiters.insert(contentsOf: withoutLocks, at: 0)
+        waiters.queue.insert(contentsOf: passedOver, at: 0)
         if nextRead(below: end) != nil { return schedule() }
-        if !isReading { readAhead = 0 }
+        if !mayFindMore { readAhead = 0 }
         guard !waiters.isEmpty else { return }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         let inbox = host.runtime.inbox
@@ -298,12 +272,22 @@ final class SharePartitionLeader {
         }
     }
 
-    private func hasFreeLocks(_ waiter: Waiter) -> Bool { dispatcher.freeLocks(for: waiter.claim.holder) > 0 }
+    private func mayAcquire(_ waiter: ShareWaiters.Entry) -> Bool {
+        dispatcher.freeLocks(for: waiter.claim.holder) > 0 && !isolator.isPaused(waiter.member)
+    }
+
+    private func acquire(for waiter: ShareWaiters.Entry, below end: Int64) -> Acquisition? {
+        let taken = waiter.claim.acquire(isIsolated: isolator.phase(of: waiter.member) == .offered) { allowance in
+            dispatcher.acquire(from: windows.inOrder, below: end, for: waiter.claim.holder, within: &allowance, state, at: time)
+        }
+        isolator.note(taken, by: waiter.claim.holder, mayFindMore: mayFindMore)
+        return taken.ranges.isEmpty ? nil : taken
+    }
 
     /// A deposed leader must not deliver records that its successor has seen acknowledged.
-    private func grant(_ taken: Acquisition, to waiter: Waiter) {
+    private func grant(_ taken: Acquisition, to waiter: ShareWaiters.Entry) {
         windows.noteUse(of: taken, at: host.runtime.now)
-        if newcomers.first?.claim === waiter.claim { newcomers.removeFirst() }
+        if waiters.newcomers.first?.claim === waiter.claim { waiters.newcomers.removeFirst() }
         confirmLeadership(since: waiter.since) { [unowned host, cutter] isLeading in
             guard isLeading else { return host.report(.granted(nil), to: waiter.claim, at: waiter.position) }
             cutter.cut(taken) { host.report(.granted($0), to: waiter.claim, at: waiter.position) }
@@ -319,11 +303,12 @@ final class SharePartitionLeader {
         }
     }
 
-    private func failWaiters(_ failure: ShareFailure) {
-        let (failed, told) = (waiters, newcomers)
-        (waiters, newcomers, readAhead) = ([], [], 0)
-        for waiter in failed { host.report(.failed(failure), to: waiter.claim, at: waiter.position) }
-        for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
+    func failWaiters(_ failure: ShareFailure) {
+        let failed = waiters
+        waiters = ShareWaiters()
+        readAhead = 0
+        for waiter in failed.queue { host.report(.failed(failure), to: waiter.claim, at: waiter.position) }
+        for waiter in failed.newcomers { host.report(.waiting, to: waiter.claim, at: waiter.position) }
     }
 
     /// Whether the state may grow. Reports the limit if not.
@@ -335,8 +320,8 @@ final class SharePartitionLeader {
     }
 
     private func nextRead(below end: Int64) -> (offset: Int64, withKeys: Bool)? {
-        let first = waiters.first { hasFreeLocks($0) }
-        if settings.rules.ordersByKey, let allowance = first?.claim.allowance { readAhead = allowance.records }
+        let first = waiters.queue.first { mayAcquire($0) }
+        if settings.rules.ordersByKey || state.hasStoredBacklogs, let allowance = first?.claim.allowance { readAhead = allowance.records }
         guard !isReading else { return nil }
         let readyEnd = first == nil ? 0 : min(end, dispatcher.deliverableEnd)
         if let offset = dispatcher.firstReady(from: postponed?.below ?? 0), offset < readyEnd, !windows.has(offset) {
@@ -344,8 +329,10 @@ final class SharePartitionLeader {
         }
         guard readAhead > 0 else { return nil }
         let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
-        let mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || charge.allowsGrowth)
-        let read = KeyRead.next(for: dispatcher, in: min(postponed?.below ?? 0, end)..<end, wanted: readAhead, mayGrow: mayGrow)
+        var mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || charge.allowsGrowth)
+        if !settings.rules.ordersByKey { mayGrow = state.rangeCount == 0 || hasRoom() }
+        let start = max(postponed?.below ?? 0, partition.offsets.lowerBound)
+        let read = KeyRead.next(for: dispatcher, in: min(start, end)..<end, wanted: readAhead, mayGrow: mayGrow)
         if case .at(let offset) = read { return (offset, true) }
         if read == .stalled { stalls.note(isAtLimit ? "limits.shares.ordered-records-max" : ShareBudget.setting) }
         return nil

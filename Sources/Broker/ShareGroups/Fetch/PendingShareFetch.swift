@@ -66,6 +66,10 @@ final class PendingShareFetch: LongPoll {
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
         // From version 2 on, a slow worker can renew its locks or set a strict limit, so it starts with what it asks for, as in Kafka.
         if exchange.request.version >= 2 { allowance.trustedRecords = allowance.records }
+        // A client that sees only one broker has no responses to join.
+        let metadata = shares.cluster.metadata
+        let seesSeveralNodes = metadata.nodes.count > 1 && connection.forwarding == nil && !connection.isForwarded
+        allowance.reservesLastDelivery = seesSeveralNodes && metadata.featureLevel >= FeatureLevel.isolatedDeliveries
         claim = ShareClaim(
             group: exchange.group, holder: exchange.holder, home: (shares.runtime.index, shares.nextFetchNumber()), allowance: allowance)
     }

@@ -158,6 +158,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case retryAwaited
     /// With order per key, a record followed one that was delivered more than once.
     case keyWaitedForRetry
+    /// A share group stored the backlog of a key by key.
+    case backlogStored
     /// With order per key, a record followed one of its key that was redriven.
     case keyOrderAfterRedrive
     /// With order per key, a record followed one of its key that a reset had made unfinished again.

@@ -70,6 +70,7 @@ extension PartitionImage {
         var level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
         if mirror.progress != nil { level = FeatureLevel.mirrors }
         if publishing.position != nil { level = FeatureLevel.publishingPositions }
+        if shares.hasStoredBacklogs { level = FeatureLevel.storedBacklogs }
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)

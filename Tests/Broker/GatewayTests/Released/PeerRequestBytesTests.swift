@@ -68,6 +68,9 @@ import TransactionCoordinator
         let search = DeadLetterSearchCall(partition: partition, producerID: 3, producerEpoch: 1, start: 3)
         try expectRequest(search, "d6", partitionBytes, three, "0001", three)
         try expectResponse(of: DeadLetterSearchCall.self, .success(.init(isWritten: false, next: 3)), "d6", "0000", "00", "01", three)
+        let pause = PauseMemberCall(group: "g", member: "g", partition: partition, number: 3, isOver: true)
+        try expectRequest(pause, "d7", "0000000167", "0000000167", partitionBytes, three, "01")
+        try expectResponse(of: PauseMemberCall.self, true, "d7", "01")
         try expectRequest(ShareStartsCall(partitions: Self.groups), "d4", Self.groupBytes)
         let starts = [ShareStart(group: "g", partition: partition, offset: 3)]
         try expectResponse(of: ShareStartsCall.self, starts, "d4", "01", "00000001", "0000000167", partitionBytes, three)

@@ -19,9 +19,10 @@ final class ScriptedWorker {
     var version: Int16 = 2
     var isStrict = true
 
-    init(_ cluster: ScriptedCluster, on node: Int = 1) throws {
-        (self.cluster, member) = (cluster, "worker-\(cluster.world.clients.count)")
-        topicID = try #require(cluster.metadata(on: node)?.topics[cluster.world.topics[0].name]?.id)
+    init(_ cluster: ScriptedCluster, on node: Int = 1, member: String? = nil, topic: String? = nil) throws {
+        self.cluster = cluster
+        self.member = member ?? "worker-\(cluster.world.clients.count)"
+        topicID = try #require(cluster.metadata(on: node)?.topics[topic ?? cluster.world.topics[0].name]?.id)
         let link = try cluster.connect(to: node)
         // Behind a single address, each connection reaches a random node.
         while link.peer?.node != node - 1 {

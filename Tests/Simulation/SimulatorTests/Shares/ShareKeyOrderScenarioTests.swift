@@ -69,6 +69,34 @@ import Testing
         #expect(try worker.fetch() + worker.fetch() == [2, 8])
     }
 
+    @Test(arguments: ["key", "none"]) func anInterleavedBacklogStopsNoOtherKeyAndOutlivesItsLeader(laterOrdering: String) throws {
+        let cluster = try ScriptedCluster(nodes: 3) {
+            $0.limits.shares.unfinishedRangesMax = 16
+            $0.limits.shares.orderedRecordsMax = 64
+        }
+        let worker = try queue(keys: (0..<40).flatMap { ["busy", "other-\($0)"] }, in: cluster)
+        try worker.acknowledge(worker.fetch().filter { $0 != 0 }, .accept)
+        try cluster.appendRecords(1)
+        try #require(try worker.fetch() == [80])
+        try worker.acknowledge([80], .accept)
+        #expect(try cluster.share().lag == 40)
+        try #require(cluster.core(1)?.engine.shares(of: cluster.partition)?.table.hasStoredBacklogs == true)
+
+        try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: laterOrdering)]))
+        cluster.kill(1)
+        try cluster.run(for: .seconds(4))
+        let leader = try #require(cluster.leader(among: [2, 3]))
+        let successor = try ScriptedWorker(cluster, on: leader)
+        var delivered: [Int64] = []
+        for _ in 0..<50 {
+            let offsets = try successor.fetch()
+            if !offsets.isEmpty { try successor.acknowledge(offsets, .accept) }
+            delivered += offsets
+        }
+        #expect(delivered == Array(stride(from: 0, to: 80, by: 2)))
+        #expect(try cluster.share(on: leader).lag == 0)
+    }
+
     @Test func aLocalRecordDoesNotOvertakeAnArchivedRetryOfItsKey() throws {
         let cluster = try ScriptedCluster.withArchivedRecords()
         let append = { (key: String) in

@@ -10,7 +10,7 @@ import Testing
 @Suite struct ShareSimulationTests {
     static let marks: Set<Coverage> = [
         .retryAwaited, .keyWaitedForRetry, .deadLetterWritten, .redeliveredByNewLeader, .lateAcknowledgementRejected,
-        .keyOrderAfterRedrive, .keyOrderAfterReset,
+        .keyOrderAfterRedrive, .keyOrderAfterReset, .backlogStored,
     ]
 
     /// Seeds 1 to 12 and two with an operator, or `MARTLET_SEEDS=A..B`.

@@ -137,8 +137,11 @@ final class ShareGroupWorkload: SimulatedClient {
         let partition = Int.random(in: producers.indices, using: &random)
         guard let node = producers[partition].target(world, using: &random) else { return }
         batches += 1
+        let shares = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.engine.shares(of: producers[partition].group) }
+        if shares.contains(where: { $0.table.hasStoredBacklogs }) { world.saw(.backlogStored) }
         let changes = (0..<Int.random(in: 1...4, using: &random)).map {
-            KeyedBatch.Change(key: "key-\(Int.random(in: 0..<10, using: &random))", value: "\(batches).\($0)")
+            // Key 0 is busier than the others.
+            KeyedBatch.Change(key: "key-\(max(0, Int.random(in: -2..<10, using: &random)))", value: "\(batches).\($0)")
         }
         producers[partition].ask(.append(KeyedBatch(changes: changes, timestamp: SimulatedClock.epoch).encoded), of: node, world)
     }
