@@ -38,12 +38,17 @@ final class ShareClaim: Sendable {
     let holder: LockHolder
     /// The fetch's core, and its number there.
     let home: (core: Int, fetch: UInt64)
+    /// Set if the session keeps track of its idle partitions.
+    let session: IdleSharePartitions.Address?
     private let state: Mutex<State>
 
-    init(group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), allowance: FetchAllowance) {
+    init(
+        group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), session: IdleSharePartitions.Address?, allowance: FetchAllowance
+    ) {
         self.group = group
         self.holder = holder
         self.home = home
+        self.session = session
         state = Mutex(State(allowance: allowance))
     }
 

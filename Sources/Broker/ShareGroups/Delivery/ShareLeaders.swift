@@ -19,6 +19,8 @@ package final class ShareLeaders: CorePart {
     let deadLetterTargets: DeadLetterTargets
 
     private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
+    /// How often fetches have asked a partition.
+    package private(set) var claimCount = 0
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine, budget: ShareBudget,
@@ -82,6 +84,7 @@ package final class ShareLeaders: CorePart {
     ///   - position: identifies the partition in the reports to the fetch.
     ///   - isConfirmed: whether the partition has committed acknowledgements of the same request, which proves its leadership.
     func add(_ claim: ShareClaim, to partition: RaftGroupID, position: Int, isConfirmed: Bool) {
+        claimCount += 1
         guard let leader = self[claim.group, partition] else {
             return report(.failed(absence(in: partition, code: .unknownServerError)), to: claim, at: position)
         }
@@ -95,6 +98,15 @@ package final class ShareLeaders: CorePart {
 
     /// Passes a report to one of this core's fetches. ``ShareRequests`` sets it.
     var receiveReport: (_ fetch: UInt64, _ position: Int, ShareClaim.Report) -> Void = { _, _, _ in }
+
+    func report(isIdle: Bool, to session: IdleSharePartitions.Address, at position: Int) {
+        guard session.core == runtime.index else { return post(to: session.core) { $0.receiveIdleness(session, position, isIdle) } }
+        // Not at once: the session may ask again, and a leader that is stopping has no successor yet.
+        runtime.inbox.post { $0.shareLeaders.receiveIdleness(session, position, isIdle) }
+    }
+
+    /// Passes a report to one of this core's sessions. ``ShareRequests`` sets it.
+    var receiveIdleness: (IdleSharePartitions.Address, _ position: Int, _ isIdle: Bool) -> Void = { _, _, _ in }
 
     /// Frees the records of a session on all cores. A session may hold records of partitions that it no longer fetches.
     func release(session: UInt64, of group: Name) {

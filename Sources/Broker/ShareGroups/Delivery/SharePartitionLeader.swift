@@ -34,6 +34,7 @@ final class SharePartitionLeader {
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private lazy var stalls = ShareStallReporter(self, host: host)
     private(set) lazy var backlogWatchers = BacklogWatchers(self)
+    private(set) lazy var idleSessions = IdleSessions(self, host: host)
     private var windows = WindowCache()
     private let cutter: BatchCutter
     private var waiters = Deque<Waiter>()
@@ -95,6 +96,7 @@ final class SharePartitionLeader {
         deletions.endProblem()
         stalls.endProblem()
         backlogWatchers.notifyAll()
+        idleSessions.wakeAll()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
@@ -190,10 +192,12 @@ final class SharePartitionLeader {
         if !isReading, !isScheduled {
             let told = newcomers
             newcomers = []
+            for waiter in told { idleSessions.offer(waiter.claim, position: waiter.position) }
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
         }
         proposeOwnChanges()
         backlogWatchers.check()
+        idleSessions.check()
         if state.archivingCount > 0 { deadLetters.advance() }
 
         let now = host.runtime.now

@@ -12,7 +12,7 @@ final class PendingShareFetch: LongPoll {
     private enum State {
         case acknowledging
         case awaitingBacklog(ShareBacklogWait)
-        case tryingFirst
+        case tryingFirst(position: Int)
         case tryingAll
         /// The claim is closed. Records that were acquired before are still on their way.
         case collecting(grants: Int)
@@ -29,6 +29,7 @@ final class PendingShareFetch: LongPoll {
     private unowned let shares: ShareRequests
     private let claim: ShareClaim
     private let partitions: [SharedPartition]
+    private let idle: IdleSharePartitions?
     private var builder: ShareResponseBuilder
     private var state = State.acknowledging
     private var deadline: Instant
@@ -43,6 +44,8 @@ final class PendingShareFetch: LongPoll {
     private var confirmed: Set<SharedPartition> = []
     /// The partitions that have been asked, and have not said whether they have records.
     private var silent: Set<Int> = []
+    /// With `idle`: the partitions that have been asked.
+    private var visited: Set<Int> = []
     /// The other nodes that have a request of this fetch, once for each.
     private var asked: [NodeID] = []
     private var grantsReceived = 0
@@ -66,12 +69,16 @@ final class PendingShareFetch: LongPoll {
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
         // From version 2 on, a slow worker can renew its locks or set a strict limit, so it starts with what it asks for, as in Kafka.
         if exchange.request.version >= 2 { allowance.trustedRecords = allowance.records }
+        let number = shares.nextFetchNumber()
+        let idle = partitions.isEmpty ? nil : shares.idlePartitions(for: number, in: exchange)
+        self.idle = idle
         claim = ShareClaim(
-            group: exchange.group, holder: exchange.holder, home: (shares.runtime.index, shares.nextFetchNumber()), allowance: allowance)
+            group: exchange.group, holder: exchange.holder, home: (shares.runtime.index, number), session: idle?.address,
+            allowance: allowance)
     }
 
     private var request: Request { exchange.request }
-    private var first: Int { (exchange.session.fetches - 1) % max(1, partitions.count) }
+    private var active: [Int] { idle?.active ?? Array(partitions.indices) }
 
     func start(acknowledging parts: [PartitionAcknowledgements]) {
         hasAcknowledgements = !parts.isEmpty
@@ -98,8 +105,19 @@ final class PendingShareFetch: LongPoll {
     }
 
     private func askFirst() {
-        state = partitions.count > 1 ? .tryingFirst : .tryingAll
-        ask(partitions.isEmpty ? [] : [first])
+        let active = active
+        guard active.count > 1 else {
+            state = .tryingAll
+            return ask(active)
+        }
+        let first = active[(exchange.session.fetches - 1) % active.count]
+        state = .tryingFirst(position: first)
+        ask([first])
+    }
+
+    /// A partition is no longer idle. In earlier states the fetch has yet to look for the active ones.
+    func askWoken(_ position: Int) {
+        if case .tryingAll = state, !visited.contains(position) { ask([position]) }
     }
 
     func endLongPoll() {
@@ -122,6 +140,7 @@ final class PendingShareFetch: LongPoll {
         defer { advance() }
         guard let allowance = claim.allowance else { return }
         (isAsking, patienceEnd) = (true, shares.runtime.now + Self.patience)
+        if idle != nil { visited.formUnion(positions) }
         var byNode: [NodeID: [Int]] = [:]
         for position in positions {
             let partition = partitions[position]
@@ -211,10 +230,11 @@ final class PendingShareFetch: LongPoll {
         let awaitsPartitions = !silent.isEmpty && now < patienceEnd
         switch state {
         case .acknowledging, .awaitingBacklog, .done: break
-        case .tryingFirst:
+        case .tryingFirst(let first):
             guard !awaitsPartitions else { return wake(at: patienceEnd) }
             state = .tryingAll
-            var rest = Array(partitions.indices[(first + 1)...]) + partitions.indices[..<first]
+            let active = active
+            var rest = active.filter { $0 > first } + active.filter { $0 < first }
             // Another node has not kept the first request.
             if acquired.isEmpty, failures.isEmpty, case .remote = shares.server(of: partitions[first], for: request) { rest.append(first) }
             ask(rest)
@@ -259,8 +279,9 @@ final class PendingShareFetch: LongPoll {
             connection.fetches.noteMetadataRefreshSent()
         }
         var lacksLeader = false
-        for (position, partition) in partitions.enumerated() {
-            if exchange.epoch == ShareSessions.initialEpoch { builder.list(partition) }
+        if exchange.epoch == ShareSessions.initialEpoch { for partition in partitions { builder.list(partition) } }
+        for position in Set(acquired.keys).union(failures.keys).sorted() {
+            let partition = partitions[position]
             if let taken = acquired[position] {
                 // ACLs may have changed during the wait. The locks then expire.
                 if case .nobody(let failure) = shares.server(of: partition, for: request) {

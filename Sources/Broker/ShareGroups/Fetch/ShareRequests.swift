@@ -44,6 +44,8 @@ final class ShareRequests: FeaturePart {
     private var lastFetch: UInt64 = 0
     /// The sessions that each connection has opened.
     private var opened: [ConnectionID: Set<ShareSessions.Key>] = [:]
+    /// For the large session that each connection has last fetched from.
+    private var idle: [ConnectionID: IdleSharePartitions] = [:]
 
     private static let memberIDBytesMax = 36
 
@@ -62,6 +64,11 @@ final class ShareRequests: FeaturePart {
         self.quotas = quotas
         self.fetchWaits = fetchWaits
         leaders.receiveReport = { [weak self] fetch, position, report in self?.fetches[fetch]?.receive(report, at: position) }
+        leaders.receiveIdleness = { [weak self] address, position, isIdle in
+            guard let self, let partitions = idle[address.connection], partitions.address == address else { return }
+            partitions.set(position, isIdle: isIdle)
+            if !isIdle { fetches[partitions.fetch]?.askWoken(position) }
+        }
     }
 
     func nextFetchNumber() -> UInt64 {
@@ -115,7 +122,28 @@ final class ShareRequests: FeaturePart {
         exchange.request.connection.forwarding?.closeShareChannels(of: exchange.holder.session)
     }
 
+    /// - Returns: nil if the fetch must ask all its partitions.
+    func idlePartitions(for fetch: UInt64, in exchange: ShareExchange) -> IdleSharePartitions? {
+        let connection = exchange.request.connection
+        let session = exchange.session
+        guard session.partitions.count >= IdleSharePartitions.partitionsMin, session.connection == connection.id,
+            connection.forwarding == nil, !connection.isForwarded
+        else { return nil }
+        let version = cluster.metadata.version
+        if let known = idle[connection.id] {
+            // The partitions' reports reach only one fetch.
+            guard fetches[known.fetch] == nil else { return nil }
+            if known.applies(to: session, metadataVersion: version) {
+                known.fetch = fetch
+                return known
+            }
+        }
+        idle[connection.id] = IdleSharePartitions(of: session, metadataVersion: version, core: runtime.index, fetch: fetch)
+        return idle[connection.id]
+    }
+
     func connectionClosed(_ connection: ConnectionID) {
+        if !idle.isEmpty { idle[connection] = nil }
         guard !opened.isEmpty, let keys = opened.removeValue(forKey: connection) else { return }
         let closed = keys.compactMap { key in sessions.close(key, of: connection).map { (number: $0, group: key.group) } }
         for (number, group) in closed.sorted(by: { $0.number < $1.number }) { leaders.release(session: number, of: group) }

@@ -27,6 +27,18 @@ final class ShareSessions: Sendable {
         var partitions: [SharedPartition] = []
         /// Chooses the partition that a fetch tries first.
         var fetches = 0
+        /// Changes with `partitions`. No two sessions with partitions have the same.
+        var layout: UInt64 = 0
+
+        /// - Returns: whether the partitions have changed.
+        fileprivate mutating func change(adding added: [SharedPartition], removing removed: [SharedPartition]) -> Bool {
+            // Most requests name only the few partitions that they acknowledge. A search for those is far cheaper than hashing all.
+            if removed.isEmpty, added.count <= 32, added.allSatisfy({ partitions.contains($0) }) { return false }
+            var seen = Set(removed)
+            let old = partitions
+            partitions = (old + added).filter { seen.insert($0).inserted }
+            return partitions != old
+        }
     }
 
     enum Refusal: Error, Equatable {
@@ -39,6 +51,7 @@ final class ShareSessions: Sendable {
         var sessions: [Key: Session] = [:]
         var countByGroup: [Name: Int] = [:]
         var lastNumber: UInt64 = 0
+        var lastLayout: UInt64 = 0
     }
 
     static let initialEpoch: Int32 = 0
@@ -85,8 +98,10 @@ final class ShareSessions: Sendable {
                 session.nextEpoch = epoch == .max ? 1 : epoch + 1
             }
             if let changes {
-                var seen = Set(changes.removed)
-                session.partitions = (session.partitions + changes.added).filter { seen.insert($0).inserted }
+                if session.change(adding: changes.added, removing: changes.removed) {
+                    state.lastLayout += 1
+                    session.layout = state.lastLayout
+                }
                 session.fetches += 1
             }
             guard session.partitions.count <= partitionsMax else { return .failure(.limit(setting: "limits.connections.request-work-max")) }

@@ -18,6 +18,8 @@ final class ScriptedWorker {
     private var epoch: Int32 = -1
     var version: Int16 = 2
     var isStrict = true
+    /// The partitions that the next fetch adds to the session.
+    var joining: [ShareFetchRequest.Topic] = []
 
     init(_ cluster: ScriptedCluster, on node: Int = 1) throws {
         (self.cluster, member) = (cluster, "worker-\(cluster.world.clients.count)")
@@ -39,6 +41,7 @@ final class ScriptedWorker {
         (request.maxWaitMs, request.maxRecords, request.shareAcquireMode) = (waitMilliseconds, max, isStrict ? 1 : 0)
         request.minBytes = minBytes
         request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [ShareFetchRequest.Partition()]) }]
+        request.topics += exchange(&joining, with: [])
         return send(request)
     }
 
