@@ -32,6 +32,8 @@ struct LoopSchedule {
     var timers = LoopTimers()
     /// How many threads may be awake, besides those in long runs.
     var threadsWanted = 1
+    /// When the supervisor next looks for long runs, and how far that may be postponed.
+    var check = (at: NIODeadline.distantFuture, latest: NIODeadline.distantFuture)
     /// How often a thread has found nothing to do.
     private(set) var rests = 0
     private(set) var isStopping = false
@@ -87,6 +89,18 @@ struct LoopSchedule {
             runs[thread]?.isLong = true
             awake -= 1
         }
+    }
+
+    /// Lets the supervisor sleep on while runs are short. It still finds each long run within twice ``longRun`` of its start.
+    /// - Returns: the new time of the check; nil if it stays.
+    mutating func postponeCheck(at now: NIODeadline) -> NIODeadline? {
+        guard check.at <= now + Self.longRun else { return nil }
+        var oldest = now
+        for case let run? in runs where !run.isLong { oldest = min(oldest, run.began) }
+        let later = min(check.latest, oldest + Self.longRun + Self.longRun)
+        guard later >= check.at + Self.longRun else { return nil }
+        check.at = later
+        return later
     }
 
     /// The threads finish the waiting work, and exit.

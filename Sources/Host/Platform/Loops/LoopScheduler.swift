@@ -15,6 +15,8 @@ final class LoopScheduler: Sendable {
     let poller: Poller
     private let schedule: Mutex<LoopSchedule>
     private let parking = Semaphore()
+    /// Wakes the supervisor. Set under the lock of the schedule.
+    private let checkAlarm = Alarm()
     /// The CPU clocks of the threads.
     private let clocks = Mutex<[clockid_t]>([])
 
@@ -53,6 +55,7 @@ final class LoopScheduler: Sendable {
             change { schedule in
                 if case .poll = step { schedule.polled(events, at: now) }
                 step = schedule.next(for: thread, work: &work, at: now)
+                if let later = schedule.postponeCheck(at: now) { checkAlarm.set(later) }
             }
             switch step {
             case .run(let loop): loops[loop].run(&work)
@@ -74,7 +77,12 @@ final class LoopScheduler: Sendable {
         var isStopping = false
         var hadLongRun = false
         while !isStopping {
-            usleep(UInt32(interval.nanoseconds / 1000))
+            let due = NIODeadline.now() + interval
+            schedule.withLock { schedule in
+                schedule.check = (due, hadLongRun ? due : last.time + Self.sampleInterval)
+                checkAlarm.set(due)
+            }
+            checkAlarm.wait()
             let now = NIODeadline.now()
             change { schedule in
                 schedule.replaceLongRuns(at: now)

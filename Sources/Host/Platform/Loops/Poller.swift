@@ -30,17 +30,17 @@ final class Poller: Sendable {
     private let urgentLoop: Int
     // Edge-triggered, so neither of these has to be read.
     private let bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
-    private let alarm = timerfd_create(CLOCK_MONOTONIC, Int32(TFD_CLOEXEC | TFD_NONBLOCK))
+    private let alarm = Alarm()
 
     init(urgentLoop: Int) {
         self.urgentLoop = urgentLoop
-        for descriptor in [bell, alarm] {
+        for descriptor in [bell, alarm.descriptor] {
             let status = add(descriptor, to: epoll, events: EPOLLIN.rawValue, key: Self.noSocket)
             invariant(status == 0, "the system must provide epoll, eventfd and timerfd (errno \(errno))")
         }
     }
 
-    deinit { for descriptor in [epoll, urgentEpoll, bell, alarm] { close(descriptor) } }
+    deinit { for descriptor in [epoll, urgentEpoll, bell] { close(descriptor) } }
 
     /// Reports the socket's events until it is closed, beginning with its current state.
     func watch(_ descriptor: Int32, as socket: UInt64, of loop: Int) throws(IOError) {
@@ -56,12 +56,7 @@ final class Poller: Sendable {
     func wake() { eventfd_write(bell, 1) }
 
     /// Ends a wait at the deadline. Replaces the previous deadline.
-    func wake(at deadline: NIODeadline) {
-        let (seconds, nanoseconds) = max(1, Int(clamping: deadline.uptimeNanoseconds)).quotientAndRemainder(dividingBy: 1_000_000_000)
-        var time = itimerspec(it_interval: timespec(), it_value: timespec(tv_sec: seconds, tv_nsec: nanoseconds))
-        let status = timerfd_settime(alarm, Int32(TFD_TIMER_ABSTIME), &time, nil)
-        invariant(status == 0, "the system must set a timer (errno \(errno))")
-    }
+    func wake(at deadline: NIODeadline) { alarm.set(deadline) }
 
     /// - Parameter waits: sleep until something happens.
     func poll(waits: Bool, into found: inout [(loop: Int, event: SocketEvent)]) {

@@ -111,4 +111,25 @@ import Testing
         }
         #expect(threads == [1, 2, 4, 6, 6, 6, 6, 2, 2, 2, 2, 1])
     }
+
+    @Test func shortRunsPostponeTheSupervisorButNeverPastTheCheckOfALongRun() {
+        func time(_ milliseconds: Int64) -> NIODeadline { NIODeadline.uptimeNanoseconds(0) + TimeAmount.milliseconds(milliseconds) }
+        var schedule = LoopSchedule(RunQueue(gathers: [false]), threads: 1)
+        schedule.check = (time(5), time(100))
+        for now in Int64(0)..<50 {
+            _ = schedule.postponeCheck(at: time(now))
+            #expect(schedule.check.at > time(now + 5) && schedule.check.at <= time(now + 10))
+        }
+        var idle = schedule
+        for now in Int64(50)..<200 { _ = idle.postponeCheck(at: time(now)) }
+        #expect(idle.check.at == time(100), "the sample of the load is due")
+
+        var work = LoopWork()
+        schedule.queue.add(LoopWork.Job {}, to: 0)
+        schedule.polled([], at: time(50))
+        let step = schedule.next(for: 0, work: &work, at: time(50))
+        #expect(step == .run(loop: 0))
+        for now in Int64(50)..<70 { _ = schedule.postponeCheck(at: time(now)) }
+        #expect(schedule.check.at == time(60))
+    }
 }
