@@ -40,6 +40,12 @@ package final class ClusterState {
     /// The number of registered nodes. It does not copy the image.
     package var nodeCount: Int { metadataCell.version == image.version ? image.nodes.count : metadata.nodes.count }
 
+    /// Whether another node is registered. It does not copy the image.
+    package func hasNode(otherThan own: NodeID) -> Bool {
+        let nodes = metadataCell.version == image.version ? image.nodes : metadata.nodes
+        return nodes.keys.contains { $0 != own }
+    }
+
     /// Whether the cluster has links to other clusters. It does not copy the image.
     var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 

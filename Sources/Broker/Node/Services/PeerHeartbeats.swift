@@ -16,11 +16,16 @@ final class PeerHeartbeats: CoreService {
 
     private let context: CoreContext
     private let node: Node
+    private let hasOtherFirstVoters: Bool
     private var lastSent: Instant?
     /// Whether heartbeats were sent in the current turn. Later services in the list use it to run at the same pace.
     private(set) var didBeat = false
 
-    init(_ context: CoreContext, node: Node) { (self.context, self.node) = (context, node) }
+    init(_ context: CoreContext, node: Node) {
+        self.context = context
+        self.node = node
+        hasOtherFirstVoters = (node.configuration.firstVoters ?? []).contains { $0.node != context.nodeID }
+    }
 
     func turn(at now: Instant) -> Instant? {
         didBeat = false
@@ -43,6 +48,8 @@ final class PeerHeartbeats: CoreService {
 
     /// All other nodes that are registered, configured or connected.
     private var peers: [NodeID] {
+        // A single node asks in every turn.
+        if node.peerVoters.all.isEmpty, isOnlyKnownNode { return [] }
         let known = context.gateway.metadata.nodes.keys
         let first = (node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
@@ -50,6 +57,8 @@ final class PeerHeartbeats: CoreService {
         let strangers = node.peerVoters.all.keys.filter(node.isUncheckedStranger)
         return Set(known).union(first).union(met).union(strangers).subtracting([context.nodeID]).sorted()
     }
+
+    private var isOnlyKnownNode: Bool { !hasOtherFirstVoters && !context.gateway.cluster.hasNode(otherThan: context.nodeID) }
 }
 
 /// Passes the registered addresses of the other nodes, and the cluster's feature level, to the peer network. Runs on the home core.
