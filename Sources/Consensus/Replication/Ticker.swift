@@ -91,7 +91,7 @@ final class Ticker {
     /// Schedules the next round if any queue has entries. Void ones count, because only a round releases their replicas. Call it at the
     /// end of each turn.
     func resume(at now: Instant) {
-        if next == nil, !queues.allSatisfy(\.isEmpty) { next = now + Self.interval }
+        if next == nil, queues.contains(where: { !$0.isEmpty }) { next = now + Self.interval }
     }
 
     /// The rounds between two ticks of a partition, if so many are awake.

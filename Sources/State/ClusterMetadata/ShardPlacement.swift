@@ -23,6 +23,8 @@ package struct ShardPlacement: Hashable, Sendable {
     /// The Raft groups of the shards, in order.
     package var groups: [RaftGroupID] { (0..<UInt64(count)).map { RaftGroupID(first.rawValue + $0) } }
 
+    package func contains(_ group: RaftGroupID) -> Bool { group >= first && group.rawValue - first.rawValue < UInt64(count) }
+
     /// The shard that coordinates a consumer group or a transactional id. The hash is the one that Kafka uses for `__consumer_offsets`:
     /// Java's `String.hashCode` over UTF-16 units, without the sign bit, modulo the count.
     package func group(for key: String) -> RaftGroupID {

@@ -186,7 +186,7 @@ final class ReplicaSteering: CoreService {
             return members(partition.replicas, leader: image.leader(among: partition.replicas), image)
         }
         if group == .metadata { return metadataMembers(image) }
-        guard let shards = image.coordinators.first(where: { $0.groups.contains(group) }) else { return nil }
+        guard let shards = image.coordinators.first(where: { $0.contains(group) }) else { return nil }
         return members(shards.replicas, leader: image.preferredLeader(of: group), image)
     }
 

@@ -37,12 +37,12 @@ final class PosixDescriptor: Sendable {
     }
 
     /// A size of the volume that holds this file.
-    func volumeBytes(_ blocks: KeyPath<statvfs, fsblkcnt_t>, of path: String) throws(DiskError) -> Int64 {
+    func volumeBytes(_ blocks: (statvfs) -> fsblkcnt_t, of path: String) throws(DiskError) -> Int64 {
         var figures = statvfs()
         while fstatvfs(number, &figures) != 0 {
             if errno != EINTR { throw .last("measure", path) }
         }
-        let (bytes, overflow) = UInt64(figures[keyPath: blocks]).multipliedReportingOverflow(by: UInt64(figures.f_frsize))
+        let (bytes, overflow) = UInt64(blocks(figures)).multipliedReportingOverflow(by: UInt64(figures.f_frsize))
         return overflow ? .max : Int64(clamping: bytes)
     }
 
