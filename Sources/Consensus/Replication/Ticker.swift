@@ -106,7 +106,7 @@ final class Ticker {
             taken.append(first.replica)
             queues[queue.rawValue].append(Entry(replica: first.replica, serial: first.serial, round: round))
         }
-        return taken.sorted { $0.group < $1.group }
+        return taken
     }
 
     /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
