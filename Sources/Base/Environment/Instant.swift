@@ -18,6 +18,13 @@ public struct Instant: Hashable, Comparable, Sendable {
         return Instant(nanoseconds: b < .zero ? .min : .max)
     }
 
+    /// The first multiple of `interval` after this instant; the instant itself if `interval` is zero. Periodic work that waits for it is
+    /// due on all cores at once, and shares one wake-up.
+    public func nextMultiple(of interval: Duration) -> Instant {
+        let step = interval.nanosecondsSaturating
+        return step > 0 ? Instant(nanoseconds: nanoseconds - nanoseconds % step) + interval : self
+    }
+
     /// The earlier of two optional instants; nil only if both are nil.
     public static func earliest(_ a: Instant?, _ b: Instant?) -> Instant? {
         guard let a else { return b }

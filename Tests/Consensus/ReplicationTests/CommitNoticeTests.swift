@@ -60,4 +60,11 @@ import Testing
         let metadata = turn(append(commit: 2), of: .metadata)
         #expect(metadata.sent == [append(commit: 2)])
     }
+
+    @Test mutating func heldNoticesAreDueAtTheSameTimeOnAllCores() {
+        world.advance(by: interval / 3)
+        _ = turn(append(commit: 1))
+        let second = turn(append(commit: 2))
+        #expect(second.due == Instant.origin + interval)
+    }
 }

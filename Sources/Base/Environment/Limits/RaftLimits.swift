@@ -5,7 +5,7 @@ public struct RaftLimits: Sendable {
     public var appendBytesMax = 1 << 20
     /// Unacknowledged append messages per follower. At the limit the leader waits.
     public var inFlightAppendsMax = 64
-    /// The least time between two messages that only tell followers what is committed. A consumer that reads from a follower of a busy node
+    /// The usual time between two messages that only tell followers what is committed. A consumer that reads from a follower of a busy node
     /// gets records up to this much later. Producers never wait for it.
     public var commitNoticeInterval: Duration = .milliseconds(10)
     /// Ticks without a leader before a follower campaigns; each election adds up to as many again by chance.

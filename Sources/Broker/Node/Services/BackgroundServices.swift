@@ -17,7 +17,10 @@ final class BackgroundServices: CoreService {
     init(window: Duration, _ services: [(any CoreService)?]) { (self.window, self.services) = (window, CoreServiceList(services)) }
 
     func turn(at now: Instant) -> Instant? {
-        if now >= windowEnd { (windowEnd, turnsLeft) = (now + window, Self.turnsPerWindow) }
+        if now >= windowEnd {
+            windowEnd = now.nextMultiple(of: window)
+            turnsLeft = Self.turnsPerWindow
+        }
         guard turnsLeft > 0 || now >= due ?? .distantFuture else { return Instant.earliest(due, windowEnd) }
         turnsLeft -= 1
         due = services.turn(at: now)

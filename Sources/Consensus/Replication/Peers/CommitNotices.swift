@@ -15,12 +15,12 @@ struct CommitNotices {
 
     private let interval: Duration
     private var held: [Key: RaftMessage] = [:]
-    private var lastSent: Instant?
+    private var next = Instant.origin
 
     init(interval: Duration) { self.interval = interval }
 
     /// When the held notices may leave; nil if there are none.
-    var due: Instant? { held.isEmpty ? nil : lastSent.map { $0 + interval } ?? .origin }
+    var due: Instant? { held.isEmpty ? nil : next }
 
     /// Notes an outgoing message. An append replaces the notice that is held for the same member.
     /// - Returns: whether the message is held.
@@ -43,7 +43,7 @@ struct CommitNotices {
     /// Takes the notices if they are due. After a quiet interval they are due at once.
     mutating func take(at now: Instant) -> [PeerFrame.Message] {
         guard let due, due <= now else { return [] }
-        lastSent = now
+        next = now.nextMultiple(of: interval)
         defer { held = [:] }
         return held.sorted { $0.key < $1.key }.map { PeerFrame.Message(group: $0.key.group, message: $0.value) }
     }
