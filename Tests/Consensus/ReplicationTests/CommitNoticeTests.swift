@@ -55,8 +55,17 @@ import Testing
         #expect(last.sent == [goodNight] && last.due == nil)
     }
 
+    @Test mutating func noticesOfCoordinatorShardsWaitFiveIntervals() {
+        _ = turn(append(commit: 1), of: RaftGroupID(1))
+        let held = turn(append(commit: 2), of: RaftGroupID(1))
+        #expect(held.sent.isEmpty && held.due == world.now + interval * 5)
+        world.advance(by: interval * 5)
+        let later = turn()
+        #expect(later.sent == [append(commit: 2)])
+    }
+
     @Test mutating func noticesOfTheMetadataNeverWait() {
-        _ = turn(append(commit: 1))
+        _ = turn(append(commit: 1), of: RaftGroupID(1))
         let metadata = turn(append(commit: 2), of: .metadata)
         #expect(metadata.sent == [append(commit: 2)])
     }

@@ -6,11 +6,17 @@ struct Outbound {
     /// A cluster has few nodes, so a search is cheaper than a dictionary.
     private var frames: [(node: NodeID, frame: PeerFrame)] = []
     private var notices: CommitNotices
+    /// No client reads from the followers of a coordinator shard. Its notices wait longer, so that its next entry replaces most of them.
+    private var shardNotices: CommitNotices
 
-    init(_ limits: RaftLimits) { notices = CommitNotices(interval: limits.commitNoticeInterval) }
+    init(_ limits: RaftLimits) {
+        notices = CommitNotices(interval: limits.commitNoticeInterval)
+        shardNotices = CommitNotices(interval: limits.commitNoticeInterval * 5)
+    }
 
     mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
-        if notices.holds(message, of: group) { return }
+        let isHeld = group.isPartition ? notices.holds(message, of: group) : shardNotices.holds(message, of: group)
+        if isHeld { return }
         add(PeerFrame.Message(group: group, message: message))
     }
 
@@ -42,9 +48,10 @@ struct Outbound {
     /// - Returns: when the messages that were held back must be sent; nil if there are none.
     mutating func send(by peers: any PeerLinks, at now: Instant) -> Instant? {
         for notice in notices.take(at: now) { add(notice) }
+        for notice in shardNotices.take(at: now) { add(notice) }
         for (node, frame) in frames where frame.lane == .control { peers.send(frame, to: node) }
         for (node, frame) in frames where frame.lane != .control { peers.send(frame, to: node) }
         frames.removeAll(keepingCapacity: true)
-        return notices.due
+        return Instant.earliest(notices.due, shardNotices.due)
     }
 }
