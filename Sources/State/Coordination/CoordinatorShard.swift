@@ -38,7 +38,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// Responses of large decisions that are ready to be sent.
     @usableFromInline var leaving = PacedResponses() { didSet { deadlines.areThere = true } }
     /// Caches the logic's deadline, which is read every turn but changes only with a decision or a role change.
-    @usableFromInline var deadline: Instant? { didSet { deadlines.areThere = true } }
+    @usableFromInline var deadline: Instant? { didSet { if deadline != oldValue { deadlines.areThere = true } } }
 
     @usableFromInline
     struct Leadership {
@@ -198,8 +198,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     func leaveLater(_ responses: [DeferredResponse]) {
+        guard !responses.isEmpty else { return }
         leaving.add(responses)
-        if !responses.isEmpty { replica.wakeCore() }
+        replica.wakeCore()
     }
 
     /// Rolls back a decision that could not be proposed. Rebuilds the pending image and drops all leader-only state.

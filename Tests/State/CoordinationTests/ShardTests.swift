@@ -236,4 +236,15 @@ import Testing
         cluster.settle()
         #expect(leader.world.crashes.withLock { $0.count } == 1)
     }
+
+    @Test func aDecisionThatKeepsTheDeadlineDoesNotMakeTheCorePollItsShards() throws {
+        let cluster = try ShardCluster(3)
+        let leader = try #require(cluster.elect())
+        let responses = Answers()
+        leader.shard.deadlines.areThere = false
+        add(2, at: leader, responses)
+        cluster.settle()
+        #expect(responses.values == [2])
+        #expect(!leader.shard.deadlines.areThere)
+    }
 }
