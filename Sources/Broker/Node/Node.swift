@@ -100,9 +100,10 @@ package final class Node: Sendable {
         inboxes = (0..<cores).map { Inbox<NodeCore>(host: environment.cores, core: $0) }
         peerRequests = PeerRequests(environment, peers)
         addresses = AddressProbes(peerRequests)
+        let metadata = MetadataCell()
         let handlers = PeerHandlers(
             environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
-            addresses: addresses, sync: sync, features: features)
+            addresses: addresses, sync: sync, metadata: metadata, features: features)
         peerHandlers = handlers.table
         peerClient = NodePeerClient(own: configuration.id, remote: peerRequests, handlers: peerHandlers)
         let elections = ElectionLog(environment)
@@ -112,7 +113,7 @@ package final class Node: Sendable {
             logins: configuration.logins, authorization: configuration.authorization, security: configuration.security,
             mutant: configuration.mutant)
         gateway = GatewayShared(
-            localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
+            localNode, metadata: metadata, leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
         self.features = features.map { $0.init(localNode) }

@@ -20,6 +20,7 @@ struct PeerHandlers: Sendable {
     let replicationCores: [Inbox<ReplicationCore>]
     let addresses: AddressProbes
     let sync: SyncTable
+    let metadata: MetadataCell
     let features: [any NodeFeature.Type]
 
     /// The records that one core looks up in files for one request. Each lookup reads a few kB.
@@ -172,7 +173,8 @@ struct PeerHandlers: Sendable {
 
     private func joinTransaction(_ call: JoinTransactionCall, respond: @escaping Respond<JoinTransactionCall>) {
         let join = TransactionJoin(call.transactionalID, call.producer, call.participants, adds: call.adds)
-        home.post { $0.gateway.transactionJoiner.enterLocally(join, done: respond) }
+        let shard = metadata.read { $0.transactionShards }?.group(for: join.name)
+        cores[owner(of: shard ?? .metadata)].post { $0.gateway.transactionJoiner.enterLocally(join, done: respond) }
     }
 
     private func abortTransactions(_ call: AbortTransactionsCall, respond: @escaping Respond<AbortTransactionsCall>) {
