@@ -24,6 +24,19 @@ final class PeerOutbox: Sendable {
         var frames: [(frame: PeerFrame, bytes: Int)] = []
         var bytes = 0
         var dropped = 0
+
+        /// Small frames of several cores become one, which is encoded, decoded and passed to the receiver's cores only once.
+        mutating func append(_ frame: PeerFrame, bytes: Int) {
+            self.bytes += bytes
+            // A receiver handles a frame's messages first, then its snapshots, then its notes. Joining must not change their order.
+            guard frame.lane != .forwarding, frame.snapshots.isEmpty, let last = frames.indices.last,
+                frames[last].bytes + bytes <= PeerOutbox.joinedBytesMax,
+                frame.messages.isEmpty || frames[last].frame.notes.isEmpty && frames[last].frame.snapshots.isEmpty
+            else { return frames.append((frame, bytes)) }
+            frames[last].frame.messages += frame.messages
+            frames[last].frame.notes += frame.notes
+            frames[last].bytes += bytes
+        }
     }
 
     private struct State {
@@ -38,6 +51,8 @@ final class PeerOutbox: Sendable {
             queues[key] = queue
         }
     }
+
+    private static let joinedBytesMax = 8 << 10
 
     private let limits: PeerLimits
     private let state = Mutex(State())
@@ -57,8 +72,7 @@ final class PeerOutbox: Sendable {
                 defer { state.queues.values[index].dropped += 1 }
                 return .full(before: state.queues.values[index].dropped)
             }
-            state.queues.values[index].frames.append((frame, bytes))
-            state.queues.values[index].bytes += bytes
+            state.queues.values[index].append(frame, bytes: bytes)
             state.bytes += bytes
             guard queued == 0 else { return .queued(wake: false) }
             state.filled.append(key)
