@@ -5,6 +5,7 @@ import KafkaProtocol
 import Node
 import PeerCalls
 import SchemaRegistry
+import Synchronization
 
 /// Keeps the node's copy of the registry, by reading the topic from its leader. The node needs no replica. Confined to the home core.
 final class RegistryFollower {
@@ -16,12 +17,20 @@ final class RegistryFollower {
         case unavailable
     }
 
+    /// A worker thread changes the image in place. Changing a copy would copy most of its trees for each piece of a large topic.
+    private final class Draft: Sendable {
+        let image = Mutex(RegistryImage())
+    }
+
     /// What has been read of one history of the topic.
     private struct Progress {
         var group: RaftGroupID?
-        var image = RegistryImage()
+        let draft = Draft()
         var offset: Int64 = 0
         var source: SeenEpoch?
+
+        /// Not while a worker thread has the draft.
+        var image: RegistryImage { draft.image.withLock { $0 } }
     }
 
     private struct Waiter {
@@ -134,15 +143,13 @@ final class RegistryFollower {
         }
         progress.source = SeenEpoch(piece.epoch, at: now)
         guard !piece.records.isEmpty else { return advance(by: piece, of: group, for: served) }
-        runtime.runOnLane { [image = progress.image] _ in
-            Result { try piece.records.reduce(into: image) { try $0.replay(key: $1.key, value: $1.value) } }
+        runtime.runOnLane { [draft = progress.draft] _ in
+            Result { try draft.image.withLock { try $0.replay(encoded: piece.records.map { ($0.key, $0.value) }) } }
         } done: { [weak self] result in
             guard let self else { return }
             switch result {
             case .failure(let error): fail("a record of its topic after offset \(progress.offset) cannot be decoded: \(error)")
-            case .success(let image):
-                progress.image = image
-                advance(by: piece, of: group, for: served)
+            case .success: advance(by: piece, of: group, for: served)
             }
         }
     }

@@ -1,5 +1,6 @@
 import Environment
 import RecordFormats
+import NIOCore
 import Testing
 
 @testable import SchemaRegistry
@@ -94,5 +95,15 @@ import Testing
             Result { try RegistryRecord(key: Array(key.utf8), value: value.map { Array(damaged($0).utf8) }) }
         }
         #expect(decoded.contains { if case .failure = $0 { true } else { false } })
+    }
+
+    @Test func aPieceWithAnUndecodableRecordChangesNothing() throws {
+        let record = RegistryRecord.mode(.defaults, .readOnly)
+        let good: (key: ByteBuffer?, value: ByteBuffer?) = (ByteBuffer(string: record.key), record.value.map { ByteBuffer(string: $0) })
+        var image = RegistryImage()
+        #expect(throws: (any Error).self) { try image.replay(encoded: [good, (ByteBuffer(string: "{"), nil)]) }
+        #expect(image.mode(of: .defaults) == .readWrite)
+        try image.replay(encoded: [good])
+        #expect(image.mode(of: .defaults) == .readOnly)
     }
 }

@@ -81,7 +81,7 @@ final class TestRegistry {
 
     private func append(_ records: [(key: String, value: String?)]) throws {
         log += records
-        for (key, value) in records { try image.replay(key: ByteBuffer(string: key), value: value.map { ByteBuffer(string: $0) }) }
+        for (key, value) in records { try image.replay(encoded: [(ByteBuffer(string: key), value.map { ByteBuffer(string: $0) })]) }
     }
 
     func reload(from records: [(key: String, value: String?)]) throws {

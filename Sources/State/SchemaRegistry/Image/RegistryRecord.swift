@@ -110,8 +110,11 @@ enum RegistryRecord: Sendable {
 }
 
 extension RegistryImage {
-    /// - Throws: if the record cannot be decoded. It must not be skipped, because it may hold an id.
-    package mutating func replay(key: ByteBuffer?, value: ByteBuffer?) throws {
-        replay(try RegistryRecord(key: key.map { Array(buffer: $0) } ?? [], value: value.map { Array(buffer: $0) }))
+    /// - Throws: if a record cannot be decoded. It must not be skipped, because it may hold an id. The image is then unchanged.
+    package mutating func replay(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
+        let records = try encoded.map { key, value in
+            try RegistryRecord(key: key.map { Array(buffer: $0) } ?? [], value: value.map { Array(buffer: $0) })
+        }
+        for record in records { replay(record) }
     }
 }
