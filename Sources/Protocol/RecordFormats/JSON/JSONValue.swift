@@ -166,7 +166,7 @@ private struct JSONParser {
             guard count > 0 else { throw invalid }
             rest = rest.dropFirst(count)
         }
-        if let word = ["true", "false", "null"].first(where: { start.starts(with: $0.utf8) }) {
+        if rest.first ?? 0 > UInt8(ascii: "9"), let word = ["true", "false", "null"].first(where: { start.starts(with: $0.utf8) }) {
             rest = rest.dropFirst(word.utf8.count)
             return word
         }

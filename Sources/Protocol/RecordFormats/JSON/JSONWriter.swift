@@ -106,6 +106,8 @@ extension ArraySlice<UInt8> {
     }
 
     func validatedText() throws -> String {
+        // The validating initializer looks up generic types at each call.
+        if allSatisfy({ $0 < 0x80 }) { return String(decoding: self, as: UTF8.self) }
         guard let text = String(validating: self, as: UTF8.self) else { throw FormatError("a string is not UTF-8") }
         return text
     }
