@@ -84,6 +84,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// Coordinators log which members have given up on a held heartbeat.
+    public static let impatientMembers = FeatureLevel(15)
     /// New schemas with metadata or rules get the GUIDs of Confluent's registry.
     public static let confluentGUIDs = FeatureLevel(15)
     /// A planned promotion copies the transactional ids of a mirror's source.

@@ -18,6 +18,9 @@ package struct GroupClient: Sendable {
     package var connectedAt = Instant.origin
     /// How the client software reacts to a held ConsumerGroupHeartbeat.
     package var holding = HeartbeatHolding.untested
+    /// librdkafka has sent a heartbeat before it had the response to the last, so that one has timed out. With `socket.max.fails=0` it
+    /// keeps the connection, and the coordinator sees no close.
+    package var hasRepeatedHeartbeat = false
 
     package init(connection: ConnectionID, clientID: String, host: String, isProven: Bool = false) {
         self.connection = connection

@@ -1,5 +1,7 @@
 """A member whose request timeout is shorter than a held heartbeat hangs up once, is not held again, and loses nothing."""
 
+import contextlib
+import pathlib
 from collections.abc import Iterator
 
 import pytest
@@ -10,7 +12,7 @@ from harness.node import Node, free_ports
 from harness.proxy import HEARTBEAT, Exchange, Proxy
 from harness.together import together
 
-pytestmark = pytest.mark.measures(seconds=20)
+pytestmark = pytest.mark.measures(seconds=30)
 
 TIMEOUT_MS = 1000
 SETTINGS = {
@@ -22,19 +24,22 @@ SETTINGS = {
 }
 
 
-@pytest.fixture(scope="module")
-def proxied(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Node, Proxy]]:
+@contextlib.contextmanager
+def proxied(directory: pathlib.Path) -> Iterator[tuple[Node, Proxy]]:
     front = free_ports(1)[0]
-    node = Node(tmp_path_factory.mktemp("impatient"), {"advertised": f"127.0.0.1:{front}"})
+    node = Node(directory, {"advertised": f"127.0.0.1:{front}"})
     node.start()
-    with Proxy(front, node.port) as proxy:
-        yield node, proxy
-    node.check_alive()
-    node.stop()
+    try:
+        with Proxy(front, node.port) as proxy:
+            yield node, proxy
+        node.check_alive()
+    finally:
+        node.stop()
 
 
-def times_out_once(node: Node, proxy: Proxy, library: str) -> None:
-    with Group(Front(node, proxy), library, partitions=2, assignor=EAGER[library], settings=SETTINGS[library]) as group:
+def times_out_once(directory: pathlib.Path, library: str) -> None:
+    options = {"partitions": 2, "assignor": EAGER[library], "settings": SETTINGS[library]}
+    with proxied(directory) as (node, proxy), Group(Front(node, proxy), library, **options) as group:
         member = join(group, library)
         group.wait_shared([member])
 
@@ -54,7 +59,14 @@ def times_out_once(node: Node, proxy: Proxy, library: str) -> None:
         assert not member.all("lost") and len(member.all("assigned")) == assigned
         assert group.rebalances() == settled, "groups explain has nothing to blame the member for"
 
+        # Like any new coordinator, the restarted node knows only what was logged.
+        node.kill()
+        earlier = len(heartbeats())
+        node.start()
+        group.wait_for("back at the coordinator", lambda: len(heartbeats()) >= earlier + 3)
+        assert all(map(in_time, heartbeats()[earlier : earlier + 2])), "the new coordinator held a heartbeat"
+
 
 @pytest.mark.parametrize("library", SETTINGS)
-def test_a_member_that_hangs_up_on_a_held_heartbeat_loses_nothing(request: pytest.FixtureRequest, proxied: tuple[Node, Proxy], library: str) -> None:
-    together(request, lambda library: times_out_once(*proxied, library))
+def test_a_member_that_hangs_up_on_a_held_heartbeat_loses_nothing(request: pytest.FixtureRequest, tmp_path: pathlib.Path, library: str) -> None:
+    together(request, lambda library: times_out_once(tmp_path / library, library))

@@ -66,7 +66,7 @@ package final class GroupDisconnects {
     func releaseHeldHeartbeat(before request: Request) {
         guard let session = request.connection.groupSession, session.held != nil else { return }
         if session.client.holding == .timesOut, request.apiKey == .heartbeat || request.apiKey == .consumerGroupHeartbeat {
-            session.hasRepeatedHeartbeat = true
+            session.client.hasRepeatedHeartbeat = true
         }
         releaseHeldHeartbeat(on: request.connection)
     }

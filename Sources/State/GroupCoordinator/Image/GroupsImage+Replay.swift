@@ -4,6 +4,7 @@ import Environment
 // ignored, unless the record creates it.
 extension GroupsImage {
     package mutating func replay(_ record: GroupRecord) {
+        impatient.forgetMembers(removedBy: record)
         switch record.change {
         case .generation(let generation): groups[record.group, default: GroupImage()].membership.updateClassic { $0.begin(generation) }
         case .assignment(let generation, let byMember, let syncMilliseconds):
@@ -20,6 +21,9 @@ extension GroupsImage {
             featureLevel = max(featureLevel, .shareGroups)
             if change == .created, groups[record.group] == nil { groups[record.group] = GroupImage(membership: .share(ShareMembership())) }
             groups[record.group]?.membership.replayShare(change)
+        case .holdAbandoned(let member):
+            featureLevel = max(featureLevel, .impatientMembers)
+            if groups[record.group]?.membership.hasMember(member) == true { impatient.insert(member, of: record.group) }
         case .offsets(let changes, let time):
             groups[record.group, default: GroupImage(createdAt: time)].offsets.set(changes)
             transactional.remove(changes.map(\.partition), of: record.group)

@@ -8,6 +8,7 @@ package struct GroupsImage: CoordinatorImage, Equatable {
     package internal(set) var transactional = TransactionalOffsets()
     /// By group. It includes deleted groups.
     var history = NameTable<OffsetHistory>()
+    var impatient = ImpatientMembers()
     package var featureLevel = FeatureLevel.first
 
     package init() {}

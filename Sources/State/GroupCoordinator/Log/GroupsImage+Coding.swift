@@ -16,11 +16,12 @@ extension GroupsImage {
         if version >= 2 { packed.transactional(transactional) }
         if version >= 3 { packed.order(transactional.order) }
         if version >= 3 { packed.histories(history) }
+        if version >= 6 { impatient.write(to: &packed) }
         packed.finish(into: &writer)
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
-        (groups, transactional, history) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
+        (groups, transactional, history, impatient) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
             try packed.begin(GroupRecord.versions, "a snapshot of consumer groups")
             let count = try packed.count(elementBytes: 8)
             var groups = NameTable<GroupImage>()
@@ -34,7 +35,9 @@ extension GroupsImage {
             }
             var transactional = packed.version >= 2 ? try packed.transactional() : TransactionalOffsets()
             if packed.version >= 3 { transactional.order = try packed.order() }
-            return (groups, transactional, packed.version >= 3 ? try packed.histories() : NameTable<OffsetHistory>())
+            let history = packed.version >= 3 ? try packed.histories() : NameTable<OffsetHistory>()
+            let impatient = packed.version >= 6 ? try ImpatientMembers(from: &packed) : ImpatientMembers()
+            return (groups, transactional, history, impatient)
         }
         featureLevel = reader.featureLevel
     }

@@ -34,6 +34,14 @@ package enum GroupMembership: Equatable, Sendable {
         }
     }
 
+    func hasMember(_ id: String) -> Bool {
+        switch self {
+        case .classic(let classic): classic.members[id] != nil
+        case .consumer(let consumer): consumer.members[id] != nil
+        case .share(let share): share.members[id] != nil
+        }
+    }
+
     /// When the last member left, or when a commit created the group; nil while it has members, and for a share group.
     package var emptySince: WallTime? {
         switch self {

@@ -1,3 +1,4 @@
+import Coordination
 import Environment
 
 /// Whether a member waits for the response to a held heartbeat.
@@ -21,12 +22,22 @@ struct HoldTolerance {
 
     /// - Parameter replacesHold: the request takes the place of a heartbeat that is still held. On another connection, that means that the
     ///   member has hung up: the news of a close can arrive late, or never. A commit proves nothing, because a producer may have sent it.
-    mutating func noteRequest(on connection: ConnectionID, replacesHold: Bool) {
+    mutating func noteRequest(from client: GroupClient, replacesHold: Bool) {
+        if client.hasRepeatedHeartbeat { state = .abandoned }
         guard case .held(let holding) = state else { return }
-        if holding == connection {
+        if holding == client.connection {
             state = .idle
         } else if replacesHold {
             state = .abandoned
+        }
+    }
+
+    /// Adopts what an earlier coordinator has logged about the member, or logs what this one has seen. Call it for each heartbeat.
+    mutating func replicate(for member: String, of group: String, in shard: GroupShardState, _ decision: inout GroupDecision) {
+        if shard.image.impatient.contains(member, of: group) {
+            state = .abandoned
+        } else if !allowsHold, decision.featureLevel >= .impatientMembers, shard.membership(of: group)?.hasMember(member) == true {
+            shard.log(.holdAbandoned(member: member), of: group, in: &decision)
         }
     }
 

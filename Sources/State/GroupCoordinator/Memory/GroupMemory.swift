@@ -72,7 +72,7 @@ final class GroupMemory {
         case .deleted:
             countMembers(of: group, in: image)
             countOffsets(of: group, in: image)
-        case .offsets, .offsetOrigin, .transactionalOffsets, .latestPendingOffsets, .transactionEnded: break
+        case .offsets, .offsetOrigin, .transactionalOffsets, .latestPendingOffsets, .transactionEnded, .holdAbandoned: break
         }
     }
 

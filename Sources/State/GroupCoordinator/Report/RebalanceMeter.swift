@@ -34,7 +34,7 @@ package final class RebalanceMeter {
             joins.note(nanoseconds: Self.nanoseconds(fact.joinMilliseconds))
             logRebalance(of: group, fact)
         case .consumer(.settled(let milliseconds, _)): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
-        case .consumer, .share: break
+        case .consumer, .share, .holdAbandoned: break
         case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded,
             .latestPendingOffsets:
             break

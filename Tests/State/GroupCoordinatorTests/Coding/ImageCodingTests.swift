@@ -80,8 +80,8 @@ struct ImageCodingTests {
     }
 
     @Test func anImageOfANewerVersionIsNamed() {
-        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [6, 0])) }
-        #expect(error?.description.contains("version 6") == true)
+        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [7, 0])) }
+        #expect(error?.description.contains("version 7") == true)
     }
 
     @Test func namesThatStandTwiceAreDamage() {

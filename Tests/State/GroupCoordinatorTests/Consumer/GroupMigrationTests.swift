@@ -46,6 +46,17 @@ struct GroupMigrationTests {
         #expect(coordinator.consumerGroup?.history.last?.causes.map(\.kind) == [.memberJoined, .protocolChanged])
     }
 
+    @Test(arguments: [true, false]) func anUpgradeRemembersWhoHasHungUpOnAHeldHeartbeat(hangsUp: Bool) {
+        coordinator.featureLevel = .impatientMembers
+        let classic = classicOwner(in: coordinator)
+        #expect(classic.heartbeat(holdFor: .seconds(2)).isOpen)
+        if hangsUp { classic.client.connection = ConnectionID(core: 0, serial: 99) }
+        #expect(classic.beat() == ErrorCode.none)
+        TestConsumer(coordinator, "a").join()
+        #expect(classic.rejoin() == [2, 3])
+        #expect(classic.heartbeat(holdFor: .seconds(2)).isOpen == !hangsUp)
+    }
+
     @Test func aCooperativeMemberRevokesInTwoRounds() {
         let (classic, a) = (classicOwner(in: coordinator), TestConsumer(coordinator, "a"))
         a.join()

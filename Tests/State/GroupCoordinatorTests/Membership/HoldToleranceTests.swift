@@ -42,6 +42,57 @@ import Testing
         #expect(!isHeld(impatient), "a rebalance does not change its timeout")
     }
 
+    private func hangUp(_ member: TestMember) {
+        #expect(isHeld(member))
+        member.client.connection = ConnectionID(core: 0, serial: 99)
+        #expect(!isHeld(member))
+    }
+
+    private var loggedHangUps: [GroupRecord] { coordinator.log.filter { if case .holdAbandoned = $0.change { true } else { false } } }
+
+    @Test func noLaterCoordinatorHoldsAClassicMemberThatHasHungUp() throws {
+        coordinator.featureLevel = .impatientMembers
+        let members = classicMembers()
+        hangUp(members[0])
+        for _ in 0..<3 {
+            coordinator.changeLeader()
+            #expect(!isHeld(members[0]) && isHeld(members[1]))
+        }
+        #expect(loggedHangUps == [GroupRecord(group: "g", .holdAbandoned(member: members[0].id))])
+        #expect(try loggedHangUps.map { try GroupRecord(encoded: $0.encoded) } == loggedHangUps)
+        #expect(try GroupsImage(encoded: coordinator.committed.encoded).impatient.contains(members[0].id, of: "g"))
+
+        coordinator.advance(.seconds(600))
+        #expect(coordinator.committed.impatient == ImpatientMembers(), "the members have expired")
+    }
+
+    @Test(arguments: [true, false]) func noLaterCoordinatorHoldsAConsumerThatHasTimedOut(keepsConnection: Bool) {
+        coordinator.featureLevel = .impatientMembers
+        let member = coordinator.stableConsumers("a", holding: .timesOut)[0]
+        #expect(member.send().isOpen)
+        if keepsConnection { member.client.hasRepeatedHeartbeat = true } else { member.reconnect() }
+        #expect(!member.acknowledge().isOpen)
+        coordinator.changeLeader()
+        member.client.hasRepeatedHeartbeat = false
+        for _ in 0..<20 {
+            #expect(member.acknowledge().value?.errorCode == ErrorCode.none)
+            coordinator.advance(.milliseconds(300))
+        }
+        #expect(loggedHangUps.count == 1)
+
+        coordinator.advance(.seconds(600))
+        #expect(coordinator.committed.impatient == ImpatientMembers(), "the member has expired")
+    }
+
+    @Test func aHangUpIsLoggedOnlyOnceAllNodesCanReadIt() {
+        coordinator.featureLevel = FeatureLevel.impatientMembers.previous
+        let member = classicMembers()[0]
+        hangUp(member)
+        #expect(loggedHangUps.isEmpty)
+        coordinator.featureLevel = .impatientMembers
+        #expect(!isHeld(member) && loggedHangUps.count == 1)
+    }
+
     @Test func aCloseBetweenHoldsChangesNothing() {
         let member = classicMembers()[0]
         #expect(isHeld(member))

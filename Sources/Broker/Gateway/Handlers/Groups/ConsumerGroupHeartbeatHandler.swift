@@ -80,7 +80,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
         let group = message.groupId
         let heartbeat = Heartbeat(message, version: request.version, from: disconnects.noteMember(message.memberId, of: group, on: request))
         // Responses are sent in order, so hold it only if no other request is in flight.
-        let mayHold = request.connection.requestsInFlight == 1 && !request.groupSession.hasRepeatedHeartbeat
+        let mayHold = request.connection.requestsInFlight == 1
         if mayHold {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: group, id: message.memberId))
@@ -108,7 +108,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
         let version = request.version
         let client = request.groupSession.client
         // librdkafka sends its leave without waiting for the held heartbeat, so that one has not timed out.
-        request.groupSession.hasRepeatedHeartbeat = false
+        request.groupSession.client.hasRepeatedHeartbeat = false
         disconnects.forgetMembers([message.memberId], of: message.groupId, in: request.groupSession)
         coordinatorClient.onGroup(message.groupId, for: nil) { groups, reply, decision in
             groups.consumer.heartbeats.heartbeat(message, version: version, from: client, mayHold: false, reply: reply, &decision)

@@ -24,7 +24,7 @@ package final class GroupSession {
     /// the connection closes.
     static let memberBytesMax = 2048
 
-    package private(set) var client: GroupClient
+    package internal(set) var client: GroupClient
     private var software: ClientSoftware?
     /// Set if classic members use a direct connection, and might rejoin after NOT_COORDINATOR.
     var relay: MemberRelay?
@@ -33,9 +33,6 @@ package final class GroupSession {
     /// When one of the members last sent a request.
     private(set) var lastMemberRequest = Instant.origin
     var held: Held?
-    /// librdkafka has sent a heartbeat before it had the response to the last, so that one has timed out. With `socket.max.fails=0` it
-    /// keeps the connection, and the coordinator sees no close.
-    var hasRepeatedHeartbeat = false
     /// Whether the node that forwarded the connection's requests has become unresponsive.
     var hasSilentEntryNode = false
 

@@ -23,8 +23,7 @@ struct HeartbeatHandler: RequestHandler {
         // would delay later ones.
         let isAlone = request.connection.requestsInFlight == 1
         let isAwaited = message.groupInstanceId != nil && ProvenClients.staticMembersAwaitHeartbeats(request.connection.clientSoftware)
-        let isTolerated = client.isProven && !request.groupSession.hasRepeatedHeartbeat
-        let holdFor = isAlone && isTolerated && !isAwaited ? localNode.limits.groups.heartbeatHoldMax : nil
+        let holdFor = isAlone && client.isProven && !isAwaited ? localNode.limits.groups.heartbeatHoldMax : nil
         if holdFor != nil {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: message.groupId, id: message.memberId))

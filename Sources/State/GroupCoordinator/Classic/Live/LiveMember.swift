@@ -87,7 +87,7 @@ final class LiveMember {
     func touch(from client: GroupClient, for purpose: Purpose, at now: Instant) {
         if purpose == .working, self.purpose == .joining { keepsConnection = client.connection == connection }
         if purpose == .joining { lastStep = now }
-        holdTolerance.noteRequest(on: client.connection, replacesHold: false)
+        holdTolerance.noteRequest(from: client, replacesHold: false)
         isProven = client.isProven
         hearsAtOnce = isProven && holdTolerance.allowsHold
         self.purpose = purpose

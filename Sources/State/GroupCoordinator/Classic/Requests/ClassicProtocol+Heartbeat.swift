@@ -30,7 +30,8 @@ extension ClassicProtocol {
             decision.respond(reply, HeartbeatResponse(.illegalGeneration))
             return
         }
-        member.holdTolerance.noteRequest(on: client.connection, replacesHold: member.heartbeat != nil)
+        member.holdTolerance.noteRequest(from: client, replacesHold: member.heartbeat != nil)
+        member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         member.touch(from: client, for: .working, at: decision.now)
         member.respondToHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)

@@ -45,7 +45,7 @@ final class LiveConsumer {
 
     /// Call when a request arrives, before the member's held heartbeat is released.
     func noteRequest(from client: GroupClient) {
-        holdTolerance.noteRequest(on: client.connection, replacesHold: held != nil)
+        holdTolerance.noteRequest(from: client, replacesHold: held != nil)
     }
 
     /// Records a request that renews the session.

@@ -148,6 +148,7 @@ struct ClassicMemberBridge {
         let interval = former?.arrival == member.lastSeen ? now - member.lastSeen : former?.interval
         member.classicHeartbeat = (now, interval)
         touch(member, in: group, from: client, &decision)
+        member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         let holdFor = member.holdTolerance.allowsHold ? holdFor : nil
         let hold = ClassicProtocol.hold(atMost: holdFor, interval: interval, session: member.sessionDeadline - now, state.limits)
         resume(ParkedHeartbeat(reply: reply, until: now + (hold ?? .zero)), of: member, in: group, &decision)

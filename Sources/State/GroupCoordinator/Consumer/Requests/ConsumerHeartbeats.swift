@@ -169,6 +169,7 @@ package final class ConsumerHeartbeats {
         let epoch = contents.request.memberEpoch
         let owned = contents.owned
         member.noteRequest(from: client)
+        member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         release(member, in: group, &decision)
         let former = member.connection
         let isOnOtherConnection = former?.id != client.connection
