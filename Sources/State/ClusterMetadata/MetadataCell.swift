@@ -13,7 +13,7 @@ package final class MetadataCell: Sendable {
     package var current: MetadataImage { image.withLock { $0 } }
 
     /// Reads a part of the newest image, which is much cheaper than a copy. `body` runs under the lock.
-    package func read<Value: Sendable>(_ body: (borrowing MetadataImage) -> Value) -> Value { image.withLock { body($0) } }
+    package func read<Value: Sendable>(_ body: (MetadataImage) -> Value) -> Value { image.withLock { body($0) } }
 
     package func publish(_ next: MetadataImage) {
         image.withLock { $0 = next }

@@ -76,7 +76,7 @@ package final class GatewayShared: Sendable {
     }
 
     /// Why this node must serve no client; nil if it may.
-    package var securityShortfall: SecurityShortfall? { localNode.security.flatMap { metadata.current.shortfall(of: $0) } }
+    package var securityShortfall: SecurityShortfall? { localNode.security.flatMap { own in metadata.read { $0.shortfall(of: own) } } }
 
     /// The index in ``inboxes`` of the core that drives a Raft group.
     package func owner(of group: RaftGroupID) -> Int { localNode.owner(of: group) }
