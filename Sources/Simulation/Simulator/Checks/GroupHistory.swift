@@ -131,7 +131,7 @@ final class GroupHistory {
         let quietSince = max(joinEndedAt, world.clockJumpedAt)
         guard members.map(\.memberID).sorted() == roster,
             members.allSatisfy({
-                $0.isSettled(in: member.generation, since: quietSince) && now - $0.heardAt < Int64($0.sessionTimeout) * 700_000
+                $0.isSettled(in: member.generation, since: quietSince) && now - $0.heardAt < Int64($0.session.sessionTimeout) * 700_000
             })
         else { return }
         throw failure("\(member.memberID) is told \(code), and nobody did anything in generation \(member.generation)")

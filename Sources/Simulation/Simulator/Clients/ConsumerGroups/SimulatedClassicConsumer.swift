@@ -8,14 +8,6 @@ import NIOCore
 /// An eager member revokes everything before it joins. A cooperative one (KIP-429) keeps its partitions, revokes what its new assignment
 /// lacks, and then joins again.
 final class SimulatedClassicConsumer: SimulatedGroupProtocol {
-    private enum State {
-        case joining
-        /// The group leader also holds the assignments to send.
-        case syncing([SyncGroupRequest.SyncGroupRequestAssignment])
-        case stable
-        case revoking(until: Int64)
-    }
-
     let view: ConsumerView
     let isClassic = true
     let subscription: SimulatedSubscription
@@ -23,14 +15,15 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
     private unowned let process: ConsumerProcess
     private let layout: ConsumerProtocolLayout
     private let isCooperative: Bool
-    private var state = State.joining
+    private var session: ClassicSession { didSet { view.memberID = session.memberID } }
+    /// When the member will have revoked its partitions and can join again; nil if it is not revoking.
+    private var revokingUntil: Int64?
     private var isRequesting = false
     private var nextBeat: Int64 = 0
     private var joinSentAt: Int64 = 0
     /// Whether the last JoinGroup response named no leader, as in a consumer group; nil before the first.
     private var wasAssignedByServer: Bool?
 
-    private static let protocolName = "sticky"
     private static let beatPause: Int64 = 300_000_000
 
     init(_ process: ConsumerProcess, _ view: ConsumerView) {
@@ -40,36 +33,33 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         subscription = SimulatedSubscription(topics: layout.places.topicNames)
         // The successor of a static member causes no rebalance, so the second round of a cooperative one could be lost, also in Kafka.
         isCooperative = view.instance == nil && process.random.chance(0.6)
+        let timeout = Int32(ConsumerView.timeout.milliseconds)
+        session = ClassicSession(
+            group: process.history.name, instance: view.instance, assignor: "sticky", sessionTimeout: timeout, rebalanceTimeout: timeout)
     }
 
-    var isWorking: Bool {
-        switch state {
-        case .stable, .revoking: true
-        case .joining, .syncing: false
-        }
-    }
-
-    var isSettled: Bool { if case .stable = state { true } else { false } }
+    var isWorking: Bool { isSettled || revokingUntil != nil }
+    var isSettled: Bool { session.phase == .stable }
 
     func step(_ link: ClientLink?, _ world: SimulatedWorld) {
-        if case .revoking(let until) = state, world.queue.now >= until {
+        if let until = revokingUntil {
+            guard world.queue.now >= until else { return }
             if !isCooperative { view.assigned = [] }
             view.owned = view.assigned
-            state = .joining
+            revokingUntil = nil
         }
         guard let link, !isRequesting else { return }
-        switch state {
+        switch session.phase {
         case .joining: join(link, world)
-        case .syncing(let assignments): sync(assignments, link, world)
+        case .syncing: sync(link, world)
         case .stable: if world.queue.now >= nextBeat { beat(link, world) }
-        case .revoking: break
         }
     }
 
     func leave(_ link: ClientLink, _ world: SimulatedWorld) {
         // A static member keeps its place for its successor.
         guard view.instance == nil else { return }
-        link.ask(LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (process.history.name, view.memberID) }, 0...2, world) { _, _ in }
+        link.ask(session.leaveRequest(), 0...2, world) { _, _ in }
     }
 
     /// Sends a request. `done` gets its response, unless this incarnation has ended or the coordinator must be looked up again.
@@ -87,21 +77,13 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
             if let response, !code(response).isOfCoordinator { return try done(self, response, world) }
             process.backOff(world)
             process.links.forgetCoordinator()
-            if case .syncing = state { state = .joining }
+            if session.phase == .syncing { session.phase = .joining }
         }
     }
 
     private func join(_ link: ClientLink, _ world: SimulatedWorld) {
-        var request = JoinGroupRequest()
-        request.groupId = process.history.name
-        request.memberId = view.memberID
-        request.groupInstanceId = view.instance
-        let timeout = Int32(ConsumerView.timeout.milliseconds)
-        request.sessionTimeoutMs = timeout
-        request.rebalanceTimeoutMs = timeout
-        request.protocolType = "consumer"
         let metadata = isCooperative ? layout.subscription(owned: view.owned, generation: view.epoch) : layout.places.subscription
-        request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, metadata) }]
+        let request = session.joinRequest(subscription: metadata)
         joinSentAt = world.queue.now
         ask(request, 5...9, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
             try member.joined(response, world)
@@ -109,51 +91,36 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
     }
 
     private func joined(_ response: JoinGroupResponse, _ world: SimulatedWorld) throws(SimulationFailure) {
-        if response.errorCode == .memberIdRequired, view.memberID.isEmpty {
-            view.memberID = response.memberId
-            return
-        }
+        if session.acceptMemberID(from: response) { return }
         guard response.errorCode == .none else { return try handle(response.errorCode, in: "JoinGroup", world) }
         // A consumer group admits a removed member again under its old id, so success does not prove that it never left.
         if view.mayBeRemoved(in: world) { (view.epoch, view.admittedAt, view.displacedBy, wasAssignedByServer) = (0, nil, nil, nil) }
-        view.memberID = response.memberId
+        try enter(response)
         try process.history.accepted(view, epoch: response.generationId, sentAt: joinSentAt, world)
         let isAssignedByServer = response.leader.isEmpty
         if wasAssignedByServer == !isAssignedByServer { world.saw(isAssignedByServer ? .groupUpgraded : .groupDowngraded) }
         wasAssignedByServer = isAssignedByServer
-        let assigns = response.leader == view.memberID && !response.skipAssignment
-        state = .syncing(assigns ? try assign(response.members) : [])
     }
 
-    /// Deals the partitions out in turn, but withholds those that another member still owns.
-    private func assign(
-        _ members: [JoinGroupResponse.JoinGroupResponseMember]
-    ) throws(SimulationFailure) -> [SyncGroupRequest.SyncGroupRequestAssignment] {
-        let members = members.sorted { $0.memberId < $1.memberId }
+    /// A group leader withholds the partitions that another member still owns.
+    private func enter(_ response: JoinGroupResponse) throws(SimulationFailure) {
+        var response = response
+        response.members.sort { $0.memberId < $1.memberId }
         var claims: [Set<ConsumedPartition>] = []
-        for member in members {
+        for member in response.members where !response.skipAssignment {
             guard let owned = layout.owned(inSubscription: member.metadata) else {
                 throw process.history.failure("the leader gets an unreadable subscription of \(member.memberId)")
             }
             claims.append(owned)
         }
-        return members.indices.map { number in
-            let share = layout.places.indices.filter { $0 % members.count == number }.map { layout.places[$0].consumed }
-            let free = share.filter { partition in !members.indices.contains { $0 != number && claims[$0].contains(partition) } }
-            return .with { ($0.memberId, $0.assignment) = (members[number].memberId, layout.assignment(Set(free))) }
+        session.enter(response, dealing: layout.places.map(\.consumed)) { [layout] number, share in
+            let free = share.filter { partition in !claims.indices.contains { $0 != number && claims[$0].contains(partition) } }
+            return layout.assignment(Set(free))
         }
     }
 
-    private func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
-        var request = SyncGroupRequest()
-        request.groupId = process.history.name
-        request.generationId = view.epoch
-        request.memberId = view.memberID
-        request.groupInstanceId = view.instance
-        request.protocolType = "consumer"
-        request.protocolName = Self.protocolName
-        request.assignments = assignments
-        ask(request, 3...5, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
+    private func sync(_ link: ClientLink, _ world: SimulatedWorld) {
+        ask(session.syncRequest, 3...5, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
             try member.synced(response, world)
         }
     }
@@ -165,18 +132,14 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         }
         if view.owned.isSubset(of: assigned) { view.confirm(requestSentAt: joinSentAt) }
         try process.history.assign(assigned, to: view, sentAt: joinSentAt, world)
-        state = view.mustRevoke ? .revoking(until: world.queue.now + process.revocationTime()) : .stable
+        session.phase = view.mustRevoke ? .joining : .stable
+        if view.mustRevoke { revokingUntil = world.queue.now + process.revocationTime() }
     }
 
     private func beat(_ link: ClientLink, _ world: SimulatedWorld) {
         let sentAt = world.queue.now
         nextBeat = sentAt + Self.beatPause
-        var request = HeartbeatRequest()
-        request.groupId = process.history.name
-        request.generationId = view.epoch
-        request.memberId = view.memberID
-        request.groupInstanceId = view.instance
-        ask(request, 3...4, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
+        ask(session.heartbeatRequest, 3...4, link, world, code: { $0.errorCode }) { (member, response, world) throws(SimulationFailure) in
             guard response.errorCode == .none else { return try member.handle(response.errorCode, in: "Heartbeat", world) }
             try member.process.history.accepted(member.view, epoch: member.view.epoch, sentAt: sentAt, world)
             member.view.confirm(requestSentAt: sentAt)
@@ -186,15 +149,14 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
     private func handle(_ code: ErrorCode, in request: String, _ world: SimulatedWorld) throws(SimulationFailure) {
         switch code {
         case .rebalanceInProgress:
-            state = isCooperative || view.owned.isEmpty ? .joining : .revoking(until: world.queue.now + process.revocationTime())
+            if !isCooperative, !view.owned.isEmpty { revokingUntil = world.queue.now + process.revocationTime() }
         case .unknownMemberId, .illegalGeneration:
             try process.history.rejected(view, code, in: request, world)
             view.reset()
-            if code == .unknownMemberId { view.memberID = "" }
-            state = .joining
             wasAssignedByServer = nil
         default: throw process.history.failure("a fatal error: the \(request) of \(view.name) returns \(code)")
         }
+        session.rejoin(after: code)
     }
 }
 

@@ -7,21 +7,13 @@ import KafkaProtocol
 ///
 /// If it loses its membership, it switches to a new group, so each response follows from the earlier ones.
 final class OffsetKeeper: SimulatedClient {
-    private enum State {
-        case joining
-        case syncing
-        case stable
-    }
-
     private let index: Int
     private var random: SeededRandom
     private let links: GroupLinks
     private let place: PartitionPlace
     private var operationsLeft: Int
     private var names = 1
-    private var state = State.joining
-    private var memberID = ""
-    private var generation: Int32 = -1
+    private var session: ClassicSession
     /// The last committed offset and when it was acknowledged; nil if there is none in this group, or the commit's result is unknown.
     private var committed: (offset: Int64, at: Int64)?
     /// A fetch did not return the offset. That is a failure only if the next heartbeat shows that this client is still a member.
@@ -37,6 +29,7 @@ final class OffsetKeeper: SimulatedClient {
         self.place = place
         operationsLeft = operationsMax
         links = GroupLinks(client: index, group: "kept-\(index)-1", nodes: nodes, random: self.random.fork())
+        session = ClassicSession(group: links.group, sessionTimeout: 3000, rebalanceTimeout: 3000)
     }
 
     var isIdle: Bool { !isRequesting }
@@ -51,7 +44,7 @@ final class OffsetKeeper: SimulatedClient {
         guard !finishing, !isRequesting, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
         operationsLeft -= 1
-        switch state {
+        switch session.phase {
         case .joining: join(link, world)
         case .syncing: sync(link, world)
         case .stable:
@@ -80,9 +73,8 @@ final class OffsetKeeper: SimulatedClient {
     private func abandon() {
         names += 1
         links.group = "kept-\(index)-\(names)"
-        state = .joining
-        memberID = ""
-        generation = -1
+        session.group = links.group
+        session.reset()
         committed = nil
         isMissed = false
     }
@@ -90,43 +82,25 @@ final class OffsetKeeper: SimulatedClient {
     // MARK: - Membership
 
     private func join(_ link: ClientLink, _ world: SimulatedWorld) {
-        var request = JoinGroupRequest()
-        request.groupId = links.group
-        request.memberId = memberID
-        request.sessionTimeoutMs = 3000
-        request.rebalanceTimeoutMs = 3000
-        request.protocolType = "consumer"
-        request.protocols = [.with { ($0.name, $0.metadata) = ("range", [place].subscription) }]
-        ask(request, 4...9, link, world) {
+        ask(session.joinRequest(subscription: [place].subscription), 4...9, link, world) {
             $0.errorCode
         } _: { [unowned self] (response, code, _) in
-            switch code {
-            case .none: (state, memberID, generation) = (.syncing, response.memberId, response.generationId)
-            case .memberIdRequired where memberID.isEmpty: memberID = response.memberId
-            default: abandon()
-            }
+            if session.acceptMemberID(from: response) { return }
+            guard code == .none else { return abandon() }
+            session.enter(response, dealing: [place.partition]) { GroupAssignment(generation: response.generationId, partitions: $1).bytes }
         }
     }
 
     private func sync(_ link: ClientLink, _ world: SimulatedWorld) {
-        var request = SyncGroupRequest()
-        request.groupId = links.group
-        request.generationId = generation
-        request.memberId = memberID
-        request.protocolType = "consumer"
-        request.protocolName = "range"
-        let assignment = GroupAssignment(generation: generation, partitions: [place.partition]).bytes
-        request.assignments = [.with { ($0.memberId, $0.assignment) = (memberID, assignment) }]
-        ask(request, 1...5, link, world) {
+        ask(session.syncRequest, 1...5, link, world) {
             $0.errorCode
         } _: { [unowned self] (_, code, _) in
-            code == .none ? state = .stable : abandon()
+            code == .none ? session.phase = .stable : abandon()
         }
     }
 
     private func beat(_ link: ClientLink, _ world: SimulatedWorld) {
-        let request = HeartbeatRequest.with { ($0.groupId, $0.generationId, $0.memberId) = (links.group, generation, memberID) }
-        ask(request, 0...4, link, world) {
+        ask(session.heartbeatRequest, 0...4, link, world) {
             $0.errorCode
         } _: { [unowned self] (_, code, _) throws(SimulationFailure) in
             guard code == .none else { return abandon() }
@@ -145,8 +119,8 @@ final class OffsetKeeper: SimulatedClient {
         partition.committedOffset = offset
         var request = OffsetCommitRequest()
         request.groupId = links.group
-        request.generationIdOrMemberEpoch = generation
-        request.memberId = memberID
+        request.generationIdOrMemberEpoch = session.generation
+        request.memberId = session.memberID
         request.retentionTimeMs = Int64.random(in: 0...300, using: &random)
         request.topics = [.with { ($0.name, $0.partitions) = (place.topic, [partition]) }]
         ask(request, 2...4, link, world) {

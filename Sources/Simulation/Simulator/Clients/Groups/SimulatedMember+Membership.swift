@@ -6,18 +6,9 @@ import NIOCore
 // Joining a generation and leaving the group.
 
 extension SimulatedMember {
-    private static let protocolName = "range"
-
     func join(_ link: ClientLink, _ world: SimulatedWorld) {
         isRequesting = true
-        var request = JoinGroupRequest()
-        request.groupId = history.name
-        request.memberId = memberID
-        request.groupInstanceId = instance
-        request.sessionTimeoutMs = sessionTimeout
-        request.rebalanceTimeoutMs = rebalanceTimeout
-        request.protocolType = "consumer"
-        request.protocols = [.with { ($0.name, $0.metadata) = (Self.protocolName, history.places.subscription) }]
+        let request = session.joinRequest(subscription: history.places.subscription)
         let newest = history.newest
         let versions: ClosedRange<Int16> = instance != nil ? 5...9 : isOld ? 0...3 : 4...9
         let mayRebalance = resumption != .harmless
@@ -33,46 +24,27 @@ extension SimulatedMember {
                 try history.joined(response, life: life, instance: instance, newest: newest)
                 world.saw(.generationJoined)
             }
-            guard isCurrent, case .joining = state else { return }
-            switch response.errorCode {
-            case .none:
-                resumption = keptGeneration ? .harmless : nil
-                joined(response)
-            case .memberIdRequired where !isOld && instance == nil && memberID.isEmpty && !response.memberId.isEmpty:
-                memberID = response.memberId
-            default: try heed(response.errorCode, "joins")
-            }
+            guard isCurrent, session.phase == .joining else { return }
+            if !isOld, session.acceptMemberID(from: response) { return }
+            guard response.errorCode == .none else { return try heed(response.errorCode, "joins") }
+            resumption = keptGeneration ? .harmless : nil
+            joined(response)
         }
     }
 
     private func joined(_ response: JoinGroupResponse) {
-        (memberID, generation, owned) = (response.memberId, response.generationId, [])
-        guard response.leader == memberID, !response.skipAssignment else {
-            state = .syncing([])
-            return
-        }
+        var response = response
         // A leader that rejoins must compute the same assignment, in whichever order a new coordinator lists the members.
-        let members = history.hasRejoiningMembers ? response.members.sorted { $0.memberId < $1.memberId } : response.members
-        state = .syncing(
-            members.enumerated().map { number, member in
-                let partitions = history.places.indices.filter { $0 % response.members.count == number }.map { Int32($0) }
-                return .with {
-                    $0.memberId = member.memberId
-                    $0.assignment = GroupAssignment(generation: response.generationId, partitions: partitions).bytes
-                }
-            })
+        if history.hasRejoiningMembers { response.members.sort { $0.memberId < $1.memberId } }
+        owned = []
+        session.enter(response, dealing: history.places.indices.map { Int32($0) }) {
+            GroupAssignment(generation: response.generationId, partitions: $1).bytes
+        }
     }
 
-    func sync(_ assignments: [SyncGroupRequest.SyncGroupRequestAssignment], _ link: ClientLink, _ world: SimulatedWorld) {
+    func sync(_ link: ClientLink, _ world: SimulatedWorld) {
         isRequesting = true
-        var request = SyncGroupRequest()
-        request.groupId = history.name
-        request.generationId = generation
-        request.memberId = memberID
-        request.groupInstanceId = instance
-        request.protocolType = "consumer"
-        request.protocolName = Self.protocolName
-        request.assignments = assignments
+        let request = session.syncRequest
         let newest = history.newest
         let asked = world.queue.now
         let node = link.peer?.node
@@ -86,7 +58,7 @@ extension SimulatedMember {
                 partitions = try history.synced(response.assignment, member: memberID, generation: generation, newest: newest)
                 world.saw(.assignmentGiven)
             }
-            guard isCurrent, case .syncing = state else { return }
+            guard isCurrent, session.phase == .syncing else { return }
             guard response.errorCode == .none else {
                 if resumption == .harmless { try history.disturbed(self, response.errorCode, world) }
                 return try heed(response.errorCode, "syncs")
@@ -94,7 +66,7 @@ extension SimulatedMember {
             if resumption != nil { world.saw(history.isLeader(memberID, in: generation) ? .leaderResumed : .followerResumed) }
             resumption = nil
             owned = partitions
-            state = .stable
+            session.phase = .stable
             try heard(asked, by: node, world)
         }
     }
@@ -102,13 +74,7 @@ extension SimulatedMember {
     /// Sends LeaveGroup. The member does not wait for the response.
     func leave(_ link: ClientLink, by way: Coverage, _ world: SimulatedWorld) {
         let isBatch = instance != nil || random.chance(0.5)
-        var request = LeaveGroupRequest()
-        request.groupId = history.name
-        if isBatch {
-            request.members = [.with { ($0.memberId, $0.groupInstanceId) = (memberID, instance) }]
-        } else {
-            request.memberId = memberID
-        }
+        let request = session.leaveRequest(isBatch: isBatch)
         link.ask(request, isBatch ? 3...5 : 0...2, world) { [unowned self, memberID] (response, world) throws(SimulationFailure) in
             guard let response, response.errorCode == .none, response.members.allSatisfy({ $0.errorCode == .none }) else { return }
             history.left(memberID)

@@ -9,15 +9,6 @@ import NIOCore
 ///
 /// ``GroupHistory`` checks the responses.
 final class SimulatedMember: SimulatedClient {
-    enum State {
-        /// The process is not running.
-        case away(until: Int64)
-        case joining
-        /// The member has joined a generation. The group leader also holds the assignments to send.
-        case syncing([SyncGroupRequest.SyncGroupRequestAssignment])
-        case stable
-    }
-
     /// How far a member has come that rejoins only because it has lost its coordinator.
     enum Resumption {
         /// A group leader has yet to learn whether its rejoin causes a rebalance.
@@ -30,16 +21,12 @@ final class SimulatedMember: SimulatedClient {
     var random: SeededRandom
     let links: GroupLinks
     let history: GroupHistory
-    /// The instance id of a static member.
-    let instance: String?
     /// Whether the client predates MEMBER_ID_REQUIRED.
     let isOld: Bool
-    let sessionTimeout: Int32
-    let rebalanceTimeout: Int32
-    var state = State.away(until: 0)
+    var session: ClassicSession
+    /// When the process starts again; nil while it is running.
+    private var awayUntil: Int64? = 0
     var life: GroupHistory.Life
-    var memberID = ""
-    var generation: Int32 = -1
     var owned: [Int32] = []
     var resumption: Resumption?
     /// The previous member id and generation.
@@ -72,34 +59,33 @@ final class SimulatedMember: SimulatedClient {
         self.index = index
         self.random = random
         self.history = history
-        self.instance = instance
         let drawsOld = self.random.chance(0.3)
         isOld = instance == nil && drawsOld
-        sessionTimeout = Int32.random(in: 500...Int32(max(500, traffic.sessionMax.milliseconds)), using: &self.random)
-        rebalanceTimeout = Int32.random(in: 500...2500, using: &self.random)
+        session = ClassicSession(
+            group: history.name, instance: instance,
+            sessionTimeout: Int32.random(in: 500...Int32(max(500, traffic.sessionMax.milliseconds)), using: &self.random),
+            rebalanceTimeout: Int32.random(in: 500...2500, using: &self.random))
         life = GroupHistory.Life(client: index, number: 0)
         links = GroupLinks(client: index, name: name, group: history.name, nodes: nodes, random: self.random.fork())
     }
 
-    /// The member id; nil if the process is not running.
-    var livingID: String? { if case .away = state { nil } else { memberID } }
+    var memberID: String { session.memberID }
+    var generation: Int32 { session.generation }
+    var instance: String? { session.instance }
 
-    var isIdle: Bool {
-        switch state {
-        case .away: true
-        case .stable: history.newest == generation
-        case .joining, .syncing: false
-        }
-    }
+    /// The member id; nil if the process is not running.
+    var livingID: String? { isAway ? nil : memberID }
+
+    var isIdle: Bool { isAway || session.phase == .stable && history.newest == generation }
 
     /// Whether the member is stable in `generation`, and was confirmed after both `moment` and the last time that it closed a connection.
     func isSettled(in generation: Int32, since moment: Int64) -> Bool {
-        let isStable = if case .stable = state { true } else { resumption == .harmless }
+        let isStable = session.phase == .stable || resumption == .harmless
         guard isStable, self.generation == generation else { return false }
         return heardAt > max(moment, links.hungUpAt)
     }
 
-    var isAway: Bool { if case .away = state { true } else { false } }
+    var isAway: Bool { awayUntil != nil }
 
     var answers: Int { links.answers }
 
@@ -109,7 +95,7 @@ final class SimulatedMember: SimulatedClient {
     func step(_ world: SimulatedWorld) {
         defer { world.wake(index, after: Int64.random(in: 1...30_000_000, using: &random)) }
         let now = world.queue.now
-        if case .away(let until) = state {
+        if let until = awayUntil {
             guard !finishing, now >= until else { return }
             begin(world)
         }
@@ -119,13 +105,12 @@ final class SimulatedMember: SimulatedClient {
         defer { link.flush(world) }
         guard !isRequesting else { return }
         guard history.isAnchored else { return commit(as: "", -1, link, world) }
-        switch state {
-        case .away: break
+        switch session.phase {
         case .joining: join(link, world)
-        case .syncing(let assignments): sync(assignments, link, world)
+        case .syncing: sync(link, world)
         case .stable where history.hasRejoiningMembers && link.peer?.node != heardBy:
             resumption = history.isLeader(memberID, in: generation) ? .uncertain : .harmless
-            state = .joining
+            session.phase = .joining
         case .stable: work(link, world)
         }
     }
@@ -138,18 +123,17 @@ final class SimulatedMember: SimulatedClient {
         life.number += 1
         isRequesting = false
         isBeating = false
-        memberID = ""
-        generation = -1
+        awayUntil = nil
+        session.reset()
         owned = []
         heardBy = nil
         resumption = nil
-        state = .joining
     }
 
     /// Leaves the group, or crashes with or without closing its connections.
     private func go(_ world: SimulatedWorld) {
         world.saw(.memberWentAway)
-        if case .stable = state, !isRequesting, random.chance(0.4), let coordinator = links.toCoordinator(world) {
+        if session.phase == .stable, !isRequesting, random.chance(0.4), let coordinator = links.toCoordinator(world) {
             // Sometimes act as if the coordinator had changed unnoticed: send LeaveGroup to another node, and do not retry.
             let former = life.number % 4 == 3 ? links.toFormerCoordinator(world) : nil
             let link = former ?? coordinator
@@ -164,18 +148,11 @@ final class SimulatedMember: SimulatedClient {
     private func stayAway(_ world: SimulatedWorld) {
         noteFormer()
         life.number += 1
-        state = .away(until: world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random))
+        session.phase = .joining
+        awayUntil = world.queue.now + Int64.random(in: 1...4_000_000_000, using: &random)
     }
 
     func noteFormer() { if generation >= 0, !memberID.isEmpty { former = (memberID, generation) } }
-
-    /// Joins again, with the same member id or without one.
-    func rejoin(keepsID: Bool) {
-        noteFormer()
-        if !keepsID { memberID = "" }
-        resumption = nil
-        state = .joining
-    }
 
     // MARK: - A stable member's work
 
@@ -225,7 +202,7 @@ final class SimulatedMember: SimulatedClient {
             guard let response else { return }
             guard let description = response.groups.first else { throw history.failure("a description is not answered") }
             if description.errorCode.isOfCoordinator { return links.forgetCoordinator() }
-            guard generation == self.generation, case .stable = state else { return }
+            guard generation == self.generation, session.phase == .stable else { return }
             claim(world) { [history, unowned world] () throws(SimulationFailure) in
                 try history.described(description, generation: generation)
                 world.saw(.groupDescribed)
@@ -237,16 +214,11 @@ final class SimulatedMember: SimulatedClient {
         isBeating = true
         let asked = world.queue.now
         let node = link.peer?.node
-        let request = HeartbeatRequest.with {
-            $0.groupId = history.name
-            $0.generationId = generation
-            $0.memberId = memberID
-            $0.groupInstanceId = instance
-        }
+        let request = session.heartbeatRequest
         link.ask(request, instance == nil ? 0...4 : 3...4, world) { [unowned self, life] (response, world) throws(SimulationFailure) in
             guard life == self.life else { return }
             isBeating = false
-            guard let response, request.memberId == memberID, request.generationId == generation, case .stable = state else { return }
+            guard let response, request.memberId == memberID, request.generationId == generation, session.phase == .stable else { return }
             if response.errorCode == .none { try heard(asked, by: node, world) }
             try history.disturbed(self, response.errorCode, world)
             try heed(response.errorCode, "beats")
@@ -276,12 +248,12 @@ final class SimulatedMember: SimulatedClient {
             guard life == self.life else { return }
             if code.isOfCoordinator { return links.forgetCoordinator() }
             if isOwn, code == .none, memberID == id, self.generation == generation { try heard(now, by: node, world) }
-            if let instance, !isOwn, id != memberID, [.unknownMemberId, .illegalGeneration].contains(code), case .stable = state {
+            if let instance, !isOwn, id != memberID, [.unknownMemberId, .illegalGeneration].contains(code), session.phase == .stable {
                 claim(world) { [history] () throws(SimulationFailure) in
                     throw history.failure("\(id), in whose place as \(instance) another has come, is told \(code): it is not fenced")
                 }
             }
-            guard isOwn, memberID == id, self.generation == generation, case .stable = state else { return }
+            guard isOwn, memberID == id, self.generation == generation, session.phase == .stable else { return }
             try history.disturbed(self, code, world)
             switch code {
             case .illegalGeneration, .unknownMemberId, .fencedInstanceId, .rebalanceInProgress: try heed(code, "commits")
@@ -294,8 +266,10 @@ final class SimulatedMember: SimulatedClient {
     func heed(_ code: ErrorCode, _ what: String) throws(SimulationFailure) {
         switch code {
         case .none: break
-        case .rebalanceInProgress, .illegalGeneration: rejoin(keepsID: true)
-        case .unknownMemberId, .fencedInstanceId: rejoin(keepsID: false)
+        case .rebalanceInProgress, .illegalGeneration, .unknownMemberId, .fencedInstanceId:
+            noteFormer()
+            resumption = nil
+            session.rejoin(after: code)
         case _ where code.isOfCoordinator: links.forgetCoordinator()
         default: throw history.failure("a member \(what) and is told \(code)")
         }

@@ -13,7 +13,8 @@ final class MovingMember: MovingApplication {
     private let group: MovingGroupHistory
     private let isClassic: Bool
     private let topic = MirrorTopics.orders[0].topic
-    private var memberID = ""
+    /// A member of the consumer protocol uses only its member id.
+    private var session: ClassicSession
     /// The generation or the member epoch; 0 while it must join.
     private var epoch: Int32 = 0
     private var assigned: [Int32] = []
@@ -24,12 +25,14 @@ final class MovingMember: MovingApplication {
         self.group = group
         self.isClassic = isClassic
         self.pair = pair
+        let timeout = Int32(MirrorProfile.sessionTimeout.milliseconds)
+        session = ClassicSession(group: group.name, sessionTimeout: timeout, rebalanceTimeout: timeout)
     }
 
-    var isClean: Bool { memberID.isEmpty }
+    var isClean: Bool { session.memberID.isEmpty }
 
     func reset() {
-        memberID = ""
+        session.reset()
         epoch = 0
         assigned = []
         group.ended(client.name)
@@ -39,7 +42,7 @@ final class MovingMember: MovingApplication {
         if isStopping { return leave(done) }
         guard isClassic else { return consumerHeartbeat(done) }
         guard epoch > 0 else { return join(done) }
-        let request = HeartbeatRequest.with { ($0.groupId, $0.generationId, $0.memberId) = (group.name, epoch, memberID) }
+        let request = session.heartbeatRequest
         send(request, version: 4, code: \.errorCode) { [self] in if $0?.errorCode == ErrorCode.none { consume(done) } else { done() } }
     }
 
@@ -82,30 +85,16 @@ final class MovingMember: MovingApplication {
     }
 
     private func join(_ done: @escaping () -> Void) {
-        let timeout = Int32(MirrorProfile.sessionTimeout.milliseconds)
-        let request = JoinGroupRequest.with {
-            $0.groupId = group.name
-            $0.memberId = memberID
-            $0.sessionTimeoutMs = timeout
-            $0.rebalanceTimeoutMs = timeout
-            $0.protocolType = "consumer"
-            $0.protocols = [.with { ($0.name, $0.metadata) = ("range", encoded()) }]
-        }
-        send(request, version: 5, code: \.errorCode) { [self] response in
-            guard let response, response.errorCode == .none || response.errorCode == .memberIdRequired else { return done() }
-            memberID = response.memberId
-            if response.errorCode == .none { sync(after: response, done) } else { done() }
+        send(session.joinRequest(subscription: encoded()), version: 5, code: \.errorCode) { [self] response in
+            guard let response, !session.acceptMemberID(from: response), response.errorCode == .none else { return done() }
+            sync(after: response, done)
         }
     }
 
     private func sync(after joined: JoinGroupResponse, _ done: @escaping () -> Void) {
         let all = MirrorTopics.orders.map(\.index)
-        var request = SyncGroupRequest.with { ($0.groupId, $0.generationId, $0.memberId) = (group.name, joined.generationId, memberID) }
-        for (index, member) in joined.members.enumerated() {
-            let share = encoded(partitions: all.filter { Int($0) % joined.members.count == index })
-            request.assignments.append(.with { ($0.memberId, $0.assignment) = (member.memberId, share) })
-        }
-        send(request, version: 3, code: \.errorCode) { [self] response in
+        session.enter(joined, dealing: all) { encoded(partitions: $1) }
+        send(session.syncRequest, version: 3, code: \.errorCode) { [self] response in
             guard let response, response.errorCode == .none else { return done() }
             epoch = joined.generationId
             take(([all] + all.map { [$0] }).first { encoded(partitions: $0) == response.assignment } ?? [])
@@ -114,11 +103,11 @@ final class MovingMember: MovingApplication {
     }
 
     private func consumerHeartbeat(_ done: @escaping () -> Void) {
-        if memberID.isEmpty { memberID = "\(KafkaUUID.random(using: &pair.random))" }
+        if session.memberID.isEmpty { session.memberID = "\(KafkaUUID.random(using: &pair.random))" }
         let topicID = client.cluster.metadata.topics[topic]?.id ?? .zero
         let request = ConsumerGroupHeartbeatRequest.with {
             $0.groupId = group.name
-            $0.memberId = memberID
+            $0.memberId = session.memberID
             $0.memberEpoch = epoch
             $0.subscribedTopicNames = [topic]
             $0.rebalanceTimeoutMs = Int32(MirrorProfile.sessionTimeout.milliseconds)
@@ -141,10 +130,12 @@ final class MovingMember: MovingApplication {
             done()
         }
         if isClassic {
-            let request = LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (group.name, memberID) }
+            let request = session.leaveRequest()
             send(request, version: 2, code: \.errorCode) { finish($0?.errorCode) }
         } else {
-            let request = ConsumerGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = (group.name, memberID, -1) }
+            let request = ConsumerGroupHeartbeatRequest.with {
+                ($0.groupId, $0.memberId, $0.memberEpoch) = (group.name, session.memberID, -1)
+            }
             send(request, version: 1, code: \.errorCode) { finish($0?.errorCode) }
         }
     }
@@ -192,7 +183,7 @@ final class MovingMember: MovingApplication {
         }
         let request = OffsetCommitRequest.with {
             $0.groupId = group.name
-            $0.memberId = memberID
+            $0.memberId = session.memberID
             $0.generationIdOrMemberEpoch = epoch
             $0.topics = [.with { ($0.name, $0.partitions) = (topic, [position]) }]
         }
