@@ -95,6 +95,7 @@ let package = Package(
         module("PrometheusText", ["Environment", bytes]),
         module("KafkaProtocol", [bytes]),
         module("KafkaMessages", ["KafkaProtocol", bytes]),
+        module("AdminProtocol", ["KafkaProtocol", "KafkaMessages", bytes]),
         module("KafkaRecords", ["KafkaProtocol", "CChecksums", "CZlib", "CSnappy", "CLZ4", "CZstd", bytes]),
 
         module("Authentication", ["Environment", "COpenSSL"]),
@@ -155,7 +156,7 @@ let package = Package(
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization",
                 "Quotas", "Raft", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage",
                 "ShareDelivery", "RecordLog", "PeerCalls", "RegularExpressions", "TieredStorage", "SchemaRegistry", "GroupAssignment",
-                logging, bytes,
+                logging, "AdminProtocol", bytes,
                 deque,
             ]),
         module(
@@ -163,7 +164,7 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "Authentication", "Authorization", "Quotas", "Raft",
                 "Replication", "ClusterMetadata", "Storage", "TieredStorage", "Gateway", "PeerCalls", "SchemaRegistry", "Coordination",
-                bytes,
+                "AdminProtocol", bytes,
             ], flags: settingsSmall),
         module(
             "ArchiveRestore",
@@ -218,13 +219,14 @@ let package = Package(
             "RegistryService",
             [
                 "ArchiveFormat", "ClusterMetadata", "Environment", "Gateway", "KafkaProtocol", "KafkaRecords", "Node", "PeerCalls", "Raft",
-                "Replication", "SchemaRegistry", "Storage", bytes,
+                "Replication", "SchemaRegistry", "Storage", "AdminProtocol", "KafkaMessages", bytes,
             ]),
         module(
             "ArchiveService",
             [
                 "ArchiveFormat", "ClusterMetadata", "Coordination", "Environment", "Gateway", "GroupCoordinator", "KafkaProtocol", "Node",
-                "PeerCalls", "Raft", "RecordLog", "Replication", "Storage", "TieredStorage", "TransactionCoordinator", deque, bytes,
+                "PeerCalls", "Raft", "RecordLog", "Replication", "Storage", "TieredStorage", "TransactionCoordinator", deque,
+                "AdminProtocol", "KafkaMessages", "Authorization", bytes,
             ]),
         module(
             "Publishing",
@@ -237,14 +239,14 @@ let package = Package(
             [
                 "ClusterHealth", "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authorization", "Quotas", "Raft",
                 "RecordLog", "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "Storage", "PeerCalls", "Gateway",
-                "Node", "RecordFormats", "PrometheusText", bytes, deque,
+                "Node", "RecordFormats", "PrometheusText", "AdminProtocol", bytes, deque,
             ]),
         module(
             "MirrorLinks",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "Authorization", "Quotas", "Replication", "Coordination",
                 "ClusterMetadata", "GroupCoordinator", "ShareDelivery", "PeerCalls", "Gateway", "Node", "Mirror", "Raft",
-                "TransactionCoordinator", "DisplayText", bytes, hashTrees,
+                "TransactionCoordinator", "DisplayText", "AdminProtocol", bytes, hashTrees,
             ], flags: settingsSmall),
         module("AllFeatures", ["ArchiveService", "Mirror", "MirrorLinks", "Node", "Publishing", "RegistryService", "ShareGroups"]),
 
@@ -270,7 +272,7 @@ let package = Package(
             "KafkaClient",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "Authentication", "Authorization", "Quotas",
-                "NameResolution", "TransportSecurity", bytes, nioPosix,
+                "NameResolution", "TransportSecurity", "AdminProtocol", bytes, nioPosix,
             ]),
         module(
             "Bench", ["Environment", "GroupAssignment", "KafkaClient", "KafkaProtocol", "KafkaMessages", "KafkaRecords", bytes, nioPosix]),
@@ -287,7 +289,7 @@ let package = Package(
             "ClusterTools",
             [
                 "Environment", "KafkaProtocol", "KafkaMessages", "KafkaRecords", "ClusterHealth", "ClusterMetadata", "Gateway",
-                "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", bytes, nioPosix,
+                "GroupAssignment", "TransportSecurity", "KafkaClient", "Browsing", "NodeConfig", "AdminProtocol", bytes, nioPosix,
                 "Authentication", "Authorization", "Quotas", "HTTPFetch", "RecordFormats", "RecordLog", "GroupCoordinator", "ObjectStorage",
                 "NameResolution", "ArchiveFormat", "DisplayText", "Platform", "ArchiveRestore", "PeerCalls", nioHTTP1,
             ], flags: settingsUnoptimised),
@@ -385,7 +387,8 @@ let package = Package(
                 "AllFeatures", "ShareGroups", "Publishing", "ClusterHealth", "NodeFixtures", "Environment", "Authentication",
                 "Authorization", "Quotas", "Gateway", "GroupCoordinator", "KafkaMessages", "KafkaProtocol", "KafkaRecords",
                 "ClusterMetadata", "Node", "TransactionCoordinator", "Raft", "Coordination", "Journal", "RecordLog", "Replication",
-                "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls", "ArchiveFormat", "ShareDelivery", "PeerProtocol", bytes,
+                "Storage", "SimulatedDisk", "AdminHandlers", "PeerCalls", "ArchiveFormat", "ShareDelivery", "PeerProtocol", "AdminProtocol",
+                bytes,
             ], exclude: ["Released/format-1.json"]),
         // ClusterMetadata is listed because its types' sizes are part of a node's. Otherwise an incremental build would keep the old size.
         tests(
@@ -431,7 +434,7 @@ let package = Package(
 let layers: KeyValuePairs<String, [String]> = [
     "Base": ["Environment", "DisplayText", "PrometheusText", "RegularExpressions"],
     "Base/C": ["CChecksums", "CExpat", "CLinuxEvents", "CLinuxFiles", "CLZ4", "COpenSSL", "CPCRE2", "CSnappy", "CZlib", "CZstd"],
-    "Protocol": ["KafkaProtocol", "KafkaMessages", "KafkaRecords", "RecordFormats"],
+    "Protocol": ["KafkaProtocol", "KafkaMessages", "AdminProtocol", "KafkaRecords", "RecordFormats"],
     "Security": ["Authentication", "Authorization", "Quotas"],
     "Consensus": ["Raft", "Journal", "Replication", "PeerProtocol"],
     "State": [

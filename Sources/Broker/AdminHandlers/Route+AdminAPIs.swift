@@ -36,12 +36,7 @@ extension Route {
         Route { AlterReplicaLogDirsHandler(localNode: $0.shared.localNode, cluster: $0.cluster) },
         Route {
             DescribeClusterHandler(
-                localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
-                archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl,
-                registry: $0.shared.registry, runtime: $0.runtime,
-                mirrors: MirrorRequests(
-                    runtime: $0.runtime, cluster: $0.cluster, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
-                    limits: $0.shared.localNode.limits.links))
+                cluster: $0.cluster, accessControl: $0.accessControl, released: ReleasedOperations(administration: $0.administration))
         },
         Route {
             DescribeLogDirsHandler(runtime: $0.runtime, localNode: $0.shared.localNode, cluster: $0.cluster, partitions: $0.partitions)
@@ -90,6 +85,14 @@ extension Route {
         Route { ExpireDelegationTokenHandler(delegationTokens: DelegationTokens($0)) },
         Route { RenewDelegationTokenHandler(delegationTokens: DelegationTokens($0)) },
     ]
+}
+
+extension AdminRoute {
+    package static let describeNode = AdminRoute {
+        DescribeNodeHandler(
+            localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
+            archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
+    }
 }
 
 extension ConfigAlterer {

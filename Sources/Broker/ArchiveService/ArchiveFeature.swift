@@ -6,6 +6,10 @@ import TieredStorage
 
 /// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
 package struct ArchiveFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
+    ]
+
     package init(_ localNode: LocalNode) {}
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {

@@ -1,3 +1,4 @@
+import AdminProtocol
 import ClusterMetadata
 import Coordination
 import Environment
@@ -118,14 +119,14 @@ extension LinkedTopic {
 extension SourceClient {
     /// Sends an operation to a source that is a Martlet cluster.
     func perform(_ operation: MirrorOperation, timeout: Duration? = nil, done: @escaping (MirrorReply) -> Void) {
-        sendToAny(DescribeClusterRequest.with { $0.mirrorRequest = operation.encodedValue() }, timeout: timeout) { [self] result in
+        administer(ManageLinks.with { $0.mirrorOperation = operation.encodedValue() }, timeout: timeout) { [self] result in
             switch result {
             case .failure(let failure): done(MirrorReply(failure))
-            case .success(let response) where response.mirrorResponse.readableBytes == 0:
-                done(MirrorReply(.unsupportedVersion, "the source is not a Martlet cluster that supports mirrors"))
-            case .success(let response):
+            case .success(.failure(let refusal)):
+                done(MirrorReply(refusal.code, refusal.message ?? "the source is not a Martlet cluster that supports mirrors"))
+            case .success(.success(let response)):
                 do throws(EntryCodingError) {
-                    let reply = try MirrorReply.decodeValue(response.mirrorResponse)
+                    let reply = try MirrorReply.decodeValue(response.mirrorReply)
                     if reply.code == .notController || reply.code == .requestTimedOut { rotate() }
                     done(reply)
                 } catch {

@@ -7,6 +7,14 @@ import Replication
 
 /// Links to other clusters. It needs ``MirrorFeature``, which copies their records.
 package struct LinkFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute {
+            ManageLinksHandler(
+                runtime: $0.runtime, cluster: $0.cluster, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
+                accessControl: $0.accessControl, limits: $0.shared.localNode.limits.links)
+        }
+    ]
+
     package init(_ localNode: LocalNode) {}
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [context.isHome ? LinkStarter(context) : nil] }

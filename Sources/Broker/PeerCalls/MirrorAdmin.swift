@@ -2,7 +2,7 @@ package import ClusterMetadata
 package import Environment
 package import KafkaProtocol
 
-/// An operation on links. It travels in the `MirrorRequest` field of DescribeCluster, and then to the controller.
+/// An operation on links. It travels in `ManageLinks`, and then to the controller.
 ///
 /// `topics` and `groups` are regular expressions, except where a case says otherwise. No topics means all of the link. Repeating an
 /// operation is safe.
@@ -93,7 +93,7 @@ package struct PromotionOptions: Sendable {
     package init() {}
 }
 
-/// The result of a ``MirrorOperation``. It travels in the `MirrorResponse` field of DescribeCluster.
+/// The result of a ``MirrorOperation``. It travels in `ManageLinksReply`.
 package struct MirrorReply: Error {
     /// `NOT_CONTROLLER` and `REQUEST_TIMED_OUT` ask for a retry. `POLICY_VIOLATION` means that a finding blocks the operation.
     package var code = ErrorCode.none

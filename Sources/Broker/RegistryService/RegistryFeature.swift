@@ -7,6 +7,10 @@ import SchemaRegistry
 
 /// The built-in schema registry.
 package struct RegistryFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute { $0.shared.registry.isEnabled ? CallRegistryHandler(runtime: $0.runtime, registry: $0.shared.registry) : nil }
+    ]
+
     package init(_ localNode: LocalNode) {}
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {

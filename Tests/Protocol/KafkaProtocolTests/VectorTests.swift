@@ -31,8 +31,11 @@ import Testing
         }
     }
 
-    /// Messages of which none have been recorded.
-    private static let withoutVectors: Set<String> = ["DescribeQuorumRequest", "DescribeQuorumResponse"]
+    /// Messages of which none have been recorded, or that Kafka does not have.
+    private static let withoutVectors: Set<String> = [
+        "DescribeQuorumRequest", "DescribeQuorumResponse", "MartletAdminRequest", "MartletAdminResponse", "DescribeNode", "FlushArchive",
+        "FlushArchiveReply", "CallRegistry", "CallRegistryReply", "ManageLinks", "ManageLinksReply",
+    ]
 
     /// Versions that are newer than the Kafka release that the vectors come from.
     private static let unrecordedVersions: [String: Int16] = [

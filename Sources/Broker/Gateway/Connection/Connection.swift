@@ -264,8 +264,8 @@ extension Connection {
             guard head.isServed else { return respond(slot, coreConnections.unsupportedApiVersions(correlationID: head.correlationID)) }
             coreConnections.server.serve(
                 Request(
-                    connection: self, slot: slot, apiKey: head.apiKey, version: head.version, correlationID: head.correlationID,
-                    clientID: head.clientID, body: head.body, receivedAt: now,
+                    connection: self, slot: slot, apiKey: head.apiKey, isAdministration: head.isAdministration, version: head.version,
+                    correlationID: head.correlationID, clientID: head.clientID, body: head.body, receivedAt: now,
                     context: RequestContext(principal: principal, listener: listener, limits: coreConnections.limits)))
         } catch {
             close(error)

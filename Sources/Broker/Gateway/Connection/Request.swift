@@ -11,6 +11,8 @@ package struct Request {
     package let connection: Connection
     package let slot: ResponseSlot
     package let apiKey: ApiKey
+    /// Whether this is a MartletAdmin request. Its ``apiKey`` is then `MartletAdmin.treatedAs`.
+    let isAdministration: Bool
     /// Within `server.versions(of: apiKey)`.
     package let version: Int16
     package let correlationID: Int32

@@ -4,6 +4,7 @@ import NIOCore
 /// A decoded request header, checked against the supported APIs and versions.
 struct RequestHead {
     let apiKey: ApiKey
+    let isAdministration: Bool
     let version: Int16
     let correlationID: Int32
     let clientID: String?
@@ -32,7 +33,9 @@ struct RequestHead {
             clientID = header.clientId
             body.moveReaderIndex(forwardBy: byteCount)
         }
-        guard let apiKey = ApiKey(rawValue: key), let versions = server.versions(of: apiKey) else { throw .unservedApi(key) }
+        isAdministration = key == MartletAdmin.wireKey && Administration.versions.contains(version)
+        let apiKey = isAdministration ? MartletAdmin.treatedAs : ApiKey(rawValue: key)
+        guard let apiKey, let versions = server.versions(of: apiKey) else { throw .unservedApi(key) }
         isServed = versions.contains(version)
         guard isServed || apiKey == .apiVersions else { throw .unservedVersion(apiKey, version) }
         self.apiKey = apiKey

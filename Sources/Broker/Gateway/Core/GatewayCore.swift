@@ -55,6 +55,7 @@ package final class GatewayCore {
     private lazy var forwarder = Forwarder(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, forwardingPeers: shared.forwardingPeers,
         pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
+    package private(set) lazy var administration = Administration(router.adminRoutes, of: self, limits: decodingLimits)
     private var featureParts: [any FeaturePart] = []
     let router: Router
     /// Indexed by API key.
@@ -185,7 +186,8 @@ extension GatewayCore: RequestServer, RequestStarter {
         fetchWaits.endLongPolls(before: request)
         if !isCharged { quotas.chargeArrival(of: request) }
         let start = request.context.quotas.map { _ in runtime.now }
-        guard let handler = handlers[Int(request.apiKey.rawValue)] else { violated("the connection must reject unsupported APIs") }
+        let handler = request.isAdministration ? administration : handlers[Int(request.apiKey.rawValue)]
+        guard let handler else { violated("the connection must reject unsupported APIs") }
         if !shared.recovery.intercepts(request, on: shared.localNode.id), !forwarder.forward(request) {
             handler.serve(request, limits: decodingLimits, accessControl: accessControl)
         }

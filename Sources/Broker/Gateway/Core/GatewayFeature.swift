@@ -4,6 +4,8 @@ package import Environment
 package protocol GatewayFeature: Sendable {
     /// The APIs that the feature serves.
     static var routes: [Route] { get }
+    /// The operations of MartletAdmin that it serves.
+    static var adminRoutes: [AdminRoute] { get }
 
     init(_ localNode: LocalNode)
 
@@ -13,6 +15,7 @@ package protocol GatewayFeature: Sendable {
 
 extension GatewayFeature {
     package static var routes: [Route] { [] }
+    package static var adminRoutes: [AdminRoute] { [] }
 
     package func makePart(of core: GatewayCore) -> (any FeaturePart)? { nil }
 }

@@ -20,8 +20,10 @@ package struct Route: Sendable {
 package struct Router: Sendable {
     /// Indexed by API key; nil: the API is not served.
     private let routesByKey: [Route?]
+    let adminRoutes: [AdminRoute]
 
-    package init(_ routes: [Route]) {
+    package init(_ routes: [Route], adminRoutes: [AdminRoute]) {
+        self.adminRoutes = adminRoutes
         var routesByKey = [Route?](repeating: nil, count: Int(ApiKey.allCases.map(\.rawValue).max() ?? 0) + 1)
         for route in routes {
             invariant(routesByKey[Int(route.apiKey.rawValue)] == nil, "an API must have only one handler")

@@ -271,7 +271,7 @@ package final class SourceChannel {
     private func highestVersion<Message: RequestMessage>(
         of _: Message.Type, among wanted: ClosedRange<Int16>
     ) throws(SourceFailure) -> Int16 {
-        if let served = apiVersions?.apiKeys.first(where: { $0.apiKey == Message.apiKey.rawValue }) {
+        if let served = apiVersions?.apiKeys.first(where: { $0.apiKey == Message.wireKey }) {
             let highest = min(served.maxVersion, wanted.upperBound, Message.versions.upperBound)
             if highest >= max(served.minVersion, wanted.lowerBound, Message.versions.lowerBound) { return highest }
         }

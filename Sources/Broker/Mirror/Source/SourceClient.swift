@@ -1,3 +1,4 @@
+package import AdminProtocol
 package import Environment
 package import KafkaMessages
 package import KafkaProtocol
@@ -66,6 +67,29 @@ package final class SourceClient {
         done: @escaping (Result<Message.Response, SourceFailure>) -> Void
     ) {
         tryAddresses(left: addressCount, { $0.send(request, versions: versions, timeout: timeout, done: $1) }, done: done)
+    }
+
+    /// Sends an operation that is safe to repeat to any broker, in its released form if that broker lacks MartletAdmin.
+    package func administer<Operation: AdminOperation>(
+        _ operation: Operation, timeout: Duration? = nil,
+        done: @escaping (Result<Result<Operation.Reply, AdminRefusal>, SourceFailure>) -> Void
+    ) {
+        let request: MartletAdminRequest
+        do {
+            request = try MartletAdminRequest(operation)
+        } catch {
+            return failLater("\(Operation.name) cannot be encoded: \(error)", done)
+        }
+        tryAddresses(
+            left: addressCount,
+            { channel, finish in
+                channel.send(request, timeout: timeout) { result in
+                    guard case .failure(let failure) = result, failure.kind == .unsupported, let form = Operation.releasedForm else {
+                        return finish(result.map { $0.result(of: Operation.self) })
+                    }
+                    channel.send(form.request(operation), timeout: timeout) { finish($0.map(form.result)) }
+                }
+            }, done: done)
     }
 
     /// Makes ``sendToAny(_:versions:timeout:done:)`` use the next address. A broker that is cut off from its cluster still responds, but

@@ -1,3 +1,4 @@
+import AdminProtocol
 public import Environment
 import Foundation
 import KafkaMessages
@@ -122,12 +123,11 @@ extension KafkaConnection {
         if let certificate { account.certificates = [.init(end: certificate.notAfter)] }
         let began = Date()
         let clock = ContinuousClock.now
-        guard versions[.describeCluster] != nil else {
+        guard let response = try await administer(DescribeNode()) else {
             account.clusterID = try await send(MetadataRequest.with { $0.topics = [] }).clusterId
             account.took = ContinuousClock.now - clock
             return account
         }
-        let response = try await send(DescribeClusterRequest.with { $0.includeNode = true })
         account.took = ContinuousClock.now - clock
         account.clusterID = response.clusterId
         guard response.nodeId >= 0 else { return account }

@@ -1,3 +1,4 @@
+import AdminProtocol
 import ArchiveRestore
 import Environment
 package import KafkaClient
@@ -58,34 +59,34 @@ package enum ClusterFlush {
     /// Asks every node to begin or continue the flush. A partition stays flushed when its leadership moves.
     private static func poll(_ id: Int64, _ client: KafkaClient, after before: Tally) async throws -> Tally {
         var tally = Tally()
-        let request = DescribeClusterRequest.with { ($0.includeNode, $0.archiveFlushId) = (true, id) }
         let view = try await client.cluster(topics: [])
         try view.requireDirectListener()
         for broker in view.brokers {
-            let response: DescribeClusterResponse
+            let status: NodeAccount
+            let reply: FlushArchiveReply?
             do throws(KafkaClientError) {
-                response = try await client.connection(to: .node(broker.id)).send(request)
+                let connection = try await client.connection(to: .node(broker.id))
+                reply = try await connection.administer(FlushArchive.with { $0.id = id })
+                status = try await connection.account()
             } catch {
+                guard error.code != .clusterAuthorizationFailed else {
+                    throw ArchiveProblem("this user is not authorized: it needs Alter on the cluster")
+                }
                 tally.silent.append("node \(broker.id) does not respond: \(error)")
                 continue
             }
-            guard response.errorCode != .clusterAuthorizationFailed else {
-                throw ArchiveProblem("this user is not authorized: it needs Alter on the cluster")
+            guard let reply else { throw ArchiveProblem("node \(broker.id) cannot flush the archive: upgrade it first") }
+            if let node = status.node, node != broker.id {
+                tally.silent.append("the advertised address of node \(broker.id) leads to node \(node)")
             }
-            guard response.archiveFlushWaiting >= 0 else {
-                throw ArchiveProblem("node \(broker.id) cannot flush the archive: upgrade it first")
-            }
-            if response.nodeId >= 0, response.nodeId != broker.id {
-                tally.silent.append("the advertised address of node \(broker.id) leads to node \(response.nodeId)")
-            }
-            tally.waiting += Int(response.archiveFlushWaiting)
-            tally.waitingBytes += response.archives.reduce(0) { $0 + $1.waitingBytes }
-            let troubles = response.archives.compactMap(\.trouble) + response.problems.filter { $0.kind == "not_archived" }.map(\.text)
+            tally.waiting += Int(reply.waiting)
+            tally.waitingBytes += status.archives.reduce(0) { $0 + $1.waitingBytes }
+            let troubles = status.archives.compactMap(\.trouble) + status.problems.filter { $0.kind == "not_archived" }.map(\.text)
             tally.troubles += troubles.map { "node \(broker.id): \($0)" }
-            tally.losses += response.problems.filter { $0.kind == NodeProblem.Kind.archiveIncomplete.rawValue }.map(\.text)
-            for topic in response.archiveFlushed {
-                let missing = tally.missing[topic.topic] ?? before.missing[topic.topic] ?? Set(0..<max(0, topic.partitionCount))
-                tally.missing[topic.topic] = missing.subtracting(topic.partitions)
+            tally.losses += status.problems.filter { $0.kind == NodeProblem.Kind.archiveIncomplete.rawValue }.map(\.text)
+            for topic in reply.topics {
+                let missing = tally.missing[topic.name] ?? before.missing[topic.name] ?? Set(0..<max(0, topic.partitionCount))
+                tally.missing[topic.name] = missing.subtracting(topic.partitions)
             }
         }
         return tally

@@ -1,3 +1,4 @@
+import AdminProtocol
 import Environment
 package import KafkaClient
 import KafkaMessages
@@ -16,10 +17,10 @@ package struct MirrorAdminClient {
 
     /// Retries while the controller changes. Any other error code is in the reply, with the findings that explain it.
     package func perform(_ operation: MirrorOperation) async throws(KafkaClientError) -> MirrorReply {
-        let request = DescribeClusterRequest.with { $0.mirrorRequest = operation.encodedValue() }
+        let request = ManageLinks.with { $0.mirrorOperation = operation.encodedValue() }
         let timeout: Duration? = if case .status = operation { nil } else { max(client.options.requestTimeout, Self.operationTimeMin) }
         return try await client.retrying { [client] () async throws(KafkaClientError) in
-            let reply = try Self.reply(in: await client.send(request, to: .any, timeout: timeout))
+            let reply = try Self.reply(in: await client.administer(request, at: .any, timeout: timeout))
             guard reply.code == .notController || reply.code == .requestTimedOut else { return reply }
             throw .refused(reply.code, about: "mirror", detail: reply.message)
         }
@@ -32,13 +33,12 @@ package struct MirrorAdminClient {
         return reply.links
     }
 
-    private static func reply(in response: DescribeClusterResponse) throws(KafkaClientError) -> MirrorReply {
-        guard response.mirrorResponse.readableBytes > 0 else {
-            guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "mirror", detail: response.errorMessage) }
+    private static func reply(in response: ManageLinksReply?) throws(KafkaClientError) -> MirrorReply {
+        guard let response else {
             throw .invalid("this cluster has no mirrors: --bootstrap must name the cluster that copies, which needs Martlet 0.4.0 or later")
         }
         do {
-            return try MirrorReply.decodeValue(response.mirrorResponse)
+            return try MirrorReply.decodeValue(response.mirrorReply)
         } catch {
             throw .invalid("the response about mirrors cannot be decoded (\(error)): use the martlet program of the cluster's release")
         }

@@ -1,3 +1,4 @@
+import AdminProtocol
 import enum ClusterMetadata.NodeState
 package import KafkaClient
 import KafkaMessages
@@ -43,11 +44,11 @@ extension KafkaClient {
         let moves = try await reassignments()
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
-            let request = DescribeClusterRequest.with { ($0.includeFencedBrokers, $0.includeNode) = (true, true) }
-            let response = try await send(request, to: .controller)
+            let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
+            let status = try await administer(DescribeNode(), at: .controller) ?? response
             for broker in response.brokers {
                 // A node is fenced only after seconds of silence. Martlet also reports which nodes it hears now.
-                let isHeard = response.nodeId < 0 || response.nodeId == broker.brokerId || response.heardNodes.contains(broker.brokerId)
+                let isHeard = status.nodeId < 0 || status.nodeId == broker.brokerId || status.heardNodes.contains(broker.brokerId)
                 nodes[broker.brokerId] = ClusterLayout.Node(rack: broker.rack, isUp: isHeard && !broker.isFenced)
             }
         }

@@ -1,3 +1,4 @@
+import AdminProtocol
 package import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -21,22 +22,16 @@ package struct BuiltInRegistry: Sendable {
     /// - Parameter target: the path and the query, percent-encoded.
     /// - Returns: nil if the node does not serve a registry.
     package func request(_ method: String, _ target: String, body: [UInt8] = []) async throws -> RegistryReply? {
-        let request = DescribeClusterRequest.with {
-            $0.registryMethod = method
-            $0.registryTarget = target
-            $0.registryBody = ByteBuffer(bytes: body)
+        let call = CallRegistry.with {
+            $0.method = method
+            $0.target = target
+            $0.body = ByteBuffer(bytes: body)
         }
-        let send: @Sendable () async throws(KafkaClientError) -> DescribeClusterResponse = { [client] () async throws(KafkaClientError) in
-            try await client.send(request, to: .any)
+        let send: @Sendable () async throws(KafkaClientError) -> CallRegistryReply? = { [client] () async throws(KafkaClientError) in
+            try await client.administer(call, at: .any)
         }
-        do throws(KafkaClientError) {
-            // Repeating the deletion of the latest version would delete another one.
-            let response = method == "DELETE" ? try await send() : try await client.retrying(send)
-            guard response.registryStatus != 0 else { return nil }
-            return RegistryReply(status: Int(response.registryStatus), body: Array(buffer: response.registryBody))
-        } catch {
-            guard case .unsupported = error else { throw error }
-            return nil
-        }
+        // Repeating the deletion of the latest version would delete another one.
+        let reply = method == "DELETE" ? try await send() : try await client.retrying(send)
+        return reply.map { RegistryReply(status: Int($0.status), body: Array(buffer: $0.body)) }
     }
 }

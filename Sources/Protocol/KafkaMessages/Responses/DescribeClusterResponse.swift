@@ -3,8 +3,8 @@
 public import KafkaProtocol
 public import NIOCore
 
-/// Tells the cluster's id, brokers and controller. The fields with tags from 10000 on are Martlet's, and tell of the node that answers:
-/// other servers do not read what asks for them.
+/// Tells the cluster's id, brokers and controller. The fields with tags from 10000 on are Martlet's. They are the reply to `DescribeNode`,
+/// and the form that the operations of MartletAdmin had up to release 0.4.0.
 ///
 /// Response, v0 to v2, flexible.
 public struct DescribeClusterResponse: ThrottledResponse {

@@ -32,7 +32,8 @@ public struct RequestHeader: WireMessage {
     public static func read(from reader: inout WireReader) throws(ProtocolError) -> RequestHeader {
         var header = RequestHeader()
         try header.readFixed(from: &reader)
-        guard let apiKey = header.apiKey else { throw .unknownApiKey(header.requestApiKey) }
+        let apiKey = header.requestApiKey == MartletAdmin.wireKey ? MartletAdmin.treatedAs : header.apiKey
+        guard let apiKey else { throw .unknownApiKey(header.requestApiKey) }
         try header.readRest(from: &reader, version: apiKey.requestHeaderVersion(header.requestApiVersion))
         return header
     }

@@ -72,6 +72,14 @@ public enum ApiKey: Int16, CaseIterable, Hashable, Sendable {
     case deleteShareGroupOffsets = 92
 }
 
+/// Martlet's private API. It is no case of ``ApiKey``, because a new case would break the exhaustive switches of the library's users.
+package enum MartletAdmin {
+    /// Far above Kafka's keys.
+    package static let wireKey: Int16 = 19_796
+    /// The API whose header versions, quotas, forwarding and metrics apply.
+    package static let treatedAs = ApiKey.describeCluster
+}
+
 extension ApiKey: Comparable, CustomStringConvertible {
     public static func < (a: ApiKey, b: ApiKey) -> Bool { a.rawValue < b.rawValue }
 

@@ -33,6 +33,8 @@ public protocol WireMessage: WireStruct {
 public protocol RequestMessage: WireMessage {
     associatedtype Response: ResponseMessage
     static var apiKey: ApiKey { get }
+    /// The key in the request's header and in ApiVersions. Only for Martlet's private API does it differ from ``apiKey``.
+    static var wireKey: Int16 { get }
 }
 
 /// The body of a response.
@@ -101,6 +103,8 @@ extension ResponseMessage {
 }
 
 extension RequestMessage {
+    public static var wireKey: Int16 { apiKey.rawValue }
+
     /// Encodes the complete request frame: length, header and body.
     ///
     /// - Parameter writer: must be empty. It is empty again afterwards, and keeps its memory.
@@ -110,7 +114,8 @@ extension RequestMessage {
     ) throws(ProtocolError) -> WireOutput {
         guard Self.versions.contains(version) else { throw .unsupportedVersion(version) }
         writer.beginFrame()
-        let header = RequestHeader(apiKey: Self.apiKey, apiVersion: version, correlationId: correlationId, clientId: clientId)
+        var header = RequestHeader(apiKey: Self.apiKey, apiVersion: version, correlationId: correlationId, clientId: clientId)
+        header.requestApiKey = Self.wireKey
         header.write(to: &writer, version: Self.apiKey.requestHeaderVersion(version))
         write(to: &writer, version: version)
         return try writer.takeFrame()

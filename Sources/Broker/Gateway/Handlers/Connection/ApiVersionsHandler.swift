@@ -27,6 +27,13 @@ struct ApiVersionsHandler: RequestHandler {
         }
     }
 
+    /// Listed only to Martlet's own clients, so that no other client has to cope with a key that Kafka does not have. A proxy that removes
+    /// unknown keys from the list makes them use the operations' released form.
+    private static let administration = ApiVersionsResponse.ApiVersion.with {
+        $0.apiKey = MartletAdmin.wireKey
+        $0.maxVersion = Administration.versions.upperBound
+    }
+
     /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
 
@@ -64,6 +71,7 @@ struct ApiVersionsHandler: RequestHandler {
                 response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
             }
         }
+        if message.clientSoftwareName.hasPrefix("martlet") { response.apiKeys.append(Self.administration) }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
     }

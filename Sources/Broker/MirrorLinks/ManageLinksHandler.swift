@@ -1,3 +1,4 @@
+import AdminProtocol
 import Authorization
 import ClusterMetadata
 import Coordination
@@ -10,7 +11,8 @@ import PeerCalls
 import Replication
 
 /// Authorizes the operations on links, and passes them to the controller.
-struct MirrorRequests {
+struct ManageLinksHandler: AdminHandler {
+    static let access = AdminAccess.checkedByHandler
     /// Enough for certificates, and for the names of many topics.
     private static let bytesMax = 4 << 20
 
@@ -18,10 +20,13 @@ struct MirrorRequests {
     let cluster: ClusterState
     let liveCluster: LiveCluster
     let peerClient: any PeerClient
+    let accessControl: AccessControl
     let limits: LinkLimits
 
-    func serve(_ bytes: ByteBuffer, _ request: Request, access: Access) {
-        func respond(_ reply: MirrorReply) { request.respond(DescribeClusterResponse.with { $0.mirrorResponse = reply.encodedValue() }) }
+    func handle(_ message: ManageLinks, _ request: Request, respond deliver: @escaping (ManageLinksReply) -> Void) {
+        func respond(_ reply: MirrorReply) { deliver(.with { $0.mirrorReply = reply.encodedValue() }) }
+        let bytes = message.mirrorOperation
+        let access = accessControl.access(of: request)
         let denial = MirrorReply(.clusterAuthorizationFailed, "viewing a link needs Describe on the cluster, and changing one needs Alter")
         guard access.allowsOnCluster(.describe) else { return respond(denial) }
         guard bytes.readableBytes <= Self.bytesMax else { return respond(MirrorReply(.invalidRequest, "the request is too large")) }

@@ -1,0 +1,110 @@
+import AdminProtocol
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Quotas
+import TieredStorage
+
+/// Reports this node's status to `martlet doctor` and `martlet cluster status`.
+struct DescribeNodeHandler: AdminHandler {
+    static let access = AdminAccess.checkedByHandler
+
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let meter: QuotaMeter
+    let refusals: Refusals
+    let archive: ArchiveStanding
+    let health: NodeHealth
+    let cluster: ClusterState
+    let accessControl: AccessControl
+
+    /// Any client may see the cluster's id, but the status requires Describe on the cluster.
+    func handle(_ operation: DescribeNode, _ request: Request, respond: @escaping (DescribeClusterResponse) -> Void) {
+        var response = DescribeClusterResponse()
+        response.clusterId = "\(cluster.metadata.clusterID)"
+        if accessControl.access(of: request).allowsOnCluster(.describe) { describe(cluster.metadata, in: &response) }
+        respond(response)
+    }
+
+    /// Reassignments that are listed. The partitions of further ones may be reported as lacking a majority until their new replicas catch
+    /// up.
+    private static let movesMax = 10_000
+    /// The most throttled clients that a response lists.
+    private static let throttledMax = 1000
+
+    private func describe(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        response.nodeId = localNode.id.rawValue
+        response.timeMs = localNode.environment.clock.wallTime.milliseconds
+        response.heardNodes = liveCluster.living.map(\.rawValue)
+        response.shardsLacking = Int32(clamping: health.underReplicatedShards)
+        response.certificates = health.certificates.ends.sorted { $0.key < $1.key }.map { file, end in
+            .with {
+                $0.file = file
+                $0.endsAtMs = end.milliseconds
+            }
+        }
+        response.compactionTroubles = health.compactionFailures(image)
+        response.archives = archive.topics
+        describeHealth(image, in: &response)
+        response.refusals = refusals.all.map { refusal, count in
+            .with {
+                $0.principal = refusal.principal.text
+                $0.address = refusal.address
+                $0.operation = refusal.operation.rawValue
+                $0.resourceType = refusal.type.rawValue
+                $0.resourceName = refusal.name.text
+                $0.times = Int32(clamping: count.times)
+                $0.lastMs = count.last.milliseconds
+                $0.isTrial = refusals.isTrial
+            }
+        }
+        response.refusalsDropped = Int64(refusals.dropped)
+        response.metadataAgeMs = health.metadataAge.milliseconds
+        response.quotaRests = meter.rests.prefix(Self.throttledMax).map { rest in
+            .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
+        }
+        response.memory = health.memory.shares.map { share in
+            .with {
+                $0.kind = share.kind.rawValue
+                $0.bytes = Int64(share.bytes)
+                $0.bytesMax = Int64(share.bytesMax)
+            }
+        }
+    }
+
+    /// The facts of the health verdict that a Metadata response does not contain.
+    private func describeHealth(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
+        let diskRoom = health.diskRoomBytes
+        response.diskRoomBytes = diskRoom ?? -1
+        response.release = health.release
+        response.problems = health.localProblems(image, diskRoomBytes: diskRoom).map { problem in
+            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.rawValue, problem.text, problem.remedy) }
+        }
+        response.nodeStates = image.nodesInOrder.map { record in
+            .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
+        }
+        let findings = SecurityFindings(image)
+        response.securityProblems = image.nodesInOrder.flatMap { record in
+            findings.problems(of: record.id).map { problem in
+                .with {
+                    $0.nodeId = record.id.rawValue
+                    $0.kind = problem.kind.rawValue
+                    $0.text = problem.text
+                    $0.remedy = problem.remedy
+                }
+            }
+        }
+        response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
+        response.shardsWithoutLeader = Int32(clamping: health.leaderlessShards(image))
+        var left = image.moves.isEmpty ? 0 : Self.movesMax
+        for name in left > 0 ? image.topicNamesInOrder : [] {
+            let partitions = image.topics[name]?.partitions ?? []
+            let moving = partitions.indices.filter { image.moves[partitions[$0].group] != nil }.prefix(left).map { Int32($0) }
+            left -= moving.count
+            if !moving.isEmpty { response.moves.append(.with { ($0.topic, $0.partitions) = (name, moving) }) }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+import AdminProtocol
+import Gateway
+import KafkaMessages
+import NIOCore
+import SchemaRegistry
+
+/// Lets the commands and the console reach the registry with the address and the credentials that they already have.
+struct CallRegistryHandler: AdminHandler {
+    static let access = AdminAccess.checkedByHandler
+
+    let runtime: CoreRuntime
+    let registry: RegistryGate
+
+    func handle(_ call: CallRegistry, _ request: Request, respond: @escaping (CallRegistryReply) -> Void) {
+        _ = runtime.ask { deliver in
+            registry.serve(call.method, call.target, body: call.body, from: RegistryCaller(of: request)) { response in
+                var reply = CallRegistryReply()
+                reply.status = Int16(clamping: response.status)
+                reply.body = ByteBuffer(string: response.body)
+                deliver(reply)
+            }
+            return {}
+        } done: { (reply: CallRegistryReply) in
+            respond(reply)
+        }
+    }
+}

@@ -1,0 +1,35 @@
+// Made by schema-compiler from Schemas/AdminOperations.schema. Do not edit: change the schema and run it again.
+
+public import KafkaProtocol
+public import NIOCore
+
+/// An operation of MartletAdmin, or its reply. It has one version, and grows by tagged fields.
+///
+/// Data, v0, flexible.
+public struct CallRegistry: WireMessage {
+    public static let versions: ClosedRange<Int16> = 0...0
+    public static let firstFlexibleVersion: Int16 = 0
+
+    /// All versions.
+    public var method: String = ""
+    /// All versions.
+    public var target: String = ""
+    /// All versions.
+    public var body: ByteBuffer = ByteBuffer()
+
+    public init() {}
+
+    public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        self.method = try reader.string(true)
+        self.target = try reader.string(true)
+        self.body = try reader.bytes(true)
+        try reader.skipTags()
+    }
+
+    public func write(to writer: inout WireWriter, version: Int16) {
+        writer.string(self.method, true)
+        writer.string(self.target, true)
+        writer.bytes(self.body, true)
+        writer.noTags()
+    }
+}

@@ -1,0 +1,21 @@
+// Made by schema-compiler from Schemas/AdminOperations.schema. Do not edit: change the schema and run it again.
+
+public import KafkaProtocol
+
+/// An operation of MartletAdmin, or its reply. It has one version, and grows by tagged fields.
+///
+/// Data, v0, flexible.
+public struct DescribeNode: WireMessage {
+    public static let versions: ClosedRange<Int16> = 0...0
+    public static let firstFlexibleVersion: Int16 = 0
+
+    public init() {}
+
+    public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        try reader.skipTags()
+    }
+
+    public func write(to writer: inout WireWriter, version: Int16) {
+        writer.noTags()
+    }
+}
