@@ -1,4 +1,6 @@
 public import Environment
+import Raft
+public import Replication
 
 /// The coordinator logic of a shard, active while this node leads the shard. It is synchronous and uses no clock, disk or network. Confined
 /// to the core that owns the shard.
@@ -60,3 +62,16 @@ public enum CoordinatorError: Error, Hashable, Sendable {
 
 /// Receives a request's response exactly once, after all state that the response is based on is committed.
 public typealias Reply<Value> = (Result<Value, CoordinatorError>) -> Void
+
+extension CoordinatorError {
+    @usableFromInline
+    init(_ refused: ProposalRefused) {
+        self =
+            switch refused {
+            case .diskFull, .raft(.uncommittedBytesLimit): .overloaded
+            case .raft(.notLeader(let hint)): .notCoordinator(leader: hint?.node)
+            // Give no leader hint during a transfer: the target does not lead yet, and the transfer may fail.
+            case .raft(.transferring): .notCoordinator(leader: nil)
+            }
+    }
+}

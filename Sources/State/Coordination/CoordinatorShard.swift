@@ -386,16 +386,3 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable
     public func remove(at now: Instant) { roleChanged(.follower(leader: nil), at: now) }
 }
-
-extension CoordinatorError {
-    @usableFromInline
-    init(_ refused: ProposalRefused) {
-        self =
-            switch refused {
-            case .diskFull, .raft(.uncommittedBytesLimit): .overloaded
-            case .raft(.notLeader(let hint)): .notCoordinator(leader: hint?.node)
-            // Give no leader hint during a transfer: the target does not lead yet, and the transfer may fail.
-            case .raft(.transferring): .notCoordinator(leader: nil)
-            }
-    }
-}
