@@ -39,13 +39,18 @@ final class ShareClaim: Sendable {
     /// The fetch's core, and its number there.
     let home: (core: Int, fetch: UInt64)
     private let needsIsolation: Bool
+    /// Set if the session keeps track of its idle partitions.
+    let session: IdleSharePartitions.Address?
     private let state: Mutex<State>
 
-    init(group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), allowance: FetchAllowance) {
+    init(
+        group: Name, holder: LockHolder, home: (core: Int, fetch: UInt64), session: IdleSharePartitions.Address?, allowance: FetchAllowance
+    ) {
         self.group = group
         self.holder = holder
         self.home = home
         needsIsolation = allowance.reservesLastDelivery
+        self.session = session
         state = Mutex(State(allowance: allowance))
     }
 

@@ -29,6 +29,7 @@ final class SharePartitionLeader {
     private(set) lazy var backlogWatchers = BacklogWatchers(self)
     private(set) lazy var isolator = MemberIsolator(self, host: host)
     private lazy var startChooser = ShareStartChooser(self)
+    private(set) lazy var idleSessions = IdleSessions(self, host: host)
     private var windows = WindowCache()
     private let cutter: BatchCutter
     private var waiters = ShareWaiters()
@@ -87,6 +88,7 @@ final class SharePartitionLeader {
         deletions.endProblem()
         stalls.endProblem()
         backlogWatchers.notifyAll()
+        idleSessions.wakeAll()
         failWaiters(.notLeader)
         for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
     }
@@ -184,10 +186,12 @@ final class SharePartitionLeader {
         if !mayFindMore, !isScheduled {
             // An isolation usually takes one round trip, so even a fetch that does not wait gets its record.
             let told = waiters.takeNewcomers { [isolator] in isolator.phase(of: $0.member) != nil }
+            for waiter in told { idleSessions.offer(waiter.claim, position: waiter.position) }
             for waiter in told { host.report(.waiting, to: waiter.claim, at: waiter.position) }
         }
         proposeOwnChanges()
         backlogWatchers.check()
+        idleSessions.check()
         if state.archivingCount > 0 { deadLetters.advance() }
 
         let now = host.runtime.now
