@@ -149,6 +149,9 @@ struct FindingCode {
     /// Transactions are open on the source. Remedy: Stop transactional applications before the promotion, and start them on this cluster
     /// after it.
     static let openTransaction = Self("open-transaction", .blocker)
+    /// A transaction was committed on the source within ten times `limits.links.group-quiet-ms`, so a job may be between two checkpoints.
+    /// It is a warning with `--ignore-clients`. Remedy: Stop the application. Then wait, or add `--ignore-clients`.
+    static let recentTransaction = Self("recent-transaction", .blocker)
     /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
     static let transactionalProducer = Self("transactional-producer", .warning)
     /// The source's transactional ids are not copied, so Flink cannot restore an exactly-once sink here. That needs Kafka 3.0 and feature

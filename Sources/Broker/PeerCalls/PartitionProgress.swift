@@ -34,6 +34,7 @@ package struct PartitionProgress: Equatable, Sendable {
     package var writtenBackOffset: Int64?
     /// What a forced promotion has aborted, and each producer's last commit before it.
     package var aborted: [TransactionTrace] = []
+    /// Until the promotion, only the newest commit.
     package var lastCommits: [TransactionTrace] = []
     /// The last few producers that have written to the source directly.
     package var directWrites: [DirectWrite] = []

@@ -2,6 +2,8 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import KafkaRecords
+import NIOCore
 import Node
 import NodeFixtures
 import PeerCalls
@@ -95,6 +97,35 @@ import Testing
         try pair.run(for: .seconds(1))
         try pair.succeed(.promotion(["orders"]))
         #expect(try end(old, version: 3, on: pair.mirror) == .none)
+    }
+
+    /// The job has no group. A restarted leader has not seen the commit arrive.
+    @Test(arguments: [false, true]) func aJobBetweenTwoCheckpointsBlocksThePromotion(restarts: Bool) throws {
+        let producer = try start(on: pair.source)
+        var options = RecordBatchBuilder.Options()
+        options.producerID = producer.producerId
+        options.producerEpoch = producer.producerEpoch
+        options.baseSequence = 0
+        options.isTransactional = true
+        var builder = RecordBatchBuilder(options)
+        try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: 1_700_000_000_000)
+        var write = try NodeFixture.produce(builder.finish(), to: "orders")
+        write.transactionalId = "job"
+        try pair.run(for: .seconds(2))
+        try #require(pair.ask(write, version: 12, on: pair.source).responses[0].partitionResponses[0].errorCode == .none)
+        try pair.run(for: .seconds(25))
+        try #require(end(producer, version: 5, on: pair.source) == .none)
+        try pair.run { pair.mirror.end == 2 }
+        if restarts { try pair.restart(pair.mirror) }
+        try pair.run(for: .seconds(10))
+        #expect(try pair.blockers() == ["recent-transaction"])
+        try pair.succeed(
+            .promotion {
+                $0.isDryRun = true
+                $0.ignoresClients = true
+            })
+        try pair.run(for: .seconds(22))
+        #expect(try pair.blockers().isEmpty)
     }
 
     @Test func aForcedPromotionConfirmsNoCommit() throws {

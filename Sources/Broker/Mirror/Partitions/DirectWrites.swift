@@ -16,6 +16,8 @@ struct DirectWrites {
     private var expected: [Int64: Int64] = [:]
     /// Earlier records are backlog, or may have been forwarded by another leader.
     private var firstOffset = Int64.max
+    /// When ``firstOffset`` was the source's end.
+    private var watchedSince: Instant
     private var settlesAt: Instant
     private let settleTime: Duration
 
@@ -23,11 +25,20 @@ struct DirectWrites {
     init(at now: Instant, settleTime: Duration) {
         self.settleTime = settleTime
         settlesAt = now + settleTime
+        watchedSince = now
     }
 
     /// - Parameter resumes: whether the copy was interrupted, so that the records up to that end may be old.
     mutating func noteSourceEnd(_ end: Int64, resumes: Bool, at now: Instant) {
-        if resumes || now < settlesAt || firstOffset == .max { firstOffset = end }
+        guard resumes || now < settlesAt || firstOffset == .max else { return }
+        firstOffset = end
+        watchedSince = now
+    }
+
+    /// How long ago a transactional producer last wrote. None is forwarded, so even a commit in the backlog was a direct write.
+    /// - Parameter markerAge: by the timestamp of its last commit. The source's clock may be ahead, but the backlog precedes the watch.
+    func age(ofTransactional producer: Int64, markerAge: Duration, at now: Instant) -> Duration {
+        recent.first { $0.producerID == producer }.map { now - $0.seenAt } ?? max(markerAge, now - watchedSince)
     }
 
     mutating func expect(_ count: Int32, of producer: Int64, at now: Instant) {
@@ -45,7 +56,7 @@ struct DirectWrites {
 
     mutating func noteCopied(_ header: RecordBatchHeader, at now: Instant) {
         let producer = header.producerID
-        guard !header.isControl, header.recordCount > 0, header.baseOffset >= firstOffset else { return }
+        guard header.recordCount > 0, header.baseOffset >= firstOffset else { return }
         guard expected[producer] == nil else { return stopExpecting(header.recordCount, of: producer) }
         recent.removeAll { $0.producerID == producer }
         if recent.count == Self.namedMax { recent.removeFirst() }

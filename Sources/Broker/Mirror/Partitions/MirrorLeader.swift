@@ -318,6 +318,12 @@ final class MirrorLeader: MirrorLeading {
 
     private func describeCopy(_ progress: MirrorProgress?, in report: inout MirroredPartitionReport) {
         for (id, seenAt) in partition.directWrites.recent { report.directProducers[id] = partition.now - seenAt }
+        if let last = log.lastCommits.last {
+            let id = last.producerID
+            let markerAge = Duration.milliseconds(partition.wallTime - min(max(0, last.timestamp), partition.wallTime))
+            report.directProducers[id] = partition.directWrites.age(ofTransactional: id, markerAge: markerAge, at: partition.now)
+            report.lastCommits = [.init(producerID: id, producerEpoch: last.producerEpoch, offset: last.offset, timestamp: last.timestamp)]
+        }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
         (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)

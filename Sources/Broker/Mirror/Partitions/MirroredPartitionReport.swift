@@ -52,6 +52,7 @@ package struct MirroredPartitionReport: Equatable, Sendable {
     package var writtenBackOffset: Int64?
     /// The transactions that the promotion has aborted, and each producer's last commit before a forced one. See ``TornTransaction``.
     package var aborted: [Transaction] = []
+    /// Until the promotion, only the newest commit.
     package var lastCommits: [Transaction] = []
     /// Under this leader.
     package var copiedBytes: Int64 = 0

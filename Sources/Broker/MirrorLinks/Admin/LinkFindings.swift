@@ -241,6 +241,19 @@ struct LinkFindings {
         return findings
     }
 
+    /// Between two checkpoints, a running Flink job has no members, and may have neither a group nor an open transaction.
+    func recentTransactions(_ severity: MirrorFinding.Severity, quiet: Duration) -> [MirrorFinding] {
+        let patience = (quiet * CommitWatch.checkpointQuietPeriods).milliseconds
+        let places = progress.named(following).compactMap { partition -> String? in
+            let producer = partition.report.lastCommits.last?.producerID
+            guard let write = partition.report.directWrites.first(where: { $0.producerID == producer }) else { return nil }
+            return write.ageMilliseconds < patience ? "\(partition.name) (\(write.ageMilliseconds / 1000) s ago)" : nil
+        }
+        let text = "a transactional application may still run on the source, where it has committed in \(Phrase.list(places))"
+        let remedy = "Stop it. Then wait until it has committed nothing for \(patience / 1000) s, or add --ignore-clients"
+        return places.isEmpty ? [] : [MirrorFinding(.recentTransaction, text, remedy: remedy, as: severity)]
+    }
+
     /// What a forced promotion of the topics loses, or has lost.
     var losses: [MirrorFinding] {
         let partitions = progress.named(

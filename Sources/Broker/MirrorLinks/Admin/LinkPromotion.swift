@@ -60,7 +60,10 @@ struct LinkPromotion {
                         let words = LinkFindings(link: name, topics: topics, progress: progress, settings: target.link.settings)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
                         // After a reversal, the source forwards its producers' writes.
-                        if clients != .note { findings += words.directProducers(clients, quiet: context.limits.groupQuiet) }
+                        if clients != .note {
+                            findings += words.directProducers(clients, quiet: context.limits.groupQuiet)
+                            findings += words.recentTransactions(clients, quiet: context.limits.groupQuiet)
+                        }
                         findings += words.partlyMirrored(groups.groups, clients == .blocker ? .blocker : .warning)
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
                         findings += words.missingSchemas(in: context.image, .blocker)

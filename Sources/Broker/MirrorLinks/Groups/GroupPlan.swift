@@ -9,6 +9,9 @@ import PeerCalls
 
 /// Notices consumers that commit on the source without being members. Nothing else shows that they run.
 struct CommitWatch {
+    /// An application that commits only with its checkpoints counts as stopped after at least this many quiet periods.
+    static let checkpointQuietPeriods = 10
+
     private(set) var last: SourceGroup
     /// Since when the offsets are known to be unchanged.
     private(set) var since: Instant
@@ -43,7 +46,7 @@ struct CommitWatch {
     /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
     /// one reset of an idle group's offsets from counting for days.
     func patience(quiet: Duration) -> Duration {
-        let shortest: Duration = quiet * 10
+        let shortest: Duration = quiet * Self.checkpointQuietPeriods
         let longest: Duration = quiet * 300
         let learned: Duration = longestPause * 3
         return min(max(shortest, learned), longest)

@@ -40,9 +40,16 @@ struct MirrorAdministrator {
             if let reply, reply.code == .none { return reply }
         }
         var last = MirrorReply()
+        var operation = operation
         try pair.wait(every: .milliseconds(300)) { () throws(SimulationFailure) in
             guard let reply = try attempt(operation) else { return "\(Self.name(of: operation)) gets no reply from the \(cluster)" }
             last = reply
+            // The operator has stopped the transactional application, and follows the remedy instead of waiting.
+            let blockers: [String] = reply.findings.filter { $0.severity == .blocker }.map(\.code)
+            if blockers == ["recent-transaction"], case .promote(let link, let topics, var options) = operation {
+                options.ignoresClients = true
+                operation = .promote(link: link, topics: topics, options: options)
+            }
             // An attempt without a reply may have succeeded.
             if case .delete = operation, reply.code == .resourceNotFound { return nil }
             return reply.code == .none ? nil : "\(Self.name(of: operation)) fails on the \(cluster): \(Self.text(of: reply))"
