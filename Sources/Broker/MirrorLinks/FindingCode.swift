@@ -124,6 +124,9 @@ struct FindingCode {
     /// A group cannot start here yet. It blocks a planned promotion. Remedy: Stop its members on the source. `martlet mirror move-group`
     /// starts it at once, with the offsets copied so far.
     static let groupWaiting = Self("group-waiting", .warning)
+    /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Let its
+    /// consumers finish all records on the source, or accept that with `martlet mirror move-group`.
+    static let queueUnfinished = Self("queue-unfinished", .warning)
     /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
     /// run `martlet mirror update --exclude-groups`.
     static let groupNotCopied = Self("group-not-copied", .warning)

@@ -52,7 +52,7 @@ final class LinkHealth {
         let outage = topics.outage.flatMap { context.isController && context.now - $0.since >= context.limits.stallMax ? $0.reason : nil }
         set(.mirrorSourceDown, outage.map { [findings.unreachable($0)] } ?? [])
         set(.mirrorStalled, findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures)
-        let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
+        let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
         set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
     }

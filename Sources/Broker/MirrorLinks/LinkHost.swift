@@ -98,6 +98,7 @@ final class LinkSource {
         context.askAll(LinkGroupsCall(link: name, refreshes: refreshes), timeout: timeout) { [self] parts in
             var seen: Set<Name> = []
             var all = LinkGroups(remaining: parts.flatMap(\.remaining), failure: parts.compactMap(\.failure).first)
+            all.inexactQueues = parts.flatMap(\.inexactQueues)
             all.groups = parts.flatMap(\.groups).filter { seen.insert(Name($0.name)).inserted }.sorted { Name($0.name) < Name($1.name) }
             if all.failure == nil, !context.coversAllGroups(parts.flatMap(\.shards)) {
                 all.failure = "some group coordinators have not reported"

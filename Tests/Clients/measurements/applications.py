@@ -166,9 +166,8 @@ def migrate(link: Link, registries: tuple[str, str], classpath: str | None, dire
 
     orders.check(target, new_registry)
     assert lines.stored(target) == lines.written, "lines are lost or repeated"
-    # Kafka reports a share group's start offset late, so a queue may deliver its last records again.
-    repeated = len(queue.done) - len(set(queue.done))
-    report("applications", seconds=time.monotonic() - began, orders=orders.keys.total(), streams=len(counting), jobs_delivered_again=repeated)
+    assert len(queue.done) == len(set(queue.done)), "jobs are repeated"
+    report("applications", seconds=time.monotonic() - began, orders=orders.keys.total(), streams=len(counting), jobs=len(queue.done))
 
 
 if __name__ == "__main__":

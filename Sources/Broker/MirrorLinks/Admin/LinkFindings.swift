@@ -14,6 +14,7 @@ struct LinkFindings {
     var progress = LinkProgress()
     /// The remedies for groups need them.
     var settings = LinkSettings()
+    var inexactQueues: [String] = []
 
     private var advice: LinkUpdateAdvice { LinkUpdateAdvice(link: link, settings: settings) }
     private var following: [LinkedTopic] { topics.filter(\.state.phase.followsSource) }
@@ -121,6 +122,9 @@ struct LinkFindings {
             let members = group.sourceMembers.isEmpty ? "" : "; on the source: \(Phrase.list(group.sourceMembers))"
             let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
             return MirrorFinding(.groupOnBothSides, text, remedy: "Stop its consumers in one cluster")
+        case _ where inexactQueues.contains(group.name):
+            let remedy = "Let its consumers finish all records on the source. To accept that instead, run \(override)"
+            return MirrorFinding(.queueUnfinished, "share group \(group.name) cannot start here: \(group.detail)", remedy: remedy)
         case .waiting:
             var remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
             if !group.unmirroredTopics.isEmpty { remedy = remedyForMissingTopics(of: group) }
@@ -186,7 +190,7 @@ struct LinkFindings {
                 guard var found = finding(about: group) else { continue }
                 // A group that cannot be read may still run on the source, and so may one that waits here.
                 let isInDoubt = group.state == .waiting || (group.hasFailed && group.state != .moved)
-                if isInDoubt, clients == .blocker { found.severity = .blocker }
+                if isInDoubt || inexactQueues.contains(group.name), clients == .blocker { found.severity = .blocker }
                 findings.append(found)
                 continue
             }

@@ -55,8 +55,12 @@ final class GroupFollower {
     var report: LinkGroups {
         let groups = known.inOrder.compactMap { _, entry in status(entry).map { (status: $0, obstacle: entry.outcome?.obstacle) } }
         let remaining = groups.filter { $0.obstacle != nil && $0.status.state != .moved && $0.status.state != .onBothSides }
-        return LinkGroups(shards: shards, groups: groups.map(\.status), remaining: remaining.map(\.status.name), failure: failure?.reason)
+        return LinkGroups(
+            shards: shards, groups: groups.map(\.status), remaining: remaining.map(\.status.name), failure: failure?.reason,
+            inexactQueues: inexactQueues)
     }
+
+    var inexactQueues: [String] { known.inOrder.filter { $0.value.outcome?.isQueueInexact == true }.map(\.name) }
 
     var stuck: [LinkGroupStatus] {
         known.inOrder.compactMap { _, entry in

@@ -15,8 +15,14 @@ struct GroupPass {
         var obstacle: String?
         /// Whether the group belongs to the source again, or exists in neither cluster.
         var losesPlace = false
+        var isQueueInexact = false
 
-        init(_ plan: GroupPlan) { (status, obstacle, losesPlace) = (plan.status, plan.obstacle, plan.returns) }
+        init(_ plan: GroupPlan) {
+            status = plan.status
+            obstacle = plan.obstacle
+            losesPlace = plan.returns
+            isQueueInexact = plan.isQueueInexact
+        }
 
         init(_ name: String, failure: String) {
             status = LinkGroupStatus()
@@ -75,8 +81,23 @@ struct GroupPass {
                     let facts = GroupFacts(
                         name: group.name, link: link, image: image, catalog: catalog, watch: watch, now: start,
                         quiet: context.limits.groupQuiet)
-                    addStateEnds(to: facts) { found.set(position, $0) }
+                    addQueuePositions(to: facts) { found.set(position, $0) }
                 }
+            }
+        }
+    }
+
+    private func addQueuePositions(to facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>) {
+        let topics = facts.source.shareTopics.filter(facts.isHeld)
+        guard !topics.isEmpty, !facts.source.isRunning else { return addStateEnds(to: facts, done: done) }
+        SourceQueue(client: source.client, group: facts.name, isMartlet: link.isSourceMartlet).read(topics) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let positions):
+                var facts = facts
+                facts.queuePositions = positions
+                facts.watch.correct(by: positions)
+                addStateEnds(to: facts, done: done)
             }
         }
     }

@@ -43,6 +43,11 @@ struct CommitWatch {
         last = group
     }
 
+    /// Corrects the start offsets that the source has reported. That is no commit.
+    mutating func correct(by positions: SourceQueue.Positions) {
+        for (key, position) in positions { if let start = position.start { last.offsets[key] = CopiedOffset(start) } }
+    }
+
     /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
     /// one reset of an idle group's offsets from counting for days.
     func patience(quiet: Duration) -> Duration {
@@ -71,6 +76,8 @@ struct GroupFacts {
     var renewed: Set<GroupPartition> = []
     /// The source's ends of ``copiedStateTopics``. Only an arrival reads them.
     var stateEnds = SourceEnds.Offsets()
+    /// Empty unless it is a share group that has stopped on the source.
+    var queuePositions = SourceQueue.Positions()
 
     var source: SourceGroup { watch.last }
 
@@ -126,13 +133,15 @@ struct GroupPlan {
     private(set) var obstacle: String?
     /// Whether the group belongs to the source again once ``exports`` are committed.
     private(set) var returns = false
+    /// Whether ``obstacle`` is a share group's delivery state, which does not change by itself.
+    private(set) var isQueueInexact = false
     private(set) var status = LinkGroupStatus()
     private let facts: GroupFacts
 
     init(_ facts: GroupFacts, progress: LinkProgress, isArrival: Bool) {
         self.facts = facts
         let source = facts.source
-        let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic))
+        let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic)).union(source.shareTopics)
         status.name = facts.name
         status.sourceMembers = Array(source.members.prefix(20))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
@@ -148,6 +157,10 @@ struct GroupPlan {
             obstacle = "it also uses topics that are not mirrored: \(Phrase.list(status.unmirroredTopics))"
         }
         obstacle = activity ?? obstacle
+        if !facts.link.isReverting, let doubt = queueDoubt {
+            obstacle = doubt
+            isQueueInexact = true
+        }
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
         if hasMoved {
             judgeMoved()
@@ -176,6 +189,10 @@ struct GroupPlan {
         guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
         return facts.now - watch.since < watch.patience(quiet: facts.quiet)
             && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
+    }
+
+    private var queueDoubt: String? {
+        facts.queuePositions.compactMap { key, position in position.doubt?.text(in: "\(key.topic)-\(key.partition)") }.min()
     }
 
     private func uncopiedState(_ progress: LinkProgress) -> String? {

@@ -28,6 +28,8 @@ struct SourceGroup: Equatable {
     var offsets: CopiedOffsets = [:]
     /// The partitions whose offsets wait for a transaction, or cannot be read.
     var unsettled: [GroupPartition] = []
+    /// The topics of a share group, also those in which it has no start offset.
+    var shareTopics: [String] = []
 }
 
 /// Reads and writes the groups of a source.
@@ -193,6 +195,7 @@ struct SourceGroups {
                 finish(
                     result.map { response in
                         for topic in response.groups.flatMap(\.topics) {
+                            group.shareTopics.append(topic.topic)
                             for item in topic.partitions {
                                 add(topic.topic, item.partitionIndex, item.errorCode, CopiedOffset(item.startOffset))
                             }

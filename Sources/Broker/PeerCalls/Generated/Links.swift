@@ -177,12 +177,18 @@ package struct LinkGroups: PeerValue, Equatable {
     package var remaining: [String]
     /// Why the groups are not complete.
     package var failure: String?
+    /// The share groups that would repeat or skip records if they moved with their start offsets.
+    package var inexactQueues: [String]
 
-    package init(shards: [RaftGroupID] = [], groups: [LinkGroupStatus] = [], remaining: [String] = [], failure: String? = nil) {
+    package init(
+        shards: [RaftGroupID] = [], groups: [LinkGroupStatus] = [], remaining: [String] = [], failure: String? = nil,
+        inexactQueues: [String] = []
+    ) {
         self.shards = shards
         self.groups = groups
         self.remaining = remaining
         self.failure = failure
+        self.inexactQueues = inexactQueues
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
@@ -190,7 +196,8 @@ package struct LinkGroups: PeerValue, Equatable {
         let groups = try [LinkGroupStatus](from: &reader)
         let remaining = try [String](from: &reader)
         let failure = try String?(from: &reader)
-        self.init(shards: shards, groups: groups, remaining: remaining, failure: failure)
+        let inexactQueues = try reader.isAtEnd ? [] : [String](from: &reader)
+        self.init(shards: shards, groups: groups, remaining: remaining, failure: failure, inexactQueues: inexactQueues)
     }
 
     package func write(to writer: inout EntryWriter) {
@@ -198,6 +205,7 @@ package struct LinkGroups: PeerValue, Equatable {
         self.groups.write(to: &writer)
         self.remaining.write(to: &writer)
         self.failure.write(to: &writer)
+        if self.inexactQueues != [] { self.inexactQueues.write(to: &writer) }
     }
 }
 

@@ -1,0 +1,108 @@
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+
+/// Reads the delivery state of a share group that has stopped on the source.
+struct SourceQueue {
+    typealias Positions = [GroupPartition: QueuePosition]
+    private typealias Described = DescribeShareGroupOffsetsResponse
+
+    private static let unfinishedRangesMax: Int32 = 1000
+    /// FindCoordinator's key type for a share coordinator.
+    private static let shareKeyType: Int8 = 2
+
+    let client: SourceClient
+    let group: String
+    let isMartlet: Bool
+
+    func read(_ topics: [String], done: @escaping SourceGroups.Done<Positions>) {
+        SourceEnds(client: client).read(topics) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let ends): describe(ends, done: done)
+            }
+        }
+    }
+
+    private func describe(_ ends: SourceEnds.Offsets, done: @escaping SourceGroups.Done<Positions>) {
+        var asked = DescribeShareGroupOffsetsRequest.Group()
+        asked.groupId = group
+        asked.topics = nil
+        asked.includeDelivery = isMartlet
+        asked.unfinishedMax = isMartlet ? Self.unfinishedRangesMax : 0
+        client.send(DescribeShareGroupOffsetsRequest.with { $0.groups = [asked] }, toCoordinatorOf: group) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let response):
+                let code = response.groups.first?.errorCode ?? .unknownServerError
+                guard code.isNone else { return done(.failure(Self.failure(code))) }
+                locate(in: response.groups[0].topics, ends, done: done)
+            }
+        }
+    }
+
+    private func locate(in topics: [Described.Topic], _ ends: SourceEnds.Offsets, done: @escaping SourceGroups.Done<Positions>) {
+        var partitions: [(key: GroupPartition, topicID: KafkaUUID, state: Described.Partition, end: Int64)] = []
+        for topic in topics {
+            for state in topic.partitions {
+                let key = GroupPartition(topic: topic.topic, partition: state.partitionIndex)
+                if let end = ends[key] { partitions.append((key, topic.topicId, state, end)) }
+            }
+        }
+        let results = Collector<Result<QueuePosition, SourceFailure>>(count: partitions.count) { [keys = partitions.map(\.key)] results in
+            var positions = Positions()
+            for (key, result) in zip(keys, results) {
+                switch result {
+                case .failure(let failure): return done(.failure(failure))
+                case .success(let position): positions[key] = position
+                }
+            }
+            done(.success(positions))
+        }
+        for (index, partition) in partitions.enumerated() {
+            locate(partition.state, of: partition.topicID, end: partition.end) { results.set(index, $0) }
+        }
+    }
+
+    private func locate(_ state: Described.Partition, of topic: KafkaUUID, end: Int64, done: @escaping SourceGroups.Done<QueuePosition>) {
+        guard state.errorCode.isNone else { return done(.failure(Self.failure(state.errorCode))) }
+        guard state.startOffset >= 0 else { return done(.success(QueuePosition(unstartedWithEnd: end))) }
+        guard !isMartlet else { return done(.success(QueuePosition(state, end: end))) }
+        // A queue that is worked off needs no ClusterAction, which managed services do not grant.
+        guard state.lag != 0 else { return done(.success(QueuePosition(start: max(state.startOffset, end)))) }
+        var request = ReadShareGroupStateRequest()
+        request.group = group
+        request.topicID = topic
+        request.partition = state.partitionIndex
+        request.leaderEpoch = state.leaderEpoch
+        send(request, done: done)
+    }
+
+    private func send(_ request: ReadShareGroupStateRequest, done: @escaping SourceGroups.Done<QueuePosition>) {
+        var search = FindCoordinatorRequest()
+        search.keyType = Self.shareKeyType
+        search.coordinatorKeys = ["\(group):\(request.topicID):\(request.partition)"]
+        client.sendToAny(search, versions: 6...6) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let found):
+                let code = found.coordinators.first?.errorCode ?? .unknownServerError
+                guard code.isNone else { return done(Self.outcome(of: code)) }
+                client.send(request, to: found.coordinators[0].nodeId) { result in
+                    done(result.flatMap { $0.errorCode.isNone ? .success(QueuePosition($0)) : Self.outcome(of: $0.errorCode) })
+                }
+            }
+        }
+    }
+
+    private static func outcome(of code: ErrorCode) -> Result<QueuePosition, SourceFailure> {
+        code == .clusterAuthorizationFailed ? .success(QueuePosition(doubt: .hidden)) : .failure(failure(code))
+    }
+
+    private static func failure(_ code: ErrorCode) -> SourceFailure {
+        SourceFailure(.unreachable, "the source does not report the group's delivery state: \(code)")
+    }
+}
