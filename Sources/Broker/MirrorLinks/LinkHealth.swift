@@ -44,7 +44,7 @@ final class LinkHealth {
     private func publish(_ reports: [PartitionProgress]) {
         let context = source.context
         let troubled = reports.filter {
-            $0.stage == .stopped || $0.lateRecords > 0 || $0.trouble?.hasPrefix(MirroredPartitionReport.writeBackStop) == true
+            $0.stage == .stopped || $0.lateRecords > 0 || $0.stopCause?.endsWriteBack == true
                 || ($0.trouble != nil && $0.troubleMilliseconds >= context.limits.stallMax.milliseconds)
         }
         let findings = LinkFindings(link: source.name, topics: troubled.isEmpty ? [] : source.topics, progress: LinkProgress(troubled))

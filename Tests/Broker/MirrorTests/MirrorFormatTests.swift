@@ -83,4 +83,16 @@ import Testing
         }
         #expect((3800...4000).contains(samples.completeAt))
     }
+
+    @Test func theReleasedSentencesOfAStopKeepTheirCauses() {
+        let stored = [
+            "the topic was deleted and created again on the source, where it now has id x",
+            "the source has compacted the records at offset 5",
+            "writing back has stopped: another producer has written to the source. Copy the rest",
+            "writing back has stopped: offset 5 is a transaction marker",
+            "the source has deleted offsets 1 to 2 before they were copied",
+        ]
+        let causes: [MirrorStopCause?] = [.recreatedTopic, .compactedRecords, .otherProducer, .cannotWriteBack, nil]
+        #expect(stored.map(MirrorStopCause.init(decoding:)) == causes)
+    }
 }

@@ -150,7 +150,7 @@ final class MirroredPartition {
         case .failure(let failure): if source == nil { fail(failure.description) }
         case .success(let leader):
             isRecreated = leader.topicID != order.sourceTopicID && leader.topicID != .zero && order.sourceTopicID != .zero
-            if isRecreated { return fail("\(MirroredPartitionReport.recreatedTopic), where it now has id \(leader.topicID)") }
+            if isRecreated { return fail(MirrorStopCause.recreatedTopic.encoded(detail: ", where it now has id \(leader.topicID)")) }
             guard leader != source, leader.epoch >= source?.epoch ?? -1 else { return }
             sourceEpochMax = max(sourceEpochMax, leader.epoch)
             change(to: leader)

@@ -8,13 +8,6 @@ package struct MirroredPartitionReport: Equatable, Sendable {
         case stopped
     }
 
-    /// How ``trouble`` begins once writing back has stopped, and the reason that follows if the source has its own producers again.
-    package static let writeBackStop = "writing back has stopped: "
-    package static let otherProducer = "another producer has written to the source"
-    /// How ``trouble`` begins for the stops that a fresh copy alone does not end.
-    package static let recreatedTopic = "the topic was deleted and created again on the source"
-    package static let compactedRecords = "the source has compacted the records"
-
     package var link: String
     package var topic: String
     package var partition: Int32

@@ -9,36 +9,18 @@ import Storage
 
 /// Copies one partition. After every failure it checks that the source still has the mirror's history, and continues at the log end.
 final class PartitionCopier {
-    private enum State {
-        case unchecked
-        /// A query, a read or a conversion is running.
-        case waiting
-        case fetching
-        case stopped(reason: String, divergedAt: Int64?)
-    }
-
     private let partition: MirroredPartition
-    private var state = State.unchecked
+    private var state = CopyState.unchecked
     private var attempt = -1
     /// Rises with each reset, which makes the results of earlier work void.
     private var checkCount = 0
-    private weak var fetcher: SourceFetcher?
     /// The offset after the fetched batches, and the epoch of the last one.
     private var cursor: (offset: Int64, epoch: Int32) = (0, -1)
-    /// The last batch, while it must be compared with the source's.
-    private var overlap: LastBatchCheck?
-    /// The source's log start while it is past the cursor. It may be inside a batch.
-    private var startPastCursor: Int64?
-    private var endGap: EndGap?
     /// The last new epoch that has caused a check, if the source hides its current one.
     private var checkedEpoch: Int32 = -1
     private let pending: PendingBatches
+    /// Since when the checks have found the source's epoch below the log's.
     private var staleSince: Instant?
-    private var behindSince: Instant?
-    /// The source's offsets, from the last response of this attempt.
-    private var sourceOffsets: (start: Int64, end: Int64)?
-    private var sourceStableEnd: Int64 = 0
-    private var isConfirmedByFetcher = false
     /// The fetch responses since the last one that was accepted.
     private var unusedResponses = 0
     private var samples = LagSamples(completeAt: 0)
@@ -47,7 +29,9 @@ final class PartitionCopier {
 
     var copiedBytes: Int64 { pending.proposedBytes }
     var key: SourcePartition { partition.key }
-    var fetchOffset: Int64 { overlap?.fetchOffset ?? startPastCursor ?? cursor.offset }
+    var fetchOffset: Int64 { state.run?.fetchOffset ?? cursor.offset }
+    private var fetcher: SourceFetcher? { state.run?.membership.fetcher }
+    private var sourceOffsets: (start: Int64, end: Int64)? { state.run?.sourceOffsets }
     private var log: PartitionMirror { partition.log }
     private var host: MirrorHost { partition.host }
     private var progress: MirrorProgress? { log.progress.flatMap { $0.isCopying ? $0 : nil } }
@@ -56,7 +40,10 @@ final class PartitionCopier {
     var isFollowing: Bool { attempt == partition.attempt && sourceOffsets != nil }
 
     /// The source's high watermark and last stable offset; nil unless the copy is following.
-    var sourceEnds: (end: Int64, stableEnd: Int64)? { isFollowing ? sourceOffsets.map { ($0.end, sourceStableEnd) } : nil }
+    var sourceEnds: (end: Int64, stableEnd: Int64)? {
+        guard isFollowing, let run = state.run else { return nil }
+        return run.sourceOffsets.map { ($0.end, run.sourceStableEnd) }
+    }
 
     /// Whether the next fetch may ignore the rate limit, because consumers need the source's end. A failing partition loses that right.
     var needsSourceEnd: Bool { !isFollowing && unusedResponses < 3 }
@@ -73,7 +60,7 @@ final class PartitionCopier {
     func forgetSamples() { samples = LagSamples(completeAt: samples.completeAt) }
 
     private func sampleIdleTime() {
-        if isConfirmedByFetcher, let fetcher, let end = sourceOffsets?.end, end <= cursor.offset {
+        if let fetcher, let end = state.run?.confirmedEnd, end <= cursor.offset {
             samples.note(sourceEnd: end, at: fetcher.confirmedAt)
         }
         samples.reach(log.endOffset)
@@ -92,16 +79,16 @@ final class PartitionCopier {
         switch state {
         // The log's epochs include only what is committed.
         case .unchecked where log.nextOffset == log.endOffset && !partition.isLogging: check(source)
-        case .fetching:
+        case .fetching(let run):
             if pending.bytes >= host.pacing.fetchBytesMax {
                 join(nil)
             } else if fetcher == nil || isOverdue && fetcher?.role != .overdue {
                 let broker = partition.link?.broker(source.broker)
                 join(isOverdue ? broker?.overdue : broker?.backlog)
             } else {
-                closeEndGap(at: source)
+                closeEndGap(of: run, at: source)
             }
-        case .unchecked, .waiting, .stopped: break
+        case .unchecked, .checking, .interrupted, .stopped: break
         }
     }
 
@@ -109,8 +96,8 @@ final class PartitionCopier {
     func reset() {
         join(nil)
         pending.removeAll()
-        (overlap, sourceOffsets) = (nil, nil)
-        (state, attempt, startPastCursor, endGap) = (.unchecked, partition.attempt, nil, nil)
+        state = .unchecked
+        attempt = partition.attempt
         checkCount += 1
     }
 
@@ -153,7 +140,7 @@ final class PartitionCopier {
     // MARK: - Checking the source's history
 
     private func query(_ kind: OffsetQueries.Kind, done: @escaping (PartitionCopier, EpochEnd) -> Void) {
-        state = .waiting
+        state.wait()
         partition.query(kind) { [weak self, checkCount] found in if let self, checkCount == self.checkCount { done(self, found) } }
     }
 
@@ -162,7 +149,8 @@ final class PartitionCopier {
             guard log.endOffset == 0 else { return }
             return query(.start) { copier, start in
                 guard start.endOffset < MirroredBatches.offsetMax else { return copier.fail("the source's offsets are too large") }
-                (copier.cursor, copier.state) = ((start.endOffset, -1), .fetching)
+                copier.cursor = (start.endOffset, -1)
+                copier.beginRun()
             }
         }
         cursor = (log.endOffset, log.epochs.latest ?? -1)
@@ -192,18 +180,22 @@ final class PartitionCopier {
         }
         guard comparison.sharedEnd == log.endOffset else { return diverge(at: comparison.sharedEnd) }
         if thenLastBatch, log.startOffset < log.endOffset { return readLastBatch() }
-        state = .fetching
+        beginRun()
         partition.wake()
     }
 
+    private func beginRun(comparing overlap: LastBatchCheck? = nil) {
+        invariant(state.run == nil && pending.isEmpty, "nothing may be fetched before the source's history is checked")
+        state = .fetching(CopyRun(overlap: overlap))
+    }
+
     private func readLastBatch() {
-        state = .waiting
+        state.wait()
         log.read(from: log.endOffset - 1, bytesMax: 1) { [weak self, checkCount] result in
             guard let self, attempt == partition.attempt, checkCount == self.checkCount else { return }
             do {
                 let last = try RecordBatch.all(in: result.get()).first
-                overlap = last.map { LastBatchCheck(own: $0.header, isImported: partition.isImported) }
-                state = .fetching
+                beginRun(comparing: last.map { LastBatchCheck(own: $0.header, isImported: partition.isImported) })
                 partition.wake()
             } catch {
                 fail("the last batch cannot be read: \(error)")
@@ -211,13 +203,16 @@ final class PartitionCopier {
         }
     }
 
-    private func explainOutOfRange() {
+    private func explainOutOfRange(in run: CopyRun) {
         join(nil)
-        sourceOffsets = nil
+        run.sourceOffsets = nil
         query(.start) { copier, start in
             let next = copier.cursor.offset
-            if start.endOffset > next, start.endOffset != copier.startPastCursor { return copier.resume(at: start.endOffset) }
-            if start.endOffset == next, copier.overlap != nil { return (copier.overlap, copier.state) = (nil, .fetching) }
+            if start.endOffset > next, start.endOffset != run.startPastCursor { return copier.resume(run, at: start.endOffset) }
+            if start.endOffset == next, run.overlap != nil {
+                run.overlap = nil
+                return copier.state = .fetching(run)
+            }
             copier.query(.end) { copier, end in
                 guard end.endOffset >= copier.log.nextOffset else { return copier.diverge(at: end.endOffset) }
                 copier.fail(SourceFailure(.offsetOutOfRange, to: .fetch).description)
@@ -228,12 +223,13 @@ final class PartitionCopier {
     // MARK: - Offsets without records
 
     /// The source has deleted uncopied records. A mirror follows the log start, so it would have deleted them too.
-    private func resume(at start: Int64) {
+    private func resume(_ run: CopyRun, at start: Int64) {
         // A demoted partition's own records are deleted only if the source is known to have had them.
         guard let progress, start < MirroredBatches.offsetMax, !progress.isDemoted || progress.firstOffset < cursor.offset || completeAt > 0
         else { return expire(before: start) }
         guard log.endOffset == cursor.offset else { return reset() }
-        (startPastCursor, overlap, state) = (start, nil, .fetching)
+        run.continueAtSourceStart(start)
+        state = .fetching(run)
     }
 
     /// - Returns: false if the copy cannot continue.
@@ -256,16 +252,16 @@ final class PartitionCopier {
         return true
     }
 
-    private func closeEndGap(at source: SourceLeader) {
-        guard log.tombstoneMilliseconds != nil, isConfirmedByFetcher, let fetcher, let (start, end) = sourceOffsets, end > cursor.offset,
-            end < MirroredBatches.offsetMax
-        else { return endGap = nil }
+    private func closeEndGap(of run: CopyRun, at source: SourceLeader) {
+        guard log.tombstoneMilliseconds != nil, run.membership.isConfirmed, let fetcher, let (start, end) = sourceOffsets,
+            end > cursor.offset, end < MirroredBatches.offsetMax
+        else { return run.endGap = nil }
         // Other partitions may keep the live fetcher from ever getting an empty response.
-        if fetcher.isLive { return chooseFetcher(hasCaughtUp: false) }
+        if fetcher.isLive { return chooseFetcher(for: run, hasCaughtUp: false) }
         guard fetcher.emptyResponses >= 2 else { return }
         let gap = cursor.offset..<end
-        if endGap?.offsets != gap { endGap = EndGap(gap, of: partition, at: source, epochBefore: cursor.epoch) }
-        guard let batch = endGap?.advance(sourceStart: start), enqueue(batch) else { return }
+        if run.endGap?.offsets != gap { run.endGap = EndGap(gap, of: partition, at: source, epochBefore: cursor.epoch) }
+        guard let batch = run.endGap?.advance(sourceStart: start), enqueue(batch) else { return }
         join(nil)
         partition.wake()
     }
@@ -275,7 +271,7 @@ final class PartitionCopier {
     private func join(_ next: SourceFetcher?) {
         sampleIdleTime()
         fetcher?.remove(key)
-        (fetcher, isConfirmedByFetcher, behindSince) = (next, false, nil)
+        state.run?.membership = CopyRun.Membership(fetcher: next)
         if let source = partition.source { next?.add(self, source: source) }
     }
 
@@ -284,28 +280,29 @@ final class PartitionCopier {
     func acceptInvitation(of live: SourceFetcher) { if isFollowing, fetcher?.isLive == false, live === liveFetcher { join(live) } }
 
     func receive(_ data: FetchResponse.PartitionData, sentAt: Int64) {
-        guard attempt == partition.attempt else { return reset() }
+        guard attempt == partition.attempt, let run = state.run else { return reset() }
         unusedResponses += 1
-        if data.errorCode == .offsetOutOfRange { return explainOutOfRange() }
+        if data.errorCode == .offsetOutOfRange { return explainOutOfRange(in: run) }
         guard data.errorCode.isNone else { return fail(SourceFailure(data.errorCode, to: .fetch).description) }
         partition.noteSourceEnd(data.highWatermark)
-        sourceStableEnd = data.lastStableOffset >= 0 ? data.lastStableOffset : data.highWatermark
+        run.sourceStableEnd = data.lastStableOffset >= 0 ? data.lastStableOffset : data.highWatermark
         let (records, offsets) = (data.records?.buffer ?? ByteBuffer(), (data.logStartOffset, data.highWatermark))
-        guard MirroredBatches.isMessageSet(records) else { return accept(.success(records), offsets, sentAt: sentAt) }
+        guard MirroredBatches.isMessageSet(records) else { return accept(.success(records), offsets, in: run, sentAt: sentAt) }
         join(nil)
-        state = .waiting
+        state.wait()
         host.countBuffered(records.readableBytes)
         host.runtime.runOnLane(host.runtime.environment.largeBatchLane) { [offset = cursor.offset, limit = host.batchBytesMax] _ in
             Result { () throws(RecordsError) in try MirroredBatches.converted(records, from: offset, limit: limit) }
         } done: { [weak self, unowned host, checkCount] converted in
             host.countBuffered(-records.readableBytes)
             guard let self, attempt == partition.attempt, checkCount == self.checkCount else { return }
-            (state, overlap) = (.fetching, nil)
-            accept(converted, offsets, sentAt: sentAt)
+            run.overlap = nil
+            state = .fetching(run)
+            accept(converted, offsets, in: run, sentAt: sentAt)
         }
     }
 
-    private func accept(_ records: Result<ByteBuffer, RecordsError>, _ offsets: (start: Int64, end: Int64), sentAt: Int64) {
+    private func accept(_ records: Result<ByteBuffer, RecordsError>, _ offsets: (start: Int64, end: Int64), in run: CopyRun, sentAt: Int64) {
         var batches: ArraySlice<RecordBatch>
         do throws(RecordsError) {
             batches = try MirroredBatches.verified(records.get(), after: cursor.epoch)[...]
@@ -320,12 +317,12 @@ final class PartitionCopier {
             reset()
             return partition.wake()
         }
-        if let start = startPastCursor {
+        if let start = run.startPastCursor {
             if batches.isEmpty, offsets.end > start { return }
             guard skip(to: min(start, batches.first?.header.baseOffset ?? start)) else { return }
-            startPastCursor = nil
+            run.startPastCursor = nil
         }
-        if let check = overlap {
+        if let check = run.overlap {
             guard let new = check.newBatches(among: batches) else {
                 return diverge(at: log.epochs.entries.last?.startOffset ?? log.startOffset)
             }
@@ -334,15 +331,17 @@ final class PartitionCopier {
                 guard log.tombstoneMilliseconds != nil, progress?.isDemoted == false, fetcher?.emptyResponses ?? 0 > 0 else { return }
             }
             batches = new
-            overlap = nil
+            run.overlap = nil
         }
         sampleIdleTime()
         for batch in batches { guard enqueue(batch) else { return } }
         partition.directWrites.noteSourceEnd(offsets.end, resumes: sourceOffsets == nil, at: partition.now)
-        (sourceOffsets, isConfirmedByFetcher, unusedResponses) = (offsets, true, 0)
+        run.sourceOffsets = offsets
+        run.membership.isConfirmed = true
+        unusedResponses = 0
         samples.note(sourceEnd: offsets.end, at: sentAt)
         if pending.isEmpty { partition.succeed() }
-        chooseFetcher(hasCaughtUp: cursor.offset >= offsets.end)
+        chooseFetcher(for: run, hasCaughtUp: cursor.offset >= offsets.end)
         partition.wake()
     }
 
@@ -356,9 +355,8 @@ final class PartitionCopier {
         } else if header.sizeInBytes > host.batchBytesMax {
             fail("the batch at offset \(header.baseOffset) has \(header.sizeInBytes) bytes, more than socket.request.max.bytes allows")
         } else if header.baseOffset > cursor.offset || !MirroredBatches.isComplete(header), tombstoneRisk == .reached {
-            stop(
-                "\(MirroredPartitionReport.compactedRecords) at offset \(cursor.offset) while the mirror lagged by more than "
-                    + "delete.retention.ms, so tombstones and transaction markers may be missing")
+            let place = " at offset \(cursor.offset) while the mirror lagged by more than delete.retention.ms"
+            stop(MirrorStopCause.compactedRecords.encoded(detail: "\(place), so tombstones and transaction markers may be missing"))
         } else {
             pending.append(batch)
             cursor = (header.nextOffset, header.partitionLeaderEpoch)
@@ -372,13 +370,13 @@ final class PartitionCopier {
     /// A demoted partition's lag is unknown until it has caught up once.
     private var isOverdue: Bool { (sourceEnds?.end ?? 0) > cursor.offset && tombstoneRisk != .absent && completeAt > 0 }
 
-    private func chooseFetcher(hasCaughtUp: Bool) {
+    private func chooseFetcher(for run: CopyRun, hasCaughtUp: Bool) {
         if hasCaughtUp {
-            behindSince = nil
+            run.membership.behindSince = nil
             if fetcher?.isLive == false { liveFetcher?.invite(self) }
         } else if fetcher?.isLive == true {
-            let since = behindSince ?? partition.now
-            if partition.now - since >= host.pacing.roundInterval { join(nil) } else { behindSince = since }
+            let since = run.membership.behindSince ?? partition.now
+            if partition.now - since >= host.pacing.roundInterval { join(nil) } else { run.membership.behindSince = since }
         }
     }
 

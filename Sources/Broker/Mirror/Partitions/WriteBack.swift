@@ -147,14 +147,14 @@ final class WriteBack {
 
     private func endForOtherProducer() {
         // Going back normally ends like this, when the producers start on the source.
-        end(MirroredPartitionReport.otherProducer, isExpected: writtenEnd == partition.log.endOffset)
+        end("", cause: .otherProducer, isExpected: writtenEnd == partition.log.endOffset)
     }
 
-    private func end(_ reason: String, isExpected: Bool = false) {
-        let text = "\(MirroredPartitionReport.writeBackStop)\(reason). Copy the rest with scripts/copy-records, which shifts the offsets"
+    private func end(_ reason: String, cause: MirrorStopCause = .cannotWriteBack, isExpected: Bool = false) {
+        let text = cause.encoded(detail: "\(reason). Copy the rest with scripts/copy-records, which shifts the offsets")
         stop = text
         dropBatches()
-        partition.report(isExpected ? .info : .error, isExpected ? "all records are written back, and \(reason)" : text)
+        partition.report(isExpected ? .info : .error, isExpected ? "all records are written back, and another producer has written to the source" : text)
         partition.wake()
     }
 }

@@ -45,11 +45,12 @@ struct LinkFindings {
         let causes = troubled.filter { $0.report.trouble != nil && !$0.report.hasGoneBack }
         return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
             let names = Phrase.list(partitions.map(\.name))
+            let cause = partitions[0].report.stopCause
             if partitions[0].report.stage == .stopped {
-                let remedy = topicRemedy(partitions.map(\.name)).forStop(because: reason)
+                let remedy = topicRemedy(partitions.map(\.name)).forStop(because: cause)
                 return MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy)
             }
-            if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
+            if cause?.endsWriteBack == true {
                 let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
                 let remedy = "Stop the producers here, and start that copy at these offsets"
                 return MirrorFinding(.partitionStalled, "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)

@@ -140,11 +140,10 @@ extension PartitionProgress {
         }
     }
 
+    var stopCause: MirrorStopCause? { trouble.flatMap(MirrorStopCause.init(decoding:)) }
+
     /// Whether the source had all records when producers started on it again.
-    var hasGoneBack: Bool {
-        guard let trouble, writtenBackOffset == end else { return false }
-        return trouble.hasPrefix(MirroredPartitionReport.writeBackStop + MirroredPartitionReport.otherProducer)
-    }
+    var hasGoneBack: Bool { stopCause == .otherProducer && writtenBackOffset == end }
 
     /// The part of the original report that shows torn transactions.
     func transactions(of topic: String, partition: Int32) -> MirroredPartitionReport {

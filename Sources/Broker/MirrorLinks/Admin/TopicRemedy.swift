@@ -25,11 +25,10 @@ struct TopicRemedy {
             + "Or keep the old one with \(force)"
     }
 
-    /// - Parameter reason: as the partitions report it. That of a recreated topic has its id, so it is about one topic.
-    func forStop(because reason: String) -> String {
-        if reason.hasPrefix(MirroredPartitionReport.recreatedTopic) { return forRecreation }
-        let isCompacted = reason.hasPrefix(MirroredPartitionReport.compactedRecords)
-        let start = isCompacted ? "Raise delete.retention.ms on the source, and copy" : "Copy"
+    /// The trouble of a recreated topic has its id, so that finding is about one topic.
+    func forStop(because cause: MirrorStopCause?) -> String {
+        if cause == .recreatedTopic { return forRecreation }
+        let start = cause == .compactedRecords ? "Raise delete.retention.ms on the source, and copy" : "Copy"
         return "\(start) it afresh with \(command("recopy")), or keep it with \(force)"
     }
 }

@@ -55,21 +55,24 @@ struct ArchiveStatus: AsyncParsableCommand {
         }
         let lines = topics.values.sorted { $0.topic < $1.topic }
         var warnings: [String] = []
+        var reported: Set<String> = []
         // A node that leaves the archive alone says why, and what to do. That its uploads fail adds nothing.
         for (node, account) in accounts {
             if let bar = account.problems.first(where: { HealthProblem.Kind($0.kind).barsArchive }) {
-                if !warnings.contains(where: { $0.contains(bar.text) }) { warnings.append("node \(node): \(bar.text): \(bar.remedy)") }
-            } else if let warning = NodeArchive(account)?.facts.warning(of: NodeID(node)) {
+                if reported.insert(bar.text).inserted { warnings.append("node \(node): \(bar.text): \(bar.remedy)") }
+            } else if let facts = NodeArchive(account)?.facts, let warning = facts.warning(of: NodeID(node)) {
                 warnings.append(warning)
+                if let failure = facts.failure { reported.insert(failure) }
             }
         }
         var kinds: Set<String> = []
         let troubles = lines.compactMap(\.trouble)
         for (node, account) in accounts {
             let problems = account.problems.filter { problem in Self.problemStates.contains { $0.kind.rawValue == problem.kind } }
-            // A problem that a topic's own trouble explains says nothing about the other topics.
-            for problem in problems where !troubles.contains(where: { problem.text.hasPrefix($0) }) { kinds.insert(problem.kind) }
-            let unsaid = problems.filter { problem in !warnings.contains { $0.contains(problem.text) } }
+            // Objects that one topic lacks say nothing about the other topics.
+            let explained: HealthProblem.Kind? = account.archives.contains { $0.trouble != nil } ? .archiveIncomplete : nil
+            for problem in problems where problem.kind != explained?.rawValue { kinds.insert(problem.kind) }
+            let unsaid = problems.filter { reported.insert($0.text).inserted }
             warnings += unsaid.map { "node \(node): \($0.text): \($0.remedy)" }
         }
         var shared: String? = Self.problemStates.first { kinds.contains($0.kind.rawValue) }?.state

@@ -55,6 +55,11 @@ struct RecoverGroups: AsyncParsableCommand {
         var problem: String?
         /// What it has lost by restarting empty, or would lose.
         var loses: String?
+        var isTransactionCoordinator = false
+
+        private enum CodingKeys: CodingKey {
+            case name, isRecovered, problem, loses
+        }
 
         var text: String {
             guard isRecovered else { return problem ?? "has no leader" }
@@ -104,7 +109,7 @@ struct RecoverGroups: AsyncParsableCommand {
         if !acceptLoss, places.contains(where: { $0.loses != nil }) {
             Console.note("if the lost disks cannot return, add --accept-loss: what has no replica left then restarts empty")
         }
-        if places.contains(where: { $0.isRecovered && $0.name.hasPrefix(Self.transactions) }) {
+        if places.contains(where: { $0.isRecovered && $0.isTransactionCoordinator }) {
             Console.note("restart all transactional producers: from feature level 10 on, they are fenced and their transactions aborted")
         } else if places.contains(where: \.isRecovered) {
             Console.note(
@@ -174,6 +179,7 @@ struct RecoverGroups: AsyncParsableCommand {
 
     private static func place(of outcome: RecoveryElection.Outcome, problems: [String]) -> Place {
         var place = Place(name: "\(outcome.place)", isRecovered: outcome.isRecovered)
+        place.isTransactionCoordinator = outcome.place.topic == transactions
         if outcome.restartsEmpty { place.loses = outcome.contents }
         if case .failed(let reason) = outcome.status {
             place.problem = outcome.restartsEmpty ? "\(reason): restarting it empty loses \(outcome.contents)" : reason
