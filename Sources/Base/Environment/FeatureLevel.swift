@@ -90,7 +90,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let confluentGUIDs = FeatureLevel(15)
     /// A planned promotion copies the transactional ids of a mirror's source.
     public static let mirroredTransactionalIDs = FeatureLevel(15)
-    /// A partition logs its unclean election, which starts the share groups that have no start offset.
+    /// A partition logs its unclean election, which starts the share groups that have no start offset. The metadata logs its own.
     public static let recoveryNotices = FeatureLevel(15)
     /// Recovery points have the delivery state of share groups, and a restore returns it.
     public static let archivedDeliveries = FeatureLevel(15)

@@ -26,11 +26,10 @@ struct RegistryLog {
 
     /// Whether the cluster has taken over records from an earlier one, or has lost its metadata.
     var isClusterRestored: Bool {
-        let now = context.environment.clock.wallTime
-        let term = context.liveCluster.lastTerm(of: .metadata) ?? .zero
-        // Only an unclean election raises a term to anywhere near the minutes since 1970.
-        return term.rawValue > Term(afterLossAt: now).rawValue / 2
-            || context.gateway.metadata.topics.values.contains { $0.configs[TopicConfigs.archiveOrigin.name] != nil }
+        let metadata = context.gateway.metadata
+        return metadata.hasHadUncleanElection
+            || UnloggedRecovery.isAssumed(at: metadata.featureLevel, term: context.liveCluster.lastTerm(of: .metadata))
+            || metadata.topics.values.contains { $0.configs[TopicConfigs.archiveOrigin.name] != nil }
     }
 
     /// Call it on the partition's core.

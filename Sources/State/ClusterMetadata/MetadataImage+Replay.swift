@@ -63,6 +63,7 @@ extension MetadataImage {
             quotasVersion = version
         case .setToken(let id, let token): tokens[id] = token
         case .mirror(let change): change.replay(on: &self)
+        case .noteUncleanElection: hasHadUncleanElection = true
         case .allocateProducerIDs(_, let next): nextProducerID = max(nextProducerID, next)
         }
     }

@@ -54,6 +54,8 @@ package struct MetadataImage: Sendable {
     package internal(set) var nextGroup = RaftGroupID.firstPartition
     /// Producer id 0 is never allocated, because tools and logs treat it as no id.
     package internal(set) var nextProducerID: Int64 = 1
+    /// Whether a recovery may have lost committed changes, such as the creation of a topic. Since `FeatureLevel.recoveryNotices`.
+    package internal(set) var hasHadUncleanElection = false
     package internal(set) var partitionCount = 0
     /// The number of commands replayed. A core compares it to see whether its copy is current.
     package internal(set) var version: UInt64 = 0

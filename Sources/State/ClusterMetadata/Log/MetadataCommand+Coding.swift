@@ -13,7 +13,7 @@ extension MetadataCommand {
         case registerNode, createTopic, deleteTopic, addPartitions, setTopicConfigs, setBrokerConfigs, allocateProducerIDs, setGroupConfigs
         case placeShards
         case unregisterNode, moveReplicas, endMoves, raiseFeatureLevel, placeTransactionShards, setCredential, addRules, removeRules
-        case setQuotas, setToken, registerSecurity, mirror
+        case setQuotas, setToken, registerSecurity, mirror, noteUncleanElection
     }
 
     /// Encodes the kind, the version and then the fields.
@@ -25,6 +25,7 @@ extension MetadataCommand {
             writer.int(UInt8(versions.written(at: level)))
         }
         switch self {
+        case .noteUncleanElection: begin(.noteUncleanElection)
         case .formCluster(let id):
             begin(.formCluster)
             writer.uuid(id)
@@ -127,6 +128,7 @@ extension MetadataCommand {
                 description: "metadata record of kind \(rawKind), version \(version): written by a newer Martlet; upgrade this node")
         }
         switch kind {
+        case .noteUncleanElection: self = .noteUncleanElection
         case .formCluster: self = .formCluster(id: try reader.uuid())
         case .registerNode: self = .registerNode(try reader.node(hasFeatures: version >= 2))
         case .registerSecurity: self = .registerSecurity(NodeID(try reader.int()), try reader.nodeSecurity())

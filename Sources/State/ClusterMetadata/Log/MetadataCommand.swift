@@ -44,6 +44,8 @@ package enum MetadataCommand: Sendable {
     case mirror(MirrorChange)
     /// All producer ids below `next` are allocated. The newest block belongs to `node`.
     case allocateProducerIDs(node: NodeID, next: Int64)
+    /// Committed commands may be lost before this one. Since `FeatureLevel.recoveryNotices`.
+    case noteUncleanElection
 }
 
 extension MetadataCommand {
@@ -57,7 +59,7 @@ extension MetadataCommand {
         case .allocateProducerIDs: .producers
         case .mirror: .mirroring
         case .formCluster, .registerNode, .registerSecurity, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards,
-            .endMoves, .setToken:
+            .endMoves, .setToken, .noteUncleanElection:
             nil
         }
     }
@@ -68,7 +70,7 @@ extension MetadataCommand {
         case .createTopic, .addPartitions, .setGroupConfigs, .allocateProducerIDs, .setCredential, .addRules, .setQuotas: true
         case .setToken(_, let token): token != nil
         case .formCluster, .registerNode, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards, .deleteTopic,
-            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror:
+            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror, .noteUncleanElection:
             false
         }
     }

@@ -126,7 +126,18 @@ package final class MetadataMachine: StateMachine {
         if image.version != version { cell.publish(image) }
         if !delta.isEmpty { changed(delta, image) }
         if let last = entries.last { respond(through: last.index) }
+        logEarlierRecovery()
         return entries.count
+    }
+
+    package func noticeOfUncleanElection() -> ByteBuffer? {
+        image.featureLevel >= FeatureLevel.recoveryNotices ? MetadataCommand.noteUncleanElection.encoded(at: image.featureLevel) : nil
+    }
+
+    /// If the proposal fails, the next entry or the next controller repeats it.
+    private func logEarlierRecovery() {
+        guard let pending = leadership?.pending, UnloggedRecovery.needsNotice(in: pending, term: replica.term) else { return }
+        perform({ _ in MetadataDecision([.noteUncleanElection], ()) }, done: { _ in })
     }
 
     /// Completes the waiting operations by index alone. That is safe: if another leader overwrites this node's entries,
@@ -143,6 +154,7 @@ package final class MetadataMachine: StateMachine {
         leadership = nil
         if case .leader = role { leadership = Leadership(pending: image, lastProposed: replica.applied) }
         for waiting in lost?.waiting ?? [] { waiting.done(.failure(.outcomeUnknown)) }
+        logEarlierRecovery()
         roleChange(role)
     }
 
