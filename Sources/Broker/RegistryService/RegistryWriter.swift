@@ -64,6 +64,7 @@ final class RegistryWriter {
     }
 
     private func decide(_ writes: [Write], for group: RaftGroupID, in epoch: Int32) {
+        invariant(isWriting, "no other batch may begin between a decision and its append")
         let image = gate.image
         let parser = gate.parser
         let isRestored = image.marker == nil && log.isClusterRestored
@@ -82,6 +83,7 @@ final class RegistryWriter {
             return (responses, appends, batch.image.marker?.idFloor ?? 0)
         } done: { [weak self] (responses: [RegistryResponse?], appends: [AppendBatch], idFloor: Int32) in
             guard let self else { return }
+            invariant(responses.count == writes.count, "each write must be decided or queued again")
             queue.insert(contentsOf: zip(writes, responses).filter { $1 == nil }.map(\.0), at: 0)
             let decided = zip(writes, responses).filter { $1 != nil }
             commit(appends, to: group, of: decided, skippingTo: idFloor > image.marker?.idFloor ?? 0 ? idFloor : nil)

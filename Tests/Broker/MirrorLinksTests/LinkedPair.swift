@@ -113,6 +113,9 @@ final class LinkedPair {
 
     private func step() throws {
         for node in [source, mirror] { node.advance(by: .milliseconds(50)) }
+        var audit = InvariantAudit()
+        for node in [source, mirror] { MirrorInvariants.check(node.image.mirrors, &audit) }
+        try #require(audit.violations == [])
         queue.now = mirror.environment.clock.now
         var rounds = 0
         while deliver() {

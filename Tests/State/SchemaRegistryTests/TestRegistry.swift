@@ -82,6 +82,9 @@ final class TestRegistry {
     private func append(_ records: [(key: String, value: String?)]) throws {
         log += records
         for (key, value) in records { try image.replay(key: ByteBuffer(string: key), value: value.map { ByteBuffer(string: $0) }) }
+        var audit = InvariantAudit()
+        RegistryInvariants.check(image, &audit)
+        #expect(audit.violations == [])
     }
 
     func reload(from records: [(key: String, value: String?)]) throws {

@@ -17,6 +17,7 @@ final class PendingBatches {
     var firstOffset: Int64? { batches.first?.header.baseOffset }
 
     func append(_ batch: RecordBatch) {
+        invariant(batch.header.baseOffset >= batches.last?.header.nextOffset ?? .min, "copied batches must not overlap")
         batches.append(batch)
         count(batch.header.sizeInBytes)
     }
@@ -51,6 +52,7 @@ final class PendingBatches {
 
     private func count(_ change: Int) {
         bytes += change
+        invariant(bytes >= 0, "a batch must leave the memory budget only once")
         partition.host.countBuffered(change)
     }
 }

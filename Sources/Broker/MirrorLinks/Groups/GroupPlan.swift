@@ -173,6 +173,8 @@ struct GroupPlan {
             status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
         if facts.link.isReverting { planReturn(progress) }
+        invariant(obstacle != nil || !source.isRunning, "a group that runs on the source must not start here")
+        invariant(exports.keys.allSatisfy { imports[$0] == nil }, "an offset must be copied in one direction only")
     }
 
     private static func inOrder(_ offsets: CopiedOffsets) -> [(key: GroupPartition, value: CopiedOffset)] {

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Coordination
 import Environment
 import Gateway
@@ -33,6 +34,8 @@ enum InvariantCheck {
         if group.isPartition {
             core.engine.partition(group)?.inspector.checkInvariants(&audit)
             core.gateway.shareLeaders.checkInvariants(in: group, &audit)
+        } else if group == .metadata {
+            MirrorInvariants.check(core.gateway.metadata.mirrors, &audit)
         } else if let shard = core.gateway.coordinators[group] {
             ShardInvariants.check(shard, &audit)
             GroupInvariants.check(shard.logic, &audit)

@@ -1,3 +1,4 @@
+import Environment
 import HashTreeCollections
 import KafkaProtocol
 import RecordFormats
@@ -76,6 +77,7 @@ package struct RegistryImage: Sendable {
         case .reservation(let id): lastIDs[id.context] = max(lastIDs[id.context] ?? 0, id.id)
         case .marker(let marker): self.marker = marker
         }
+        invariant(subjects.isEmpty == schemas.isEmpty, "a schema must exist exactly as long as a version uses it")
     }
 
     private static func bytes(of subject: Subject) -> Int { entryBytes + subject.name.text.utf8.count + subject.context.utf8.count }
