@@ -3,6 +3,7 @@ import Environment
 import KafkaProtocol
 import NIOCore
 import RecordFormats
+import Testing
 
 @testable import SchemaRegistry
 

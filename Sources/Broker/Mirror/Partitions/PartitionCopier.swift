@@ -302,7 +302,8 @@ final class PartitionCopier {
         }
     }
 
-    private func accept(_ records: Result<ByteBuffer, RecordsError>, _ offsets: (start: Int64, end: Int64), in run: CopyRun, sentAt: Int64) {
+    private func accept(_ records: Result<ByteBuffer, RecordsError>, _ offsets: (start: Int64, end: Int64), in run: CopyRun, sentAt: Int64)
+    {
         var batches: ArraySlice<RecordBatch>
         do throws(RecordsError) {
             batches = try MirroredBatches.verified(records.get(), after: cursor.epoch)[...]

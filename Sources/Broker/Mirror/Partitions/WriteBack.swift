@@ -154,7 +154,8 @@ final class WriteBack {
         let text = cause.encoded(detail: "\(reason). Copy the rest with scripts/copy-records, which shifts the offsets")
         stop = text
         dropBatches()
-        partition.report(isExpected ? .info : .error, isExpected ? "all records are written back, and another producer has written to the source" : text)
+        partition.report(
+            isExpected ? .info : .error, isExpected ? "all records are written back, and another producer has written to the source" : text)
         partition.wake()
     }
 }

@@ -57,7 +57,9 @@ struct LinkPromotion {
                 target.source.surveyGroups(refreshes: true) { groups in
                     let topics = target.topics
                     context.progress(of: topics) { progress in
-                        let words = LinkFindings(link: name, topics: topics, progress: progress, settings: target.link.settings, inexactQueues: groups.inexactQueues)
+                        let words = LinkFindings(
+                            link: name, topics: topics, progress: progress, settings: target.link.settings,
+                            inexactQueues: groups.inexactQueues)
                         var findings = words.obstacles(groups: groups, clients: clients, drainMax: context.limits.drainMax)
                         // After a reversal, the source forwards its producers' writes.
                         if clients != .note {

@@ -11,7 +11,8 @@ extension LinkStatus {
         source.context.progress(of: topics) { progress in
             source.surveyGroups(refreshes: false) { groups in
                 var status = LinkStatus(link, topics: topics)
-                let words = LinkFindings(link: link.name, topics: topics, progress: progress, settings: link.settings, inexactQueues: groups.inexactQueues)
+                let words = LinkFindings(
+                    link: link.name, topics: topics, progress: progress, settings: link.settings, inexactQueues: groups.inexactQueues)
                 status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
                 status.groups = groups.groups
                 status.sourceError = session.topics.outage?.reason ?? ""
