@@ -13,7 +13,7 @@ from harness.node import Node
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire, string
 
-pytestmark = pytest.mark.sleeps(seconds=15)
+pytestmark = pytest.mark.sleeps(seconds=30)
 
 
 def test_a_group_waits_for_its_changelog_and_a_job_repeats_its_commit(new_node: Callable[..., Node]) -> None:

@@ -21,7 +21,7 @@ from harness.node import NODES, Node
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.sleeps(seconds=40)
+pytestmark = pytest.mark.sleeps(seconds=60)
 
 SECRET = "not-to-be-shown"
 
