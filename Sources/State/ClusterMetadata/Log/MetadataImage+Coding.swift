@@ -3,6 +3,7 @@ package import Coordination
 import Environment
 import KafkaProtocol
 package import NIOCore
+import Quotas
 
 extension MetadataImage {
     /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction
@@ -71,13 +72,7 @@ extension MetadataImage {
         }
         if format >= 7 { writer.list(acls.inOrder) { $0.rule($1) } }
         if format >= 8 {
-            writer.list(quotas.matching()) { writer, item in
-                writer.quotaEntity(item.entity)
-                writer.list(item.quotas.sorted { $0.key.rawValue < $1.key.rawValue }) {
-                    $0.text($1.key.rawValue)
-                    $0.int($1.value.bitPattern)
-                }
-            }
+            writer.quotaTable(quotas)
             writer.list(tokens.inOrder) { $0.token($1.value) }
         }
         if format >= 9 { writer.clusterSecurity(security) }
@@ -158,5 +153,17 @@ extension MetadataImage {
         if format >= 9 { security = try reader.clusterSecurity() }
         if format >= 10 { mirrors = try reader.mirrors() }
         if format >= 11 { hasHadUncleanElection = try reader.flag() }
+    }
+}
+
+extension EntryWriter {
+    fileprivate mutating func quotaTable(_ quotas: QuotaTable) {
+        list(quotas.matching()) { writer, item in
+            writer.quotaEntity(item.entity)
+            writer.list(item.quotas.sorted { $0.key.rawValue < $1.key.rawValue }) {
+                $0.text($1.key.rawValue)
+                $0.int($1.value.bitPattern)
+            }
+        }
     }
 }
