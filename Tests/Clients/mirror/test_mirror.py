@@ -201,3 +201,27 @@ def test_a_limited_copy_lags_and_continues_when_unread_records_expire(link: Link
     link.wait_until_copied(topic)
     link.promote()
     assert link.target.write(topic, 1) == [2000]
+
+
+def test_a_queue_with_a_backlog_moves_without_repeating_a_job(link: Link) -> None:
+    source, target = link.source, link.target
+    topic = source.create(link.name, 2)
+    source.run("groups", "configure", link.name, "--config=share.auto.offset.reset=earliest")
+    done: list[str] = []
+
+    def work(site: Site) -> None:
+        jobs = sorted(record.value.decode() for record in source.records(topic, 2))
+        with contextlib.closing(Worker("java", site.address, link.name, topic)) as worker:
+            link.wait("the jobs are done", lambda: set(done + worker.values) == set(jobs))
+        done.extend(worker.values)
+        assert sorted(done) == jobs
+
+    link.create()
+    source.write(topic, 100)
+    # The second turn shows that reading the group's state has not disturbed the source.
+    for _ in range(2):
+        work(source)
+        source.write(topic, 100)
+        link.wait("the dry run passes", lambda: target.run("mirror", "promote", link.name, status=None).returncode == 0)
+    work(target)
+    link.promote()
