@@ -10,7 +10,7 @@ package final class KeptConnections: Sendable {
 
     /// - Parameter countMax: connections to one server. Further requests wait for a free one.
     package init(on loop: any EventLoop, connectTimeout: TimeAmount, countMax: Int) {
-        var configuration = HTTPGet.clientConfiguration(connectTimeout: connectTimeout)
+        var configuration = HTTPCall.clientConfiguration(connectTimeout: connectTimeout)
         configuration.connectionPool.idleTimeout = Self.idleTimeout
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = countMax
         client = HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)

@@ -87,10 +87,10 @@ struct TokenKeyUpdates {
             }
         case .server(let server, let path, let isSecure):
             let token = try bearerToken()
-            let response: HTTPGet.Response
+            let response: HTTPCall.Response
             do {
                 let tls = isSecure ? try TLSDialler(authorities: options.authorities, password: options.authoritiesPassword) : nil
-                var request = HTTPGet(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
+                var request = HTTPCall(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
                 if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
                 response = try await request.send()
             } catch {

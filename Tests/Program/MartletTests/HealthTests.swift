@@ -26,12 +26,12 @@ struct HealthTests {
             AdminServer.Configuration(
                 host: "127.0.0.1", port: 0, version: "test", logLevel: LogThreshold(.info), reported: MetricRegistry()),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let response = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
+        let response = try await HTTPCall("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
         #expect(response.status == 503 && response.text.hasPrefix("not ready: ") && !response.text.hasSuffix("\n"))
-        #expect(try await HTTPGet("/live", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send().status == 200)
+        #expect(try await HTTPCall("/live", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send().status == 200)
         try await server.close()
         do {
-            _ = try await HTTPGet("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
+            _ = try await HTTPCall("/ready", host: "127.0.0.1", port: server.port, timeout: .seconds(10)).send()
             Issue.record("nobody is there, and an answer came")
         } catch {
             #expect(error.description.contains("connection refused"))

@@ -75,7 +75,7 @@ final class FilerPool {
     ) -> EventLoopFuture<ByteBuffer?> {
         guard let filer = untried.first else { return loop.makeFailedFuture(CallFailure(failures.joined(separator: "; "))) }
         let address = filer.address
-        var request = HTTPGet(target, host: address.host, port: address.port, tls: tls?.current, timeout: patience.answer.duration)
+        var request = HTTPCall(target, host: address.host, port: address.port, tls: tls?.current, timeout: patience.answer.duration)
         request.headers = headers
         request.connectTimeout = patience.connecting
         request.bytesMax = Self.answerMax
@@ -93,7 +93,7 @@ final class FilerPool {
         filers.append(filer)
     }
 
-    private func content(of result: Result<HTTPGet.Response, HTTPGet.Failure>) throws(CallFailure) -> ByteBuffer? {
+    private func content(of result: Result<HTTPCall.Response, HTTPCall.Failure>) throws(CallFailure) -> ByteBuffer? {
         switch result {
         case .success(let response): return try content(of: response)
         case .failure(.cannotConnect(let cause)): throw CallFailure("cannot connect: \(cause)")
@@ -104,7 +104,7 @@ final class FilerPool {
         }
     }
 
-    private func content(of response: HTTPGet.Response) throws(CallFailure) -> ByteBuffer? {
+    private func content(of response: HTTPCall.Response) throws(CallFailure) -> ByteBuffer? {
         switch response.status {
         case 200, 206: return response.body
         case 404: return nil

@@ -29,7 +29,7 @@ package struct DebugBundle {
         var seconds = 0
     }
 
-    private typealias Fetched = (page: Page, result: Result<ByteBuffer, HTTPGet.Failure>)
+    private typealias Fetched = (page: Page, result: Result<ByteBuffer, HTTPCall.Failure>)
 
     private struct NodeStatus: Decodable { let node: Int32 }
 
@@ -101,16 +101,16 @@ package struct DebugBundle {
     }
 
     /// Nil if the page is missing, or is not the status of a node.
-    private static func node(in status: Result<ByteBuffer, HTTPGet.Failure>) -> Int32? {
+    private static func node(in status: Result<ByteBuffer, HTTPCall.Failure>) -> Int32? {
         do { return try JSONDecoder().decode(NodeStatus.self, from: Data(try status.get().readableBytesView)).node } catch { return nil }
     }
 
-    private static func fetch(_ page: Page, from address: HostPort, _ access: Access) async -> Result<ByteBuffer, HTTPGet.Failure> {
-        var request = HTTPGet(
+    private static func fetch(_ page: Page, from address: HostPort, _ access: Access) async -> Result<ByteBuffer, HTTPCall.Failure> {
+        var request = HTTPCall(
             page.path, host: address.host, port: Int(address.port), tls: access.tls, timeout: access.timeout + .seconds(page.seconds))
         if let token = access.token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
-        let response: HTTPGet.Response
-        do throws(HTTPGet.Failure) { response = try await request.send() } catch { return .failure(error) }
+        let response: HTTPCall.Response
+        do throws(HTTPCall.Failure) { response = try await request.send() } catch { return .failure(error) }
         switch response.status {
         case 200: return .success(response.body)
         case 401: return .failure(.other("it requires its admin.token: pass that with --admin-token-file"))

@@ -25,7 +25,7 @@ extension ClientOptions {
 
 /// Requests OAuth tokens for the connections of one link (RFC 6749, section 4.4). They share a token, and also a failure for a second.
 private actor ClientCredentialsGrant {
-    private let request: HTTPGet
+    private let request: HTTPCall
     /// Without the path and the query, which may hold a secret.
     private let provider: String
     /// `until` is nil while the request is in flight.
@@ -38,7 +38,7 @@ private actor ClientCredentialsGrant {
         let tls = url.scheme == "https" ? try source.providerDialler() : nil
         let port = url.port ?? (tls == nil ? 80 : 443)
         let target = url.percentEncodedPath + (url.percentEncodedQuery.map { "?\($0)" } ?? "")
-        var request = HTTPGet(target, host: host.filter { !"[]".contains($0) }, port: port, tls: tls, timeout: .seconds(5))
+        var request = HTTPCall(target, host: host.filter { !"[]".contains($0) }, port: port, tls: tls, timeout: .seconds(5))
         let credentials = Data("\(source.oauth[.clientID] ?? ""):\(source.oauth[.secret] ?? "")".utf8).base64EncodedString()
         let scope = source.oauth[.scope]?.addingPercentEncoding(withAllowedCharacters: .alphanumerics)
         request.method = .POST
@@ -60,7 +60,7 @@ private actor ClientCredentialsGrant {
     private func requestToken() async throws -> String {
         var reuse = Duration.seconds(1)
         defer { current?.until = .now + reuse }
-        let response: HTTPGet.Response
+        let response: HTTPCall.Response
         do { response = try await request.send() } catch { throw ConfigurationError("\(provider): \(error)") }
         guard response.status == 200 else {
             throw ConfigurationError("\(provider) returned status \(response.status): check the client id, the secret and the scope")

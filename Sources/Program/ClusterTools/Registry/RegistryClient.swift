@@ -214,9 +214,10 @@ extension JSONValue {
 
 extension RegistryOptions {
     /// The files are read for each request, so that they may be replaced.
-    func request(_ path: String, timeout: Duration) throws -> HTTPGet {
+    func request(_ path: String, timeout: Duration) throws -> HTTPCall {
         let tls = isSecure ? try TLSDialler(authorities: authorities) : nil
-        var request = HTTPGet(basePath + path, host: server.host, port: Int(server.port), tls: tls, timeout: max(timeout, .milliseconds(1)))
+        var request = HTTPCall(
+            basePath + path, host: server.host, port: Int(server.port), tls: tls, timeout: max(timeout, .milliseconds(1)))
         request.headers.add(name: "Accept", value: "application/vnd.schemaregistry.v1+json, application/json")
         if let login {
             let credentials = Data("\(login.user):\(try PasswordText.read(login.passwordFile))".utf8)

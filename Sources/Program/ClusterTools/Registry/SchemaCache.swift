@@ -112,12 +112,12 @@ package actor SchemaCache: SchemaSource {
     }
 
     private func get(_ path: String, from options: RegistryOptions, until deadline: ContinuousClock.Instant) async throws -> JSONValue {
-        let response: HTTPGet.Response
+        let response: HTTPCall.Response
         do {
             response = try await request(path, to: options, timeout: deadline - .now).send()
         } catch {
             var cause = "\(error)"
-            if let error = error as? HTTPGet.Failure {
+            if let error = error as? HTTPCall.Failure {
                 // This concerns only one schema.
                 if case .tooLarge = error { throw failure("cannot be read: \(error)") }
                 if case .timedOut = error { cause = "no response within \(Self.patience)" }
@@ -143,7 +143,7 @@ package actor SchemaCache: SchemaSource {
         }
     }
 
-    private func request(_ path: String, to options: RegistryOptions, timeout: Duration) throws -> HTTPGet {
+    private func request(_ path: String, to options: RegistryOptions, timeout: Duration) throws -> HTTPCall {
         var request = try options.request(path, timeout: timeout)
         // The schema is a JSON string, and escapes make it longer.
         request.bytesMax = 2 * RecordSchema.textBytesMax

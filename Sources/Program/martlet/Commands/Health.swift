@@ -42,11 +42,12 @@ struct Health: AsyncParsableCommand {
         let address = options.listen.dialled
         // Readiness is no secret, so any certificate is accepted. A node that requires client certificates accepts its own.
         let tls = try options.tls.map { try TLSDialler.trustingAnybody(as: $0.policy.peerCertificate == .none ? nil : $0.files) }
-        let response: HTTPGet.Response
-        do throws(HTTPGet.Failure) {
-            response = try await HTTPGet("/ready", host: address.host, port: Int(address.port), tls: tls, timeout: .seconds(timeout)).send()
+        let response: HTTPCall.Response
+        do throws(HTTPCall.Failure) {
+            response = try await HTTPCall("/ready", host: address.host, port: Int(address.port), tls: tls, timeout: .seconds(timeout))
+                .send()
         } catch {
-            throw HTTPGet.Failure.other("the request to the admin port at \(address) failed: \(error)")
+            throw HTTPCall.Failure.other("the request to the admin port at \(address) failed: \(error)")
         }
         Console.line(response.text)
         if response.status != 200 { throw ExitCode.failure }

@@ -26,12 +26,12 @@ struct KubernetesLabel: AsyncParsableCommand {
 
     func run() async throws {
         let request = try api.request("/api/v1/nodes/\(machine)")
-        let response: HTTPGet.Response
-        do throws(HTTPGet.Failure) {
+        let response: HTTPCall.Response
+        do throws(HTTPCall.Failure) {
             response = try await request.send()
             guard response.status == 200 else { throw .other("status \(response.status): \(response.text)") }
         } catch {
-            throw HTTPGet.Failure.other("cannot get Kubernetes node \(machine): \(error). To do without racks, set rack.enabled=false")
+            throw HTTPCall.Failure.other("cannot get Kubernetes node \(machine): \(error). To do without racks, set rack.enabled=false")
         }
         guard let value = try JSONDecoder().decode(Resource.self, from: Data(response.text.utf8)).metadata.labels?[label] else {
             return Console.note("Kubernetes node \(machine) has no label \(label)")

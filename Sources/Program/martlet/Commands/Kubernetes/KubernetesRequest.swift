@@ -33,20 +33,20 @@ struct KubernetesRequest: AsyncParsableCommand {
 
     func run() async throws {
         let request = try makeRequest()
-        let response: HTTPGet.Response
-        do throws(HTTPGet.Failure) {
+        let response: HTTPCall.Response
+        do throws(HTTPCall.Failure) {
             response = try await request.send()
             if response.status == 404, verb != .apply { return }
             guard (200..<300).contains(response.status) else { throw .other("status \(response.status): \(response.text)") }
         } catch {
-            throw HTTPGet.Failure.other("cannot \(verb.rawValue) \(path) in Kubernetes: \(error)")
+            throw HTTPCall.Failure.other("cannot \(verb.rawValue) \(path) in Kubernetes: \(error)")
         }
         guard verb == .get else { return }
         let resource = try JSONValue(parsing: ArraySlice(response.body.readableBytesView))
         Console.line(Self.fields(of: resource, at: "").joined(separator: "\n"))
     }
 
-    private func makeRequest() throws -> HTTPGet {
+    private func makeRequest() throws -> HTTPCall {
         switch verb {
         case .get:
             return try api.request(path)

@@ -5,7 +5,7 @@ import NIOSSL
 import Testing
 import TransportSecurity
 
-struct HTTPGetTests {
+struct HTTPCallTests {
     /// Sends fixed bytes and closes the connection; nil: never responds. It replaces `REQUEST` in them with what it has received.
     private final class Responder: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
@@ -32,8 +32,8 @@ struct HTTPGetTests {
         try await body(try #require(server.localAddress?.port))
     }
 
-    private func request(_ port: Int, _ target: String = "/", tls: TLSDialler? = nil, timeout: Duration = .seconds(30)) -> HTTPGet {
-        HTTPGet(target, host: "127.0.0.1", port: port, tls: tls, timeout: timeout)
+    private func request(_ port: Int, _ target: String = "/", tls: TLSDialler? = nil, timeout: Duration = .seconds(30)) -> HTTPCall {
+        HTTPCall(target, host: "127.0.0.1", port: port, tls: tls, timeout: timeout)
     }
 
     @Test func theTargetAndTheHeadersAreSentUnchanged() async throws {
@@ -59,25 +59,25 @@ struct HTTPGetTests {
             var request = request(port)
             request.bytesMax = 4
             let limited = request
-            await #expect(throws: HTTPGet.Failure.tooLarge(bytesMax: 4)) { try await limited.send() }
+            await #expect(throws: HTTPCall.Failure.tooLarge(bytesMax: 4)) { try await limited.send() }
         }
     }
 
     @Test func aServerThatDoesNotRespondIsDescribed() async throws {
         try await withServer(nil) { port in
             let request = request(port, timeout: .milliseconds(50))
-            await #expect(throws: HTTPGet.Failure.timedOut(.milliseconds(50))) { try await request.send() }
+            await #expect(throws: HTTPCall.Failure.timedOut(.milliseconds(50))) { try await request.send() }
         }
         try await withServer("") { port in
             let request = request(port)
-            await #expect(throws: HTTPGet.Failure.closed) { try await request.send() }
+            await #expect(throws: HTTPCall.Failure.closed) { try await request.send() }
         }
     }
 
     @Test func aServerWithoutTLSIsDescribed() async throws {
         try await withServer("HTTP/1.1 400 Bad Request\r\n\r\n") { port in
             let request = request(port, tls: try .trustingAnybody())
-            await #expect(throws: HTTPGet.Failure.tls(.noTLS)) { try await request.send() }
+            await #expect(throws: HTTPCall.Failure.tls(.noTLS)) { try await request.send() }
         }
     }
 
@@ -92,7 +92,7 @@ struct HTTPGetTests {
                 #expect(response.text == "ok")
             }
             let request = request(port, tls: try TLSDialler(authorities: other.file("ca.pem")))
-            let failure = await #expect(throws: HTTPGet.Failure.self) { try await request.send() }
+            let failure = await #expect(throws: HTTPCall.Failure.self) { try await request.send() }
             #expect(failure?.description.hasPrefix("its certificate is not trusted here: CN=") == true, "\(String(describing: failure))")
         }
     }

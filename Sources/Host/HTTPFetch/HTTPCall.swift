@@ -9,7 +9,7 @@ import NetworkErrors
 package import TransportSecurity
 
 /// One request, by default a GET on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
-package struct HTTPGet: Sendable {
+package struct HTTPCall: Sendable {
     package struct Response: Sendable {
         package var status: Int
         package var body: ByteBuffer
