@@ -86,6 +86,7 @@ def test_a_missing_topic_needs_no_answer(node: Node) -> None:
 
 def test_the_dry_run_of_a_permanent_deletion_needs_a_soft_one(node: Node) -> None:
     register(node, "live", record("total"))
+    assert "not found" in node.martlet("schemas", "delete", "absent", "--dry-run", status=1)
     assert "omit --permanent" in node.martlet("schemas", "delete", "live", "--permanent", "--dry-run", status=1)
     node.martlet("schemas", "delete", "live")
     assert "would be deleted permanently" in node.martlet("schemas", "delete", "live", "--permanent", "--dry-run")

@@ -11,9 +11,7 @@ struct Confirmation: ParsableArguments {
 
     @Flag(help: "Only show what would be done.") var dryRun = false
 
-    func validate() throws {
-        if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
-    }
+    func validate() throws { try ExecutionFlags.validate(execute: execute, dryRun: dryRun) }
 
     /// Whether the input is a terminal, and no flag has decided.
     var mayAsk: Bool { !execute && !dryRun && isatty(STDIN_FILENO) == 1 }

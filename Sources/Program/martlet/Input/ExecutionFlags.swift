@@ -6,7 +6,9 @@ struct ExecutionFlags: ParsableArguments {
 
     @Flag(help: "Only show what would be done: the default.") var dryRun = false
 
-    func validate() throws {
+    func validate() throws { try Self.validate(execute: execute, dryRun: dryRun) }
+
+    static func validate(execute: Bool, dryRun: Bool) throws {
         if execute, dryRun { throw ValidationError("--execute and --dry-run exclude each other") }
     }
 }

@@ -100,14 +100,15 @@ struct DeleteSchemas: AsyncParsableCommand {
 
     /// The registry has no dry run, so it may still reject the deletion, for example of a schema that another one refers to.
     private func affectedVersions() async throws -> [Int] {
-        let path = RegistryClient.path("subjects", subject) + "/versions" + (number.map { "/\($0)" } ?? "")
-        let response = try await options.withRegistry { registry in
-            if permanent, try await registry.find(path) != nil {
+        let isAffected: @Sendable (Int) -> Bool = { [number] version in number.map { Int($0) == version } ?? true }
+        return try await options.withRegistry { registry in
+            if permanent, try await registry.versions(of: subject).contains(where: isAffected) {
                 throw CommandRefusal("\(target) must be soft-deleted first: omit --permanent")
             }
-            return try await registry.send("GET", "\(path)?deleted=\(permanent)")
+            let versions = try await registry.versions(of: subject, withDeleted: permanent).filter(isAffected)
+            guard !versions.isEmpty else { throw CommandRefusal("\(number == nil ? "subject \(subject)" : target) was not found") }
+            return versions
         }
-        return number.map { [Int($0)] } ?? (response.items ?? []).compactMap(\.integer)
     }
 }
 
