@@ -266,7 +266,7 @@ let package = Package(
                 "AllFeatures", "ShareGroups", "ClusterHealth", "Environment", "Authorization", "Raft", "Journal", "RecordLog",
                 "Replication", "Coordination", "ClusterMetadata", "GroupCoordinator", "TransactionCoordinator", "Storage", "Gateway",
                 "Node", "KafkaProtocol", "ShareDelivery", "KafkaMessages", "KafkaRecords", "ArchiveFormat", "RecordFormats", "PeerCalls",
-                "Mirror", "SimulatedDisk", "ArchiveRestore", bytes,
+                "Mirror", "SimulatedDisk", "ArchiveRestore", "RegistryService", bytes,
             ], exclude: ["Mirrors/README.md"]),
         module(
             "KafkaClient",
@@ -413,7 +413,7 @@ let package = Package(
                 "ShareGroups", "Simulator", "Environment", "Authorization", "ClusterMetadata", "Gateway", "KafkaMessages", "KafkaProtocol",
                 "KafkaRecords", "Authentication", "Node", "Raft", "RecordLog", "Replication", "Storage", "TransactionCoordinator",
                 "ArchiveFormat", "ShareDelivery", "ClusterHealth", "TieredStorage", "ArchiveRestore", "Coordination", "GroupCoordinator",
-                "Journal", "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", bytes,
+                "Journal", "RecordFormats", "SchemaRegistry", "Mirror", "SimulatedDisk", "PeerCalls", "RegistryService", bytes,
             ]),
         tests("SimulatedDiskTests", ["SimulatedDisk", "Environment"]),
         tests("NameResolutionTests", ["NameResolution", bytes, nioPosix]),

@@ -233,7 +233,6 @@ groups:
             kind!~"disk_full",
             kind!~"limit_reached",
             kind!~"certificate_ends",
-            kind!~"registry_unavailable",
             kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
@@ -246,9 +245,10 @@ groups:
             kind!~"archive_incomplete",
             kind!~"erasure_overdue",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead",
+            kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",
+            kind!~"registry_unavailable",
             kind!~"dead_letters_stalled",
-            kind!~"unfinished_records_deleted",
-            kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written"
+            kind!~"unfinished_records_deleted"
           }) > 0
         for: 5m
         labels: { severity: warning }

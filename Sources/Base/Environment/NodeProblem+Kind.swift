@@ -17,7 +17,7 @@ extension NodeProblem {
         case noNode = "none"
     }
 
-    /// A row of the table in ProblemTable.swift. It is not an enum, because a node of a newer release may report kinds that this one does
+    /// A row of a ProblemTable.swift. It is not an enum, because a node of a newer release may report kinds that this one does
     /// not know.
     package struct Kind: Sendable, Hashable, CustomStringConvertible {
         private static let byCode = Dictionary(uniqueKeysWithValues: all.map { ($0.rawValue, $0) })
@@ -27,7 +27,7 @@ extension NodeProblem {
         package let severity: Severity
         package let mayStop: StopRule
 
-        init(_ code: String, _ severity: Severity, mayStop: StopRule) {
+        package init(_ code: String, _ severity: Severity, mayStop: StopRule) {
             rawValue = code
             self.severity = severity
             self.mayStop = mayStop

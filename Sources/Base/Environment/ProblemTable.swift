@@ -1,5 +1,6 @@
-// The table of health problems. A new problem is one declaration here. `scripts/problem-codes` then updates `all`, the alert rules and the
-// manual, for which it reads the meaning, the remedy and the alert from the comment.
+// The health problems that several modules name. A new problem is one declaration, here or in a feature's own ProblemTable.swift.
+// `scripts/problem-codes` then updates `all`, the alert rules and the manual. It reads the meaning, the remedy and the alert from the
+// comment.
 //
 // A problem that an application causes is a warning, because it must never block maintenance.
 
@@ -56,9 +57,6 @@ extension NodeProblem.Kind {
     /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace the file. Alert:
     /// MartletCertificateExpiring.
     package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)
-    /// A node has been unable to read the schema registry's topic for 10 s. It serves only the schemas that it knows. Remedy: Start the
-    /// nodes with the replicas of `__martlet_schemas`. Alert: MartletRegistryUnavailable.
-    package static let registryUnavailable = Self("registry_unavailable", .degraded, mayStop: .anyNode)
     /// A node cannot compact a partition. Remedy: Free disk space, or fix the reported cause. Alert: MartletBackgroundWorkFailing.
     package static let notCompacted = Self("not_compacted", .warning, mayStop: .anyNode)
     /// Uploads to tiered storage or deletions from it fail, or more data waits than still fits on the disk. Remedy: Check the object store.
@@ -141,22 +139,4 @@ extension NodeProblem.Kind {
     /// Records were deleted before SeaweedMQ had stored them, so its topic may lack them. Remedy: Raise the topic's retention. Then clear
     /// the problem with `martlet topics publishing TOPIC --accept-loss --execute`. Alert: MartletBackgroundWorkFailing.
     package static let publishingSkipped = Self("publishing_skipped", .degraded, mayStop: .anyNode)
-    /// A share group's dead letters cannot be written. Their records stay unfinished. Remedy: Create the dead-letter topic with
-    /// `errors.deadletterqueue.group.enable=true`, or fix the reported cause. Alert: MartletDeadLettersStalled.
-    package static let deadLettersStalled = Self("dead_letters_stalled", .warning, mayStop: .anyNode)
-    /// Retention or DeleteRecords has removed records in the last hour that a share group had not finished. Remedy: Add workers or raise
-    /// the topic's retention. If the group is unused, delete it. Alert: MartletUnfinishedRecordsDeleted.
-    package static let unfinishedRecordsDeleted = Self("unfinished_records_deleted", .warning, mayStop: .anyNode)
-    /// The controller cannot reach the source of a link. Remedy: Check the source, or change its address or credentials with `martlet
-    /// mirror update`. If it is lost, run `martlet mirror promote --force`. Alert: MartletMirrorFailing.
-    package static let mirrorSourceDown = Self("mirror_source_down", .degraded, mayStop: .anyNode)
-    /// A link does not copy a topic, a partition, offsets, ACLs or quotas, or a reversal is stuck. Remedy: `martlet mirror status` names
-    /// the cause and the next command. Alert: MartletMirrorFailing.
-    package static let mirrorStalled = Self("mirror_stalled", .degraded, mayStop: .anyNode)
-    /// A group has long been waiting to move from a link's source, or runs in both clusters. Remedy: Stop its members on the source. If the
-    /// source is down, run `martlet mirror move-group`. Alert: MartletMirrorFailing.
-    package static let mirrorGroupStuck = Self("mirror_group_stuck", .warning, mayStop: .anyNode)
-    /// A producer has written to a topic on the source after its promotion. Those records are not copied. Remedy: Move the producer, and
-    /// copy its records with `scripts/copy-records`. Deleting the link ends the problem. Alert: MartletMirrorFailing.
-    package static let mirrorSourceWritten = Self("mirror_source_written", .warning, mayStop: .anyNode)
 }

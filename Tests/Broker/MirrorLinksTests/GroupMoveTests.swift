@@ -1,3 +1,4 @@
+import MirrorLinks
 import ClusterMetadata
 import Environment
 import KafkaMessages

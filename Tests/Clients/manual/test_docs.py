@@ -124,7 +124,8 @@ HOT_DISK = 'package static let diskHot = Self("disk_hot", .degraded, mayStop: .a
 @pytest.fixture
 def problem_tree(tmp_path: Path) -> Path:
     """The table of problems, and what is generated from it."""
-    copied = [PROBLEM_TABLE, "docker/alerts.yaml", "docs/reference/alerts.md"]
+    tables = [str(table.relative_to(ROOT)) for table in ROOT.glob("Sources/**/ProblemTable.swift")]
+    copied = [*tables, "docker/alerts.yaml", "docs/reference/alerts.md"]
     write_tree(tmp_path, {"PAGE/reference/problems.md": "", **{name: (ROOT / name).read_text() for name in copied}})
     run(ROOT / "scripts/problem-codes", tmp_path)
     run(ROOT / "scripts/problem-codes", "--check", tmp_path)
@@ -150,15 +151,41 @@ def test_a_problem_code_needs_an_explanation_a_message_and_a_row(problem_tree: P
     assert complaint in run(ROOT / "scripts/problem-codes", "--check", problem_tree, status=1)
 
 
-def test_a_new_problem_is_one_declaration(problem_tree: Path) -> None:
-    with (problem_tree / PROBLEM_TABLE).open("a") as table:
+@pytest.mark.parametrize("file", [PROBLEM_TABLE, "Sources/Broker/ShareGroups/ProblemTable.swift"])
+def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None:
+    with (problem_tree / file).open("a") as table:
         table.write(f"/// It is hot. Remedy: Cool it. Alert: MartletSlowDisk.\n{HOT_DISK}\n")
     run(ROOT / "scripts/problem-codes", problem_tree)
     expected = {
-        "Sources/Base/Environment/ProblemTable+All.swift": ["diskHot,"],
+        "Sources/Base/Environment/ProblemTable+All.swift": ['Self("disk_hot", .degraded, mayStop: .affectedNode),'],
         "docs/reference/problems.md": ["| `disk_hot` | degraded | affected | It is hot. | Cool it. |"],
         "docs/reference/alerts.md": ["| `MartletSlowDisk` | `slow_disk`, `disk_hot` |"],
         "docker/alerts.yaml": ['{kind=~"slow_disk|disk_hot"}', 'kind!~"slow_disk|disk_hot"'],
     }
     for name, parts in expected.items():
         assert all(part in (problem_tree / name).read_text() for part in parts), name
+
+
+@pytest.mark.parametrize(
+    ("file", "declaration", "generated", "expected"),
+    [
+        ("OwnKey+Keys", 'static let fan = Self("disk.fan", .file)', "ServeFlags", "(help: .about(.fan), completion: .file()) var diskFan: String?"),
+        ("BrokerConfigs+Keys", '// MARK: Fans\nstatic let fan = live("fan")', "BrokerConfigs+All", 'Section(title: "Fans", configs: [fan.definition])'),
+        ("TopicConfigs+Keys", 'static let fan = key("fan")', "TopicConfigs+All", "fan.definition,"),
+        (
+            "DiskLimits",
+            "/// How long it spins. Setting: tuning.\npublic var spinMax: Duration = .zero",
+            "LimitKeys+All",
+            r'"limits.disk.spin-max-ms": Declaration(place: .duration(\.disk.spinMax), isTuning: true, meaning: "How long it spins.")',
+        ),
+    ],
+)
+def test_a_new_setting_is_one_declaration(tmp_path: Path, file: str, declaration: str, generated: str, expected: str) -> None:
+    copied = [source for name in ("*Limits", "*+Keys", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
+    write_tree(tmp_path, {str(source.relative_to(ROOT)): source.read_text() for source in copied})
+    run(ROOT / "scripts/setting-tables", "--check", tmp_path)
+    with next(tmp_path.rglob(f"{file}.swift")).open("a") as source:
+        source.write(declaration)
+    assert "is out of date" in run(ROOT / "scripts/setting-tables", "--check", tmp_path, status=1)
+    run(ROOT / "scripts/setting-tables", tmp_path)
+    assert expected in next(tmp_path.rglob(f"{generated}.swift")).read_text()

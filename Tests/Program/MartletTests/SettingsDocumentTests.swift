@@ -10,54 +10,17 @@ struct SettingsDocumentTests {
     private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent()
     private static let isRecording = ProcessInfo.processInfo.environment["MARTLET_RECORD"] == "1"
-    private let comments: LimitComments
-
-    init() throws { comments = try LimitComments(Self.root.appendingPathComponent("Sources/Base/Environment/Limits")) }
 
     @Test func everySettingIsExplained() {
-        let settings = SettingTable.sections(limitTexts: comments.texts).flatMap(\.settings)
+        let settings = SettingTable.sections().flatMap(\.settings)
         #expect(Set(settings.map(\.name)).count == settings.count)
         for setting in settings {
             #expect(setting.meaning.hasSuffix(".") && !setting.meaning.contains("\n"), "\(setting.name)")
         }
     }
 
-    @Test func theProgramSaysOfLimitsWhatTheirCommentsSay() throws {
-        guard Self.isRecording else {
-            return #expect(
-                LimitKeys.texts == comments.texts, "write Sources/Program/NodeConfig/Keys/LimitKeys+Texts.swift anew with MARTLET_RECORD=1")
-        }
-        let file = Self.root.appendingPathComponent("Sources/Program/NodeConfig/Keys/LimitKeys+Texts.swift")
-        let entries = comments.texts.sorted { $0.key < $1.key }.map { name, text in
-            "        \"\(name)\": \"\"\"\n        \(Self.wrapped(text).joined(separator: " \\\n        "))\n        \"\"\",\n"
-        }
-        try """
-        // Made from the comments in Sources/Base/Environment/Limits: MARTLET_RECORD=1 swift test --filter SettingsDocumentTests
-
-        extension LimitKeys {
-            /// What each limit means, and what happens at it.
-            static let texts: [String: String] = [
-        \(entries.joined())    ]
-        }
-
-        """.write(to: file, atomically: true, encoding: .utf8)
-    }
-
-    private static func wrapped(_ text: String) -> [String] {
-        text.split(separator: " ").reduce(into: [""]) { lines, word in
-            let line = lines[lines.count - 1]
-            if line.isEmpty {
-                lines[lines.count - 1] = String(word)
-            } else if line.count + word.count < 120 {
-                lines[lines.count - 1] += " \(word)"
-            } else {
-                lines.append(String(word))
-            }
-        }
-    }
-
     @Test func theDocumentHasEverySetting() throws {
-        let tables = SettingTable.sections(limitTexts: comments.texts).map { section in
+        let tables = SettingTable.sections().map { section in
             "\n## \(section.title)\n\n\(Self.table(section))\n"
         }
         try Self.hold("docs/reference/configuration.md", after: "SettingsDocumentTests", tables.joined())

@@ -1,3 +1,4 @@
+import RegistryService
 import ClusterMetadata
 import Environment
 import Gateway

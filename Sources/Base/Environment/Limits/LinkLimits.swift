@@ -1,14 +1,14 @@
 /// Limits of the links to other clusters.
 public struct LinkLimits: Sendable {
-    /// How often a link looks for new topics, partitions and settings on its source.
+    /// How often a link looks for new topics, partitions and settings on its source. Setting: tuning.
     public var topicInterval: Duration = .seconds(5)
-    /// How often a link copies the offsets of groups.
+    /// How often a link copies the offsets of groups. Setting: tuning.
     public var offsetInterval: Duration = .seconds(3)
-    /// How long a group that commits without members must have committed nothing before it counts as stopped.
+    /// How long a group that commits without members must have committed nothing before it counts as stopped. Setting: operational.
     public var groupQuiet: Duration = .seconds(12)
-    /// How long a promotion may pause the writes to a topic. After that, writes are forwarded again.
+    /// How long a promotion may pause the writes to a topic. After that, writes are forwarded again. Setting: operational.
     public var drainMax: Duration = .milliseconds(1500)
-    /// How long a mirror may make no progress before that is a health problem.
+    /// How long a mirror may make no progress before that is a health problem. Setting: operational.
     public var stallMax: Duration = .seconds(30)
     /// How long a group may wait for its members on the source before that is a health problem.
     public var groupWaitMax: Duration = .seconds(300)

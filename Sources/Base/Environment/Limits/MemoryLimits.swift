@@ -1,11 +1,11 @@
 /// Limits of what a node keeps of records in memory: one budget, divided among all that keeps any.
 public struct MemoryLimits: Sendable {
     /// Total bytes of records in memory. Each kind of use has its own share. When a share is full, data that can be read from disk again is
-    /// evicted, oldest first. Other data waits at its source: the client or the other node.
+    /// evicted, oldest first. Other data waits at its source: the client or the other node. Setting: operational.
     public var bytesMax = 1 << 30
     /// Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user may have
     /// half. Requests that need more are rejected. All shards that a node leads may together keep as much as
-    /// `limits.memory.bytes-max`, but at least 128 MiB.
+    /// `limits.memory.bytes-max`, but at least 128 MiB. Setting: operational.
     public var shardBytesMax = 256 << 20
 
     /// Requests of clients that are not answered yet. At the limit the node reads only from clients that hold little of it.

@@ -1,19 +1,21 @@
 public struct RecordLogLimits: Sendable {
     /// Bytes of the newest batches of a partition kept in memory for consumers at the tail. Older ones are read from the segment files.
+    /// Setting: tuning.
     public var tailBytesMax = 4 << 20
     /// Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to its share
-    /// of this.
+    /// of this. Setting: tuning.
     public var nodeTailBytesMax = 64 << 20
     /// Maximum decompressed size of a batch during a search by timestamp. At the limit the search returns the batch's first offset.
+    /// Setting: tuning.
     public var searchBytesMax = 256 << 20
     /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. At the limit it forgets the eighth of
-    /// them that wrote least recently.
+    /// them that wrote least recently. Setting: operational.
     public var producersMax = 10_000
     /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
-    /// index next to each segment.
+    /// index next to each segment. Setting: tuning.
     public var abortedPerSegment = 10_000
     /// Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that has not
-    /// been written recently, and opens it again on demand.
+    /// been written recently, and opens it again on demand. Setting: tuning.
     public var openFilesMax = 100_000
     /// Descriptors that the process may use before segment files make room for connections. The server derives it from its open file limit.
     public var descriptorsMax = Int.max

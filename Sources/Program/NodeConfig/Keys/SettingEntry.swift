@@ -36,24 +36,17 @@ package struct SettingEntry: Encodable {
 
 extension SettingEntry {
     init(_ key: OwnKey) {
-        let about = key.about
         self.init(
-            name: key.rawValue, alsoCalled: key.kafkaNames,
-            type: [.ephemeral, .acceptDataLoss, .joinOnly].contains(key)
-                ? "boolean" : [.cores, .leaderReturnDelay, .featureLevelMax, .expectedNodes].contains(key) ? "int" : "string",
-            standard: about.standard,
-            allowed: about.allowed, changes: key == .advertised ? .live : .atStart, meaning: about.documentation,
-            environment: key.environmentName, flag: key.flagName)
-        // It is not a switch, because its default is true.
-        if key == .queueVerifyHostName { type = "boolean" }
+            name: key.rawValue, alsoCalled: key.kafkaNames, type: key.value.type, standard: key.standard, allowed: key.allowed,
+            changes: key.traits.contains(.live) ? .live : .atStart, meaning: key.documentation, environment: key.environmentName,
+            flag: key.flagName)
     }
 
-    init(limit name: String, _ place: LimitKeys.Place, meaning: String) {
+    init(limit name: String, _ limit: LimitKeys.Declaration) {
         self.init(
-            name: name, type: "int", standard: LimitKeys.standardsInWords[name] ?? place.text(in: Limits()), allowed: place.allowed,
-            changes: .atStart,
-            meaning: meaning,
-            environment: EnvironmentSettings.variable(for: name), flag: "--set \(name)=", isTuning: LimitKeys.tuning[name] != nil)
+            name: name, type: "int", standard: LimitKeys.standardsInWords[name] ?? limit.place.text(in: Limits()),
+            allowed: limit.place.allowed, changes: .atStart, meaning: limit.meaning, environment: EnvironmentSettings.variable(for: name),
+            flag: "--set \(name)=", isTuning: limit.isTuning)
     }
 
     init(topic definition: TopicConfigs.Definition) {

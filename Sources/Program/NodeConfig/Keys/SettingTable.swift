@@ -9,11 +9,10 @@ package enum SettingTable {
         package var settings: [SettingEntry]
     }
 
-    /// - Parameter limitTexts: the description of each limit, by name.
-    package static func sections(limitTexts: [String: String] = LimitKeys.texts) -> [Section] {
+    package static func sections() -> [Section] {
         // A limit that can change at run time is listed with the broker settings.
-        let limits = LimitKeys.all.filter { BrokerConfigs.definition($0.key) == nil }.sorted { $0.key < $1.key }.map { name, place in
-            SettingEntry(limit: name, place, meaning: limitTexts[name] ?? "")
+        let limits = LimitKeys.all.filter { BrokerConfigs.definition($0.key) == nil }.sorted { $0.key < $1.key }.map { name, limit in
+            SettingEntry(limit: name, limit)
         }
         var sections = [Section(title: "Martlet's own", settings: OwnKey.allCases.map(SettingEntry.init))]
         sections += BrokerConfigs.sections.map { section in

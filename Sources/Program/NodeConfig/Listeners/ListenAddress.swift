@@ -35,7 +35,7 @@ package struct ListenAddress: Hashable {
     }
 
     private static func allowed(_ setting: Setting) -> String {
-        (OwnKey(rawValue: setting.key) ?? OwnKey(kafka: setting.key))?.about.allowed ?? "HOST:PORT"
+        (OwnKey(rawValue: setting.key) ?? OwnKey(kafka: setting.key))?.allowed ?? "HOST:PORT"
     }
 
     private init?(_ entry: Substring, portNeeded: Bool) {

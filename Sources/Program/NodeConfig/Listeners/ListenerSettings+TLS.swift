@@ -13,7 +13,7 @@ extension ListenerSettings {
             switch security.value.lowercased() {
             case "plaintext": return nil
             case "tls", "ssl": break
-            default: throw ConfigurationError(security, allowed: OwnKey.peerSecurity.about.allowed)
+            default: throw ConfigurationError(security, allowed: OwnKey.peerSecurity.allowed)
             }
         }
         guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: name) else {
@@ -91,7 +91,7 @@ extension ListenerSettings {
         }
         if let name = setting(OwnKey.tlsPrincipal.rawValue, of: listener) {
             guard let known = TLSOptions.ClientName(rawValue: name.value) else {
-                throw ConfigurationError(name, allowed: OwnKey.tlsPrincipal.about.allowed)
+                throw ConfigurationError(name, allowed: OwnKey.tlsPrincipal.allowed)
             }
             options.clientName = known
         }

@@ -25,7 +25,7 @@ extension ListenerSettings {
         options.isOpen = security?.value.lowercased() == "open"
         options.metricsAreOpen = security?.value.lowercased() == "open-metrics"
         if let security, !options.isOpen, !options.metricsAreOpen {
-            throw ConfigurationError(security, allowed: OwnKey.adminSecurity.about.allowed)
+            throw ConfigurationError(security, allowed: OwnKey.adminSecurity.allowed)
         }
         guard let setting = settings[OwnKey.adminListen.rawValue] else { return options }
         let found = try ListenAddress.list(setting, portNeeded: true)

@@ -18,7 +18,7 @@ package struct ArchiveOptions: Equatable {
             guard let idle = OwnKey.allCases.filter({ $0.rawValue.hasPrefix("archive.") }).compactMap(reader.given).first else {
                 return nil
             }
-            throw ConfigurationError(idle, "\(idle.key) is set, but archive is not: \(OwnKey.archive.about.allowed)")
+            throw ConfigurationError(idle, "\(idle.key) is set, but archive is not: \(OwnKey.archive.allowed)")
         }
         let store = try reader.readStore(at: place)
         return ArchiveOptions(store: store, warnings: reader.warnings)
@@ -43,7 +43,7 @@ private struct ArchiveReader {
         store.authorities = variables["AWS_CA_BUNDLE"]
         if let setting = given(.archiveEncryption) {
             store.encryption = StoreEncryption(rawValue: setting.value)
-            guard store.encryption != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveEncryption.about.allowed) }
+            guard store.encryption != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveEncryption.allowed) }
         }
         if let setting = given(.archiveKMSKey) {
             guard store.encryption?.usesKMS == true else {
@@ -53,7 +53,7 @@ private struct ArchiveReader {
         }
         if let setting = given(.archiveProxy) {
             store.proxy = StoreProxy(setting.value)
-            guard store.proxy != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveProxy.about.allowed) }
+            guard store.proxy != nil else { throw ConfigurationError(setting, allowed: OwnKey.archiveProxy.allowed) }
         }
         return store
     }
@@ -62,7 +62,7 @@ private struct ArchiveReader {
         let common = try readProfile(configPath, place)
         let chosen = given(.archiveAddressing)
         guard let style = StoreAddress.Style(rawValue: chosen?.value ?? common["s3.addressing_style"] ?? "auto") else {
-            let allowed = OwnKey.archiveAddressing.about.allowed
+            let allowed = OwnKey.archiveAddressing.allowed
             throw chosen.map { ConfigurationError($0, allowed: allowed) }
                 ?? ConfigurationError(place, "addressing_style in \(configPath) must be \(allowed)")
         }
@@ -76,7 +76,7 @@ private struct ArchiveReader {
                 style: style)
         } catch {
             throw ConfigurationError(
-                place, "\(place.key)=\(place.value) cannot be used: \(error); expected \(OwnKey.archive.about.allowed)")
+                place, "\(place.key)=\(place.value) cannot be used: \(error); expected \(OwnKey.archive.allowed)")
         }
     }
 
@@ -93,7 +93,7 @@ private struct ArchiveReader {
         } catch {
             throw ConfigurationError(setting, "\(setting.key)=\(setting.value) cannot be used: \(error)")
         }
-        throw ConfigurationError(setting, allowed: OwnKey.archiveCredentials.about.allowed)
+        throw ConfigurationError(setting, allowed: OwnKey.archiveCredentials.allowed)
     }
 
     private mutating func readKeys(_ place: Setting) throws(ConfigurationError) -> CredentialSource {

@@ -17,7 +17,7 @@ extension FirstUser {
             throw ConfigurationError(alone, "\(alone.key) needs \(missing.rawValue)")
         }
         guard (1...nameBytesMax).contains(name.value.utf8.count), !name.value.hasPrefix("User:") else {
-            throw ConfigurationError(name, allowed: OwnKey.firstUserName.about.allowed)
+            throw ConfigurationError(name, allowed: OwnKey.firstUserName.allowed)
         }
         let password: String
         do {

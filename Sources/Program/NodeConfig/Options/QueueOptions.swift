@@ -40,7 +40,7 @@ package struct QueueOptions: Equatable {
         if let key = given(.queueKey), given(.queueCertificate) == nil { throw missing(.queueCertificate, for: key) }
         let verification = given(.queueVerifyHostName)
         if let verification, Bool(verification.value.lowercased()) == nil {
-            throw ConfigurationError(verification, allowed: OwnKey.queueVerifyHostName.about.allowed)
+            throw ConfigurationError(verification, allowed: OwnKey.queueVerifyHostName.allowed)
         }
         let checksHostName = verification?.value.lowercased() != "false"
         // The system's CAs issue certificates to anybody, so only the host name identifies a server.
@@ -63,12 +63,12 @@ package struct QueueOptions: Equatable {
         for entry in setting.value.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
             let scheme = [secure, plain].first { entry.lowercased().hasPrefix($0) } ?? ""
             guard let address = ServerAddress(entry.dropFirst(scheme.count)) else {
-                throw ConfigurationError(setting, allowed: key.about.allowed)
+                throw ConfigurationError(setting, allowed: key.allowed)
             }
             if !addresses.contains(address) { addresses.append(address) }
             securities.insert(scheme == secure)
         }
-        guard let usesTLS = securities.first else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+        guard let usesTLS = securities.first else { throw ConfigurationError(setting, allowed: key.allowed) }
         guard securities.count == 1 else { throw ConfigurationError(setting, "\(setting.key) mixes addresses with and without TLS") }
         return Servers(addresses: addresses, usesTLS: usesTLS)
     }

@@ -1,12 +1,4 @@
 extension ServeOptions {
-    /// Martlet's own settings that a new node of the cluster needs too.
-    private static let sharedKeys: Set<OwnKey> = [
-        .tlsKey, .tlsPrincipal, .peerSecurity, .consoleListener, .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing,
-        .queueBroker, .queueFiler, .queueCA, .queueCertificate, .queueKey, .queueVerifyHostName, .queueSigningKeyFile, .leaderReturnDelay,
-        .featureLevelMax, .archiveCredentials, .archiveEncryption, .archiveKMSKey, .archiveProxy, .registryURL, .registryUser,
-        .registryPasswordFile, .registryCA, .registryListen, .registryListener,
-    ]
-
     /// The settings that DescribeConfigs lists besides Kafka's, from which `martlet cluster add-node` builds its command. A secret is
     /// empty.
     package var describedSettings: [String: String] {
@@ -14,7 +6,8 @@ extension ServeOptions {
         let ofListeners = (listeners.map(\.name) + ["peers"]).flatMap { listener in
             ListenerSettings.effective.map { ListenerSettings.key($0, of: listener) }
         }
-        let listed = Set(ofListeners + Self.sharedKeys.map(\.rawValue) + ["controller.listener.names"])
+        let shared = OwnKey.allCases.filter { $0.traits.contains(.shared) }
+        let listed = Set(ofListeners + shared.map(\.rawValue) + ["controller.listener.names"])
         var described: [String: String] = [:]
         for setting in given where !setting.value.isEmpty {
             let key = ListenerSettings.canonical(setting.key)

@@ -113,7 +113,7 @@ package struct ServeOptions {
         let value = setting.value
         switch key {
         case .dataDir:
-            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.allowed) }
             guard setting.key != BrokerConfigs.logDirs.name || !value.contains(",") else {
                 throw ConfigurationError(setting, allowed: "one directory: multiple log directories are not supported")
             }
@@ -122,54 +122,45 @@ package struct ServeOptions {
         case .advertised: node.settings[BrokerConfigs.advertisedListeners.name] = value
         case .tlsCertificate: node.settings[BrokerConfigs.sslKeystoreLocation.name] = value
         case .tlsCA: node.settings[BrokerConfigs.sslTruststoreLocation.name] = value
-        case .tlsKey, .tlsPrincipal, .peerSecurity: break  // ListenerSettings reads all of these together.
-        case .adminListen, .adminToken, .adminTokenFile, .adminSecurity: break  // So does AdminOptions.
-        case .consoleListener, .consoleCA, .registryURL, .registryUser, .registryPasswordFile, .registryCA: break  // And ConsoleOptions.
-        case .registryListen, .registryListener: break  // RegistryPortOptions.
         case .peers: peers = try PeerList(setting)
         case .peerListen: peerListen = try ListenAddress.read(setting, portNeeded: true)
         case .peerAdvertised: peerAdvertised = try ListenAddress.read(setting, portNeeded: true)
-        case .archive, .archiveEndpoint, .archiveRegion, .archiveAddressing, .archiveCredentials, .archiveEncryption, .archiveKMSKey,
-            .archiveProxy:
-            break  // ArchiveOptions.
-        case .firstUserName, .firstUserPasswordFile: break  // FirstUser.
-        case .queueBroker, .queueFiler, .queueCA, .queueCertificate, .queueKey, .queueVerifyHostName, .queueSigningKeyFile:
-            break  // QueueOptions.
         case .cores:
-            guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let count = Int(value), (1...256).contains(count) else { throw ConfigurationError(setting, allowed: key.allowed) }
             cores = count
         case .leaderReturnDelay:
             guard let delay = Int(value), (0...3_600_000).contains(delay) else {
-                throw ConfigurationError(setting, allowed: key.about.allowed)
+                throw ConfigurationError(setting, allowed: key.allowed)
             }
             node.leaderReturnDelay = .milliseconds(delay)
         case .featureLevelMax:
             let known = FeatureLevel.known
             guard let level = Int16(value).map(FeatureLevel.init), level >= known.lowerBound else {
-                throw ConfigurationError(setting, allowed: key.about.allowed)
+                throw ConfigurationError(setting, allowed: key.allowed)
             }
             guard level < known.upperBound else { break }
             node.features = known.lowerBound...level
             warnings.append(
                 "\(key.rawValue): this node supports no feature level above \(level), although its release supports \(known.upperBound)")
         case .ephemeral, .acceptDataLoss, .joinOnly:
-            guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let isOn = Bool(value.lowercased()) else { throw ConfigurationError(setting, allowed: key.allowed) }
             let flag: WritableKeyPath<Self, Bool> =
                 key == .ephemeral ? \.isEphemeral : key == .joinOnly ? \.joinsOnly : \.node.acceptsDataLoss
             self[keyPath: flag] = isOn
             if key == .acceptDataLoss, isOn { warnings.append("\(key.rawValue): remove this setting after this start") }
         case .expectedNodes:
-            guard let count = Int(value), count >= 1 else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let count = Int(value), count >= 1 else { throw ConfigurationError(setting, allowed: key.allowed) }
             expectedNodes = count
         case .readyFile:
-            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.allowed) }
             readyFile = value
         case .logLevel:
-            guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let level = LogLevel(name: value) else { throw ConfigurationError(setting, allowed: key.allowed) }
             logLevel = level
         case .logFormat:
-            guard let format = LogFormat(rawValue: value) else { throw ConfigurationError(setting, allowed: key.about.allowed) }
+            guard let format = LogFormat(rawValue: value) else { throw ConfigurationError(setting, allowed: key.allowed) }
             logFormat = format
+        default: break  // The part that the setting belongs to, such as ArchiveOptions, reads it together with its others.
         }
     }
 

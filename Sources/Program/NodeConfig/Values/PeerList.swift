@@ -7,7 +7,7 @@ package struct PeerList: Equatable {
         package var address: HostPort
     }
 
-    private static let allowed = OwnKey.peers.about.allowed
+    private static let allowed = OwnKey.peers.allowed
 
     var peers: [Peer] = []
 

@@ -1,3 +1,4 @@
+import RegistryService
 import ClusterHealth
 import ClusterMetadata
 import Environment

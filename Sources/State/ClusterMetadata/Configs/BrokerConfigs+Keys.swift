@@ -3,7 +3,7 @@ package import Authorization
 import Environment
 import KafkaProtocol
 
-// The broker settings that have an effect. A new key also needs a place in `sections`.
+// The broker settings that have an effect. `scripts/setting-tables` lists each key in the section of its MARK.
 
 extension BrokerConfigs {
     // MARK: Node identity and listeners
@@ -171,6 +171,12 @@ extension BrokerConfigs {
         "Bytes of memory for the keys of the log that is being compacted, about 50 per key. A log with more keys is compacted in several passes."
     )
     package static let logCleanerEnable = start("log.cleaner.enable", .boolean, "true", .any, "Whether logs are compacted.")
+    package static let logRetentionCheckInterval = start(
+        "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
+        "How often to check for segments that exceed retention. The check runs every ten seconds while the disk is nearly full.")
+
+    // MARK: Replication
+
     package static let autoLeaderRebalanceEnable = live(
         "auto.leader.rebalance.enable", .boolean, "true", .any,
         "Whether leaderships return to their preferred leaders automatically. If not, they return only on an ElectLeaders request.")
@@ -186,9 +192,18 @@ extension BrokerConfigs {
     package static let catchUpRate = key(
         "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isListedOnlyWhenSet: true,
         "Bytes per second that a node fetches for all its replicas that are catching up. Each core gets an equal share.")
-    package static let logRetentionCheckInterval = start(
-        "log.retention.check.interval.ms", .milliseconds(.long), milliseconds(limits.recordLog.retentionInterval), .atLeast(1),
-        "How often to check for segments that exceed retention. The check runs every ten seconds while the disk is nearly full.")
+
+    // MARK: Topic defaults
+
+    // These are the defaults in coarser units. The others are derived from the topic settings.
+    package static let logRetentionHours = start(
+        "log.retention.hours", .int, "\(TopicSettingDefaults.retentionHours)",
+        "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
+    package static let logRetentionMinutes = start(
+        "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
+    package static let logRollHours = start(
+        "log.roll.hours", .int, "\(TopicSettingDefaults.segmentHours)", .atLeast(1),
+        "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Tiered storage
 
@@ -208,17 +223,6 @@ extension BrokerConfigs {
         "archive.users.enable", .boolean, "true", .any, .dynamic, isListedOnlyWhenSet: true,
         "Whether the archive's manifest has the users' SCRAM credentials, so that a restore can recreate them. They are salted hashes, but whoever can read them can test guesses of the passwords."
     )
-
-    // MARK: Topic defaults in coarser units
-
-    package static let logRetentionHours = start(
-        "log.retention.hours", .int, "\(TopicSettingDefaults.retentionHours)",
-        "Hours after which a segment is deleted. Applies if neither log.retention.ms nor log.retention.minutes is set.")
-    package static let logRetentionMinutes = start(
-        "log.retention.minutes", .optionalInt, nil, "Minutes after which a segment is deleted. Applies if log.retention.ms is not set.")
-    package static let logRollHours = start(
-        "log.roll.hours", .int, "\(TopicSettingDefaults.segmentHours)", .atLeast(1),
-        "Hours after which a new segment is rolled. Applies if log.roll.ms is not set.")
 
     // MARK: Connections and requests
 
@@ -277,6 +281,18 @@ extension BrokerConfigs {
         "group.reset.operation", ConfigType<AccessOperation>(.string) { AccessOperation(name: $0) }, "read", .oneOf(["read", "delete"]),
         "The ACL operation on a group that a client needs to change the group's offsets without being a member: read (as in Kafka; consumers need it anyway) or delete."
     )
+    package static let offsetMetadataMaxBytes = live(
+        "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
+    package static let offsetsRetention = live(
+        "offsets.retention.minutes", .minutes, "10080", .atLeast(1), "How long the committed offsets of an empty group are retained.")
+    package static let offsetsRetentionCheckInterval = live(
+        "offsets.retention.check.interval.ms", .milliseconds(.long), "600000", .atLeast(1), "How often to check for expired offsets.")
+    package static let offsetsHistoryRetention = live(
+        "offsets.history.retention.minutes", .minutes, "10080", .atLeast(0),
+        "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
+
+    // MARK: The consumer group protocol (KIP-848)
+
     package static let groupCoordinatorRebalanceProtocols = start(
         "group.coordinator.rebalance.protocols", .list, "classic,consumer", .listOf(["classic", "consumer", "streams", "share"]),
         "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic and share are always enabled; streams is not supported."
@@ -320,15 +336,6 @@ extension BrokerConfigs {
         .oneOf(["bidirectional", "upgrade", "downgrade", "disabled", "BIDIRECTIONAL", "UPGRADE", "DOWNGRADE", "DISABLED"]),
         "In which direction a group with members may change its protocol: from classic to consumer (upgrade), back (downgrade), both or neither. An empty group may always change."
     )
-    package static let offsetMetadataMaxBytes = live(
-        "offset.metadata.max.bytes", .int, "4096", .atLeast(0), "The maximum length of the metadata of a committed offset, in characters.")
-    package static let offsetsHistoryRetention = live(
-        "offsets.history.retention.minutes", .minutes, "10080", .atLeast(0),
-        "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
-    package static let offsetsRetention = live(
-        "offsets.retention.minutes", .minutes, "10080", .atLeast(1), "How long the committed offsets of an empty group are retained.")
-    package static let offsetsRetentionCheckInterval = live(
-        "offsets.retention.check.interval.ms", .milliseconds(.long), "600000", .atLeast(1), "How often to check for expired offsets.")
 
     // MARK: Helpers
 

@@ -132,21 +132,6 @@ extension TopicConfigs {
         coarser: [(BrokerConfigs.logRollHours.name, hour)],
         "The time after which a new segment is rolled even if the current one is not full.")
 
-    static let honoured: [Definition] = [
-        keySchemaValidation.definition, keySubjectStrategy.definition, valueSchemaValidation.definition, valueSubjectStrategy.definition,
-        payloadSchemaValidation.definition,
-        archiveOrigin.definition, cleanupPolicy.definition, compressionGzipLevel.definition, compressionLz4Level.definition,
-        compressionType.definition, compressionZstdLevel.definition, deleteRetentionMilliseconds.definition, indexIntervalBytes.definition,
-        localRetentionBytes.definition, localRetentionMilliseconds.definition, maxCompactionLagMilliseconds.definition,
-        maxDecompressedMessageBytes.definition, maxMessageBytes.definition, messageTimestampAfterMaxMilliseconds.definition,
-        messageTimestampBeforeMaxMilliseconds.definition, messageTimestampType.definition, minCleanableDirtyRatio.definition,
-        minCompactionLagMilliseconds.definition, remoteLogCopyDisable.definition, remoteLogDeleteOnDisable.definition,
-        remoteStorageEnable.definition, retentionBytes.definition, retentionMilliseconds.definition, seaweedmqTopic.definition,
-        segmentBytes.definition, segmentMilliseconds.definition, followerThrottledReplicas.definition, leaderThrottledReplicas.definition,
-        deadLetterGroupEnable.definition, seaweedmqFormat.definition, seaweedmqReset.definition, seaweedmqOwner.definition,
-        seaweedmqOffsetsEnable.definition,
-    ]
-
     static let withoutEffect: [Definition] = [
         stored(
             "file.delete.delay.ms", .long, "60000", .atLeast(0), broker: "log.segment.delete.delay.ms",
