@@ -38,7 +38,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// Responses of large decisions that are ready to be sent.
     @usableFromInline var leaving = PacedResponses() { didSet { deadlines.areThere = true } }
     /// Caches the logic's deadline, which is read every turn but changes only with a decision or a role change.
-    @usableFromInline var deadline: Instant? { didSet { deadlines.areThere = true } }
+    @usableFromInline var deadline: Instant? { didSet { if deadline != oldValue { deadlines.areThere = true } } }
 
     @usableFromInline
     struct Leadership {
@@ -198,8 +198,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     func leaveLater(_ responses: [DeferredResponse]) {
+        guard !responses.isEmpty else { return }
         leaving.add(responses)
-        if !responses.isEmpty { replica.wakeCore() }
+        replica.wakeCore()
     }
 
     /// Rolls back a decision that could not be proposed. Rebuilds the pending image and drops all leader-only state.
@@ -384,17 +385,4 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// The shard has moved to other nodes. Its checkpoint is kept, so the shard resumes from there if it moves back.
     @inlinable
     public func remove(at now: Instant) { roleChanged(.follower(leader: nil), at: now) }
-}
-
-extension CoordinatorError {
-    @usableFromInline
-    init(_ refused: ProposalRefused) {
-        self =
-            switch refused {
-            case .diskFull, .raft(.uncommittedBytesLimit): .overloaded
-            case .raft(.notLeader(let hint)): .notCoordinator(leader: hint?.node)
-            // Give no leader hint during a transfer: the target does not lead yet, and the transfer may fail.
-            case .raft(.transferring): .notCoordinator(leader: nil)
-            }
-    }
 }
