@@ -3,6 +3,7 @@ import Environment
 import KafkaProtocol
 import NIOCore
 import RecordFormats
+import Testing
 
 @testable import SchemaRegistry
 
@@ -82,6 +83,9 @@ final class TestRegistry {
     private func append(_ records: [(key: String, value: String?)]) throws {
         log += records
         for (key, value) in records { try image.replay(encoded: [(ByteBuffer(string: key), value.map { ByteBuffer(string: $0) })]) }
+        var audit = InvariantAudit()
+        RegistryInvariants.check(image, &audit)
+        #expect(audit.violations == [])
     }
 
     func reload(from records: [(key: String, value: String?)]) throws {

@@ -11,7 +11,8 @@ extension LinkStatus {
         source.context.progress(of: topics) { progress in
             source.surveyGroups(refreshes: false) { groups in
                 var status = LinkStatus(link, topics: topics)
-                let words = LinkFindings(link: link.name, topics: topics, progress: progress, settings: link.settings)
+                let words = LinkFindings(
+                    link: link.name, topics: topics, progress: progress, settings: link.settings, inexactQueues: groups.inexactQueues)
                 status.topics = topics.map { LinkTopicStatus($0, progress, withPartitions: withPartitions) }
                 status.groups = groups.groups
                 status.sourceError = session.topics.outage?.reason ?? ""
@@ -140,11 +141,10 @@ extension PartitionProgress {
         }
     }
 
+    var stopCause: MirrorStopCause? { trouble.flatMap(MirrorStopCause.init(decoding:)) }
+
     /// Whether the source had all records when producers started on it again.
-    var hasGoneBack: Bool {
-        guard let trouble, writtenBackOffset == end else { return false }
-        return trouble.hasPrefix(MirroredPartitionReport.writeBackStop + MirroredPartitionReport.otherProducer)
-    }
+    var hasGoneBack: Bool { stopCause == .otherProducer && writtenBackOffset == end }
 
     /// The part of the original report that shows torn transactions.
     func transactions(of topic: String, partition: Int32) -> MirroredPartitionReport {
