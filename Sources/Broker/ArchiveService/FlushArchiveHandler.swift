@@ -8,7 +8,7 @@ import TieredStorage
 
 /// Lists every topic that uploads records, so that the client can tell which partitions no node has flushed.
 struct FlushArchiveHandler: AdminHandler {
-    static let access = AdminAccess.onCluster(.alter)
+    static let access = OperationAccess.onCluster(.alter)
 
     let localNode: LocalNode
     let cluster: ClusterState

@@ -12,7 +12,7 @@ import Replication
 
 /// Authorizes the operations on links, and passes them to the controller.
 struct ManageLinksHandler: AdminHandler {
-    static let access = AdminAccess.checkedByHandler
+    static let access = OperationAccess.checkedByHandler
     /// Enough for certificates, and for the names of many topics.
     private static let bytesMax = 4 << 20
 

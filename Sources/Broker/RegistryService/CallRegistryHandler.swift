@@ -6,7 +6,7 @@ import SchemaRegistry
 
 /// Lets the commands and the console reach the registry with the address and the credentials that they already have.
 struct CallRegistryHandler: AdminHandler {
-    static let access = AdminAccess.checkedByHandler
+    static let access = OperationAccess.checkedByHandler
 
     let runtime: CoreRuntime
     let registry: RegistryGate

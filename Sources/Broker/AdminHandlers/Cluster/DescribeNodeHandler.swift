@@ -10,7 +10,7 @@ import TieredStorage
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
 struct DescribeNodeHandler: AdminHandler {
-    static let access = AdminAccess.checkedByHandler
+    static let access = OperationAccess.checkedByHandler
 
     let localNode: LocalNode
     let liveCluster: LiveCluster

@@ -9,14 +9,14 @@ package protocol AdminHandler: SendableMetatype {
     associatedtype Operation: AdminOperation
 
     /// There is no default, so that a new operation must decide.
-    static var access: AdminAccess { get }
+    static var access: OperationAccess { get }
 
     /// Calls `respond` exactly once, on this core, now or in a later turn.
     func handle(_ operation: Operation, _ request: Request, respond: @escaping (Operation.Reply) -> Void)
 }
 
 /// The ACLs that an operation needs.
-package enum AdminAccess: Sendable {
+package enum OperationAccess: Sendable {
     case onCluster(AccessOperation)
     /// They depend on the operation's fields, or a denied client still gets a reply.
     case checkedByHandler
@@ -44,7 +44,7 @@ private protocol EncodedAdminEndpoint {
 /// The only way to a handler, so that both forms of an operation are authorized alike.
 package struct AdminEndpoint<Operation: AdminOperation>: EncodedAdminEndpoint {
     fileprivate let accessControl: AccessControl
-    fileprivate let access: AdminAccess
+    fileprivate let access: OperationAccess
     fileprivate let handle: (Operation, Request, @escaping (Operation.Reply) -> Void) -> Void
 
     package func perform(_ operation: Operation, _ request: Request, done: @escaping (Result<Operation.Reply, AdminRefusal>) -> Void) {

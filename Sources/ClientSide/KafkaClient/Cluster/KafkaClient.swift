@@ -1,4 +1,3 @@
-package import AdminProtocol
 import KafkaMessages
 public import KafkaProtocol
 public import NIOCore
@@ -98,19 +97,6 @@ public actor KafkaClient {
             return try await connection.send(request, newest: newest, timeout: timeout)
         } catch {
             forget(connection, after: error)
-            throw error
-        }
-    }
-
-    /// Sends an operation once. Returns nil if the node does not serve it.
-    package func administer<Operation: AdminOperation>(
-        _ operation: Operation, at target: Target, timeout: Duration? = nil
-    ) async throws(KafkaClientError) -> Operation.Reply? {
-        let connection = try await connection(to: target)
-        do throws(KafkaClientError) {
-            return try await connection.administer(operation, timeout: timeout)
-        } catch {
-            if error.code == nil { forget(connection, after: error) }
             throw error
         }
     }
@@ -269,7 +255,7 @@ public actor KafkaClient {
         }
     }
 
-    private func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
+    func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
         switch error {
         case .cannotConnect, .closed, .timedOut, .badAnswer:
             if connections[connection.address] === connection { connections[connection.address] = nil }

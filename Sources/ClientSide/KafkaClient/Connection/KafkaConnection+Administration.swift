@@ -31,3 +31,18 @@ extension KafkaConnection {
         return try await send(request, timeout: timeout).result(of: Operation.self)
     }
 }
+
+extension AdminOperation {
+    /// Sends the operation once. Returns nil if the node does not serve it.
+    package func send(with client: KafkaClient, to target: KafkaClient.Target, timeout: Duration? = nil) async throws(KafkaClientError)
+        -> Reply?
+    {
+        let connection = try await client.connection(to: target)
+        do throws(KafkaClientError) {
+            return try await connection.administer(self, timeout: timeout)
+        } catch {
+            if error.code == nil { await client.forget(connection, after: error) }
+            throw error
+        }
+    }
+}

@@ -20,7 +20,7 @@ package struct MirrorAdminClient {
         let request = ManageLinks.with { $0.mirrorOperation = operation.encodedValue() }
         let timeout: Duration? = if case .status = operation { nil } else { max(client.options.requestTimeout, Self.operationTimeMin) }
         return try await client.retrying { [client] () async throws(KafkaClientError) in
-            let reply = try Self.reply(in: await client.administer(request, at: .any, timeout: timeout))
+            let reply = try Self.reply(in: await request.send(with: client, to: .any, timeout: timeout))
             guard reply.code == .notController || reply.code == .requestTimedOut else { return reply }
             throw .refused(reply.code, about: "mirror", detail: reply.message)
         }

@@ -45,7 +45,7 @@ extension KafkaClient {
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
             let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
-            let status = try await administer(DescribeNode(), at: .controller) ?? response
+            let status = try await DescribeNode().send(with: self, to: .controller) ?? response
             for broker in response.brokers {
                 // A node is fenced only after seconds of silence. Martlet also reports which nodes it hears now.
                 let isHeard = status.nodeId < 0 || status.nodeId == broker.brokerId || status.heardNodes.contains(broker.brokerId)

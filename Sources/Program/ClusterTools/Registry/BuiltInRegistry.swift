@@ -28,7 +28,7 @@ package struct BuiltInRegistry: Sendable {
             $0.body = ByteBuffer(bytes: body)
         }
         let send: @Sendable () async throws(KafkaClientError) -> CallRegistryReply? = { [client] () async throws(KafkaClientError) in
-            try await client.administer(call, at: .any)
+            try await call.send(with: client, to: .any)
         }
         // Repeating the deletion of the latest version would delete another one.
         let reply = method == "DELETE" ? try await send() : try await client.retrying(send)

@@ -27,7 +27,7 @@ import Testing
     }
 
     private struct IncrementHandler: AdminHandler {
-        static let access = AdminAccess.onCluster(.alter)
+        static let access = OperationAccess.onCluster(.alter)
 
         func handle(_ operation: Increment, _ request: Request, respond: @escaping (Increment) -> Void) {
             respond(.with { $0.number = operation.number + 1 })
