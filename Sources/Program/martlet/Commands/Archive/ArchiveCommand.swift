@@ -22,7 +22,7 @@ struct ArchiveCommand: ParsableCommand {
               martlet archive restore --bootstrap new-cluster:9092
             """,
         subcommands: [
-            ArchiveStatus.self, FlushArchive.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self, ReclaimArchive.self,
+            ArchiveStatus.self, FlushArchiveCommand.self, ListArchive.self, VerifyArchive.self, RestoreArchive.self, ReclaimArchive.self,
         ])
 }
 

@@ -3,7 +3,7 @@ import ArgumentParser
 import ClusterTools
 import KafkaClient
 
-struct FlushArchive: AsyncParsableCommand {
+struct FlushArchiveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "flush", abstract: "Upload everything that is waiting for the archive, and wait until it is there.",
         discussion: """
