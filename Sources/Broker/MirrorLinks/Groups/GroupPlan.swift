@@ -9,6 +9,9 @@ import PeerCalls
 
 /// Notices consumers that commit on the source without being members. Nothing else shows that they run.
 struct CommitWatch {
+    /// An application that commits only with its checkpoints counts as stopped after at least this many quiet periods.
+    static let checkpointQuietPeriods = 10
+
     private(set) var last: SourceGroup
     /// Since when the offsets are known to be unchanged.
     private(set) var since: Instant
@@ -40,10 +43,15 @@ struct CommitWatch {
         last = group
     }
 
+    /// Corrects the start offsets that the source has reported. That is no commit.
+    mutating func correct(by positions: SourceQueue.Positions) {
+        for (key, position) in positions { if let start = position.start { last.offsets[key] = CopiedOffset(start) } }
+    }
+
     /// How long it must commit nothing before a promotion may cut it off. Flink commits only with its checkpoints. The upper bound keeps
     /// one reset of an idle group's offsets from counting for days.
     func patience(quiet: Duration) -> Duration {
-        let shortest: Duration = quiet * 10
+        let shortest: Duration = quiet * Self.checkpointQuietPeriods
         let longest: Duration = quiet * 300
         let learned: Duration = longestPause * 3
         return min(max(shortest, learned), longest)
@@ -68,6 +76,8 @@ struct GroupFacts {
     var renewed: Set<GroupPartition> = []
     /// The source's ends of ``copiedStateTopics``. Only an arrival reads them.
     var stateEnds = SourceEnds.Offsets()
+    /// Empty unless it is a share group that has stopped on the source.
+    var queuePositions = SourceQueue.Positions()
 
     var source: SourceGroup { watch.last }
 
@@ -123,13 +133,15 @@ struct GroupPlan {
     private(set) var obstacle: String?
     /// Whether the group belongs to the source again once ``exports`` are committed.
     private(set) var returns = false
+    /// Whether ``obstacle`` is a share group's delivery state, which does not change by itself.
+    private(set) var isQueueInexact = false
     private(set) var status = LinkGroupStatus()
     private let facts: GroupFacts
 
     init(_ facts: GroupFacts, progress: LinkProgress, isArrival: Bool) {
         self.facts = facts
         let source = facts.source
-        let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic))
+        let names = Set(source.offsets.keys.map(\.topic) + source.subscription + facts.local.keys.map(\.topic)).union(source.shareTopics)
         status.name = facts.name
         status.sourceMembers = Array(source.members.prefix(20))
         status.topics = names.filter { facts.topic($0) != nil }.sorted()
@@ -145,6 +157,10 @@ struct GroupPlan {
             obstacle = "it also uses topics that are not mirrored: \(Phrase.list(status.unmirroredTopics))"
         }
         obstacle = activity ?? obstacle
+        if !facts.link.isReverting, let doubt = queueDoubt {
+            obstacle = doubt
+            isQueueInexact = true
+        }
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
         if hasMoved {
             judgeMoved()
@@ -157,6 +173,8 @@ struct GroupPlan {
             status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
         if facts.link.isReverting { planReturn(progress) }
+        invariant(obstacle != nil || !source.isRunning, "a group that runs on the source must not start here")
+        invariant(exports.keys.allSatisfy { imports[$0] == nil }, "an offset must be copied in one direction only")
     }
 
     private static func inOrder(_ offsets: CopiedOffsets) -> [(key: GroupPartition, value: CopiedOffset)] {
@@ -173,6 +191,10 @@ struct GroupPlan {
         guard !facts.link.isReverting, !source.isRunning, watch.hasSeenCommit || !source.hasProtocol else { return false }
         return facts.now - watch.since < watch.patience(quiet: facts.quiet)
             && source.offsets.keys.contains { facts.isHeld($0.topic) && facts.topic($0.topic)?.state.phase.followsSource == true }
+    }
+
+    private var queueDoubt: String? {
+        facts.queuePositions.compactMap { key, position in position.doubt?.text(in: "\(key.topic)-\(key.partition)") }.min()
     }
 
     private func uncopiedState(_ progress: LinkProgress) -> String? {

@@ -3,14 +3,15 @@ package import Coordination
 import Environment
 import KafkaProtocol
 package import NIOCore
+import Quotas
 
 extension MetadataImage {
     /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction
     /// coordinator's shards; 6 users and the former replicas of shards; 7 ACLs; 8 quotas and delegation tokens; 9 the nodes' security
-    /// settings; 10 mirrors.
+    /// settings; 10 mirrors; 11 unclean elections.
     private static let versions = FormatVersions(
         since: .first, .first, .first, .first, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
-        FeatureLevel.nodeSecurity, FeatureLevel.mirrors)
+        FeatureLevel.nodeSecurity, FeatureLevel.mirrors, FeatureLevel.recoveryNotices)
 
     /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
     /// bytes.
@@ -71,17 +72,12 @@ extension MetadataImage {
         }
         if format >= 7 { writer.list(acls.inOrder) { $0.rule($1) } }
         if format >= 8 {
-            writer.list(quotas.matching()) { writer, item in
-                writer.quotaEntity(item.entity)
-                writer.list(item.quotas.sorted { $0.key.rawValue < $1.key.rawValue }) {
-                    $0.text($1.key.rawValue)
-                    $0.int($1.value.bitPattern)
-                }
-            }
+            writer.quotaTable(quotas)
             writer.list(tokens.inOrder) { $0.token($1.value) }
         }
         if format >= 9 { writer.clusterSecurity(security) }
         if format >= 10 { writer.mirrors(mirrors) }
+        if format >= 11 { writer.flag(hasHadUncleanElection) }
         return writer.buffer
     }
 
@@ -156,5 +152,18 @@ extension MetadataImage {
         }
         if format >= 9 { security = try reader.clusterSecurity() }
         if format >= 10 { mirrors = try reader.mirrors() }
+        if format >= 11 { hasHadUncleanElection = try reader.flag() }
+    }
+}
+
+extension EntryWriter {
+    fileprivate mutating func quotaTable(_ quotas: QuotaTable) {
+        list(quotas.matching()) { writer, item in
+            writer.quotaEntity(item.entity)
+            writer.list(item.quotas.sorted { $0.key.rawValue < $1.key.rawValue }) {
+                $0.text($1.key.rawValue)
+                $0.int($1.value.bitPattern)
+            }
+        }
     }
 }
