@@ -46,7 +46,7 @@ struct PeerCallTests {
     @Test func everyRequestHasAHandler() {
         let handlers = PeerHandlers(
             environment: environment, endpoints: [], cores: [], replicationCores: [], addresses: AddressProbes(DetachedPeerClient()),
-            sync: SyncTable(), features: allFeatures)
+            sync: SyncTable(), metadata: MetadataCell(), features: allFeatures)
         #expect(handlers.table.kinds == allPeerRequests.map { $0.kind })
     }
 
