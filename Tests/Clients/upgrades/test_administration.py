@@ -86,7 +86,7 @@ def test_both_programs_administer_a_mixed_cluster(
         run(program, "mirror", "update", link.name, "--groups", f"group-{number}", *target)
         assert link.status()["groupPatterns"] == [f"group-{number}"]
         site.write("archived", 1)
-        assert "1 topic" in run(program, "archive", "flush", *target)
+        assert "up to date with 2 topics" in run(program, "archive", "flush", *target), "the topic of the schemas is archived too"
         until("the cluster is healthy", lambda: site.run("cluster", "status", status=None).returncode == 0, pause=0.25)
         assert "0.4.0" in run(program, "cluster", "status", "--output", "json", *target)
 
