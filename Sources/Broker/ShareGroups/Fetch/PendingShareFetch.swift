@@ -69,6 +69,10 @@ final class PendingShareFetch: LongPoll {
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
         // From version 2 on, a slow worker can renew its locks or set a strict limit, so it starts with what it asks for, as in Kafka.
         if exchange.request.version >= 2 { allowance.trustedRecords = allowance.records }
+        // A client that sees only one broker has no responses to join.
+        let metadata = shares.cluster.metadata
+        let seesSeveralNodes = metadata.nodes.count > 1 && connection.forwarding == nil && !connection.isForwarded
+        allowance.reservesLastDelivery = seesSeveralNodes && metadata.featureLevel >= FeatureLevel.isolatedDeliveries
         let number = shares.nextFetchNumber()
         let idle = partitions.isEmpty ? nil : shares.idlePartitions(for: number, in: exchange)
         self.idle = idle
