@@ -108,6 +108,7 @@ final class ClassicGroupTable {
             let member = LiveMember(bare, imageID: info.id, order: adopted.makeOrder(), idIsUnknownToClient: false, at: now)
             member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
             if cause.kind == .coordinatorMoved { member.contact.noteCoordinatorChange() }
+            member.holdTolerance = HoldTolerance(hasHungUp: state.image.impatient.contains(info.id, of: name))
             adopted.add(member)
             if state.mutant != .sessionNotRebuilt { deadlines.watchSession(of: member, in: adopted, at: now) }
         }

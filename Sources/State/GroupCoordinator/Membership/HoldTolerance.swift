@@ -13,7 +13,9 @@ struct HoldTolerance {
         case abandoned
     }
 
-    private var state = State.idle
+    private var state: State
+
+    init(hasHungUp: Bool = false) { state = hasHungUp ? .abandoned : .idle }
 
     /// False once the member has hung up on a held heartbeat.
     var allowsHold: Bool { state != .abandoned }

@@ -56,6 +56,8 @@ import Testing
         hangUp(members[0])
         for _ in 0..<3 {
             coordinator.changeLeader()
+            #expect(members[0].commitRefusal() == nil)
+            #expect(coordinator.logic.classic.table.live["g"]?.members[members[0].id]?.hearsAtOnce == false)
             #expect(!isHeld(members[0]) && isHeld(members[1]))
         }
         #expect(loggedHangUps == [GroupRecord(group: "g", .holdAbandoned(member: members[0].id))])
