@@ -1,12 +1,43 @@
+import ArchiveFormat
+package import ClusterMetadata
 package import Gateway
 package import Node
 package import PeerCalls
 import Replication
+package import Storage
 import TieredStorage
 
 /// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
 package struct ArchiveFeature: NodeFeature {
+    package static var archiver: (any PartitionArchiving.Type)? { PartitionArchiver.self }
+
     package init(_ localNode: LocalNode) {}
+
+    package static func configure(
+        _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
+    ) {
+        if settings.isArchived {
+            partition.archive = ArchiveSettings(
+                takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
+                localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
+                topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs))
+        }
+        guard let origin = settings.archiveOrigin else { return }
+        partition.place.topicID = origin.topicID
+        if let folder = origin.topicName {
+            partition.place.topic = folder
+            partition.newName = topic.name
+        }
+        partition.objects = origin.isReadOnly ? .borrowed : .adopted
+        partition.archive?.isReadOnly = origin.isReadOnly
+        partition.archive?.skipsGaps = origin.skipsGaps
+        partition.archive?.recoveryEnds = origin.ends
+        partition.archive?.restoredEpoch = origin.epoch
+        partition.archive?.restoredOwnerEpoch = origin.ownerEpoch
+        // The origin can be long, and a later restore sets its own.
+        partition.archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
+        if origin.isReadOnly { partition.archive?.takesRecords = false }
+    }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         let status = context.gateway.shared.archive

@@ -1,16 +1,26 @@
-import ClusterMetadata
+package import ClusterMetadata
 package import Gateway
 package import Node
 import Raft
-import Storage
+package import Storage
 
 /// Copies the partitions of mirrored topics.
 package struct MirrorFeature: NodeFeature {
+    package static var partitionSection: (any FeatureSection.Type)? { MirrorSection.self }
     package static var metrics: (any FeatureMetrics.Type)? { MirrorMetrics.self }
 
     private let rates = MirrorRates()
 
     package init(_ localNode: LocalNode) {}
+
+    package static func configure(
+        _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
+    ) {
+        guard let mirror = image.mirrors[topic.id] else { return }
+        partition.isLinked = true
+        partition.copyEpochMin = mirror.epochMin
+        if mirror.phase.followsSource || mirror.phase.isPromoted { partition.mirroredSince = mirror.mirroredSince }
+    }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates)] }
 }
@@ -24,7 +34,7 @@ private final class MirrorStarter: FeatureObserver {
     init(_ context: CoreContext, rates: MirrorRates) {
         self.context = context
         self.rates = rates
-        context.engine.observeMirrorRoles { [unowned self] in start().roleChanged($0) }
+        context.engine.observeRoles(for: MirrorSection.slot) { [unowned self] in start().roleChanged($0) }
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {

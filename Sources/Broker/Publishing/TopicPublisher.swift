@@ -8,7 +8,7 @@ import Storage
 ///
 /// The leader sends the records in order, and logs in the partition how far the target has stored them. The next leader resumes from that
 /// offset, so no record is skipped, and some may be sent twice. A new or recreated target starts at the log start offset.
-final class TopicPublisher: CoreService {
+final class TopicPublisher: FeatureObserver {
     private static let interval: Duration = .seconds(1)
     /// A new leader waits this long for the previous leader's stream to end. A SeaweedMQ broker (4.18, 4.44) crashes if one publisher's
     /// stream ends while another's begins, because it closes what the second one writes to.
@@ -35,6 +35,10 @@ final class TopicPublisher: CoreService {
         self.features = features
         layouts = RowLayouts(context: context)
         permissions = PublishingPermissions(context: context)
+    }
+
+    var metrics: (any Sendable)? {
+        features.usesPublishing ? PublishingMetrics(replicas: context.engine.published.compactMap(\.publishing.report)) : nil
     }
 
     func turn(at now: Instant) -> Instant? {

@@ -1,13 +1,15 @@
+package import ClusterMetadata
 import Environment
 package import Gateway
 package import Node
 package import PeerCalls
 import Replication
 import ShareDelivery
-import Storage
+package import Storage
 
 /// Share groups (KIP-932).
 package struct ShareGroupFeature: NodeFeature {
+    package static var partitionSection: (any FeatureSection.Type)? { DeliverySection.self }
     package static var metrics: (any FeatureMetrics.Type)? { ShareGroupMetrics.self }
 
     package static let routes: [Route] = [
@@ -47,6 +49,12 @@ package struct ShareGroupFeature: NodeFeature {
         return ShareRequests(
             leaders: leaders, sessions: sessions, liveCluster: shared.liveCluster, accessControl: core.accessControl, quotas: core.quotas,
             fetchWaits: core.fetchWaits, groupGate: core.groupGate)
+    }
+
+    package static func configure(
+        _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
+    ) {
+        partition.expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
     }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [ShareReporter(context.gateway.shareLeaders)] }

@@ -111,6 +111,8 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
 
+    package var compaction: any ArchiveCompacting { compactor }
+
     package var mayHaveLeftovers: Bool { ledger.needsListing }
 
     /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.

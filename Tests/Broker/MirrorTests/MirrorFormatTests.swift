@@ -12,7 +12,7 @@ import Testing
         var progress = MirrorProgress(.cutOff, version: 2)
         (progress.firstOffset, progress.begunAt, progress.completeAt, progress.sourceEnd) = (4, 5, 6, 7)
         (progress.epochMin, progress.divergedAt, progress.promotionOffset, progress.isForced) = (3, 8, 9, true)
-        (progress.stop, progress.aborted) = ("s", [MirroredTransaction(producerID: 10, producerEpoch: 11, offset: 12, timestamp: 13)])
+        (progress.stop, progress.aborted) = ("s", [CopiedTransaction(producerID: 10, producerEpoch: 11, offset: 12, timestamp: 13)])
         return progress
     }
 
@@ -22,21 +22,21 @@ import Testing
         for value: Int64 in 4...9 { bytes.writeInteger(value) }
         bytes.writeBytes([0, 0, 0, 1, 115, 0, 0, 0, 0, 0, 0, 0, 1])
         bytes.writeMultipleIntegers(Int64(10), Int16(11), Int64(12), Int64(13))
-        let entry = PartitionEntry.mirror(MirrorCommand(progress))
-        #expect(entry.encoded == bytes && PartitionEntry(decoding: bytes) == entry)
+        let entry = PartitionEntry.feature(FeatureEntry(command: MirrorCommand(progress)))
+        #expect(entry.encoded == bytes && PartitionEntry(decoding: bytes, sections: [MirrorSection.self]) == entry)
         for count in 1..<bytes.readableBytes {
-            #expect(bytes.getSlice(at: 0, length: count).flatMap(PartitionEntry.init(decoding:)) == nil)
+            #expect(bytes.getSlice(at: 0, length: count).flatMap { PartitionEntry(decoding: $0, sections: [MirrorSection.self]) } == nil)
         }
     }
 
     @Test func onlyAMirrorsImageHasTheNewFormat() throws {
         var image = PartitionImage()
         #expect(image.encoded(at: .mirrors) == image.encoded(at: .shareGroups))
-        image.mirror.replace(progress)
-        image.mirror.noteGap(before: 5)
+        image.features.update(MirrorSection.self) { $0.replace(progress) }
+        image.features.updateAll { $0.noteGap(before: 5) }
         image.requireFeatureLevel(.mirrors)
         image.endTransaction(of: try RecordBatchHeader(parsing: marker(of: 1, commits: true)), serial: 0, commits: true)
-        #expect(PartitionImage(decoding: image.encoded(at: .first)) == image)
+        #expect(PartitionImage(decoding: image.encoded(at: .first), sections: [MirrorSection.self]) == image)
     }
 
     @Test func damagedRecordsAreRejectedOrStillAscend() throws {

@@ -22,7 +22,6 @@ import Testing
         (.retention(.noteArrival(time: 5)), 2, Int64.min / 2 + 5),
         (.compaction(.noteCleaned(upTo: 77)), 3, 77),
         (.archive(.advanceLocalStart(77)), 6, 77),
-        (.publishing(.notePublished(to: 77)), 8, 77),
         (.archive(.noteArchiveCleaned(upTo: 77)), 10, 77),
         (.archive(.leaveArchive), 11, 0),
         (.producers(.evictProducers(below: 77)), 12, 77),
@@ -63,29 +62,11 @@ import Testing
         #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 3, payload: payload)) == nil)
     }
 
-    @Test func aPublishingPositionKeepsItsBytes() {
-        let position = PublishingPosition(destination: "a/b", generation: nil, offset: 7, skipped: 2, resetID: 9, layout: 4)
-        var payload = ByteBuffer()
-        payload.writeMultipleIntegers(Int64.min, Int64(7), Int64(2), Int64(9), Int64(4), UInt16(3))
-        payload.writeString("a/b")
-        expect(.publishing(.move(position)), isEncodedAs: Self.bytes(kind: 16, value: 0, payload: payload))
-
-        var image = PartitionImage()
-        image.publishing = PublishingProgress(position)
-        image.requireFeatureLevel(.publishingPositions)
-        #expect(PartitionImage(decoding: image.encoded(at: .first)) == image)
-    }
-
     @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {
-        for kind in 16...UInt8.max where kind != 33 { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
+        for kind in 16...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
         #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 0)) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 1, 0])) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer()) == nil)
-    }
-
-    @Test func theNoticeOfAnUncleanElectionKeepsItsBytes() {
-        expect(.shareRecovery(ShareRecoveryCommand(startOffset: 7)), isEncodedAs: Self.bytes(kind: 33, value: 7))
-        #expect(PartitionEntry(decoding: Self.bytes(kind: 33, value: -1)) == nil)
     }
 }

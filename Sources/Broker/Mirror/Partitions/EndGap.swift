@@ -34,7 +34,7 @@ final class EndGap {
     /// - Returns: the batch that closes the gap, once that is certain.
     func advance(sourceStart: Int64) -> RecordBatch? {
         switch state {
-        case .confirmed(let epoch): return PartitionMirror.placeholder(endingAt: offsets.upperBound, epoch: epoch)
+        case .confirmed(let epoch): return CopiedLog.placeholder(endingAt: offsets.upperBound, epoch: epoch)
         case .suspected(let until): if partition.now >= until { checkStart(sourceStart) }
         case .checking: break
         }

@@ -84,7 +84,7 @@ package final class MirrorHost {
             former.addTraffic(to: &formerTraffic[former.partition.key.topic, default: MirrorTraffic()])
             former.end()
         }
-        guard let replica = engine.partition(group), replica.settings.isLinked, let log = replica.mirror else { return }
+        guard let replica = engine.partition(group), replica.settings.isLinked, let log = replica.copiedLog else { return }
         let key = SourcePartition(topic: replica.position.topic, index: Int32(replica.position.index))
         guard image.partition(key.topic, key.index)?.group == group, let id = image.topics[key.topic]?.id, let state = image.mirrors[id]
         else {

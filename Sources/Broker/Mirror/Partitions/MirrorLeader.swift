@@ -3,7 +3,7 @@ import RecordLog
 import Storage
 
 /// Takes one mirrored partition through its phases, for one leadership. Each step follows from the order and the committed progress.
-final class MirrorLeader: MirrorLeading {
+final class MirrorLeader: PartitionSource {
     /// The distance to the source's leader epoch. The source then has several elections before the mirror needs one.
     static let epochStep: Int32 = 10
     /// The same for a forced promotion: clients may know of elections on the source that the mirror has missed.
@@ -34,7 +34,7 @@ final class MirrorLeader: MirrorLeading {
         partition.log.attach(self)
     }
 
-    private var log: PartitionMirror { partition.log }
+    private var log: CopiedLog { partition.log }
     private var order: MirrorOrder { partition.order }
 
     /// The link is deleted, and the partition is an ordinary one.
@@ -67,7 +67,7 @@ final class MirrorLeader: MirrorLeading {
         partition.wake()
     }
 
-    // MARK: - MirrorLeading
+    // MARK: - PartitionSource
 
     var sourceEnd: Int64? { partition.sourceEnd }
 
@@ -194,7 +194,7 @@ final class MirrorLeader: MirrorLeading {
         next.epochMin = epochMin(hasBegun: progress != nil)
         // The new epoch also makes running consumers check their positions, which may be past the promotion offset. Likewise, the
         // leaders of share groups begin again from their lowered starts.
-        if next.isForced || log.hasShareStartPastEnd { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
+        if next.isForced || log.hasOffsetPastEnd { next.epochMin = max(next.epochMin, log.leaderEpoch) + Self.forcedEpochStep }
         partition.save(next)
     }
 
@@ -341,7 +341,7 @@ final class MirrorLeader: MirrorLeading {
 }
 
 extension MirroredPartitionReport.Transaction {
-    fileprivate init(_ found: MirroredTransaction) {
+    fileprivate init(_ found: CopiedTransaction) {
         self.init(producerID: found.producerID, producerEpoch: found.producerEpoch, offset: found.offset, timestamp: found.timestamp)
     }
 }

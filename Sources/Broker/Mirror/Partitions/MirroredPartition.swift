@@ -40,7 +40,7 @@ struct SourceLeader: Equatable {
 /// What the jobs of a ``MirrorLeader`` share: the log, the way to the source's leader, and the current trouble.
 final class MirroredPartition {
     let key: SourcePartition
-    let log: PartitionMirror
+    let log: CopiedLog
     unowned let host: MirrorHost
     var order: MirrorOrder
     var directWrites: DirectWrites
@@ -64,7 +64,7 @@ final class MirroredPartition {
     private var lookUpAt = Instant.origin
     private var alarm: Instant?
 
-    init(_ key: SourcePartition, log: PartitionMirror, order: MirrorOrder, host: MirrorHost) {
+    init(_ key: SourcePartition, log: CopiedLog, order: MirrorOrder, host: MirrorHost) {
         self.key = key
         self.log = log
         self.order = order

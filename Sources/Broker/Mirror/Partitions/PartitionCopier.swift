@@ -48,7 +48,7 @@ final class PartitionCopier {
     var copiedBytes: Int64 { pending.proposedBytes }
     var key: SourcePartition { partition.key }
     var fetchOffset: Int64 { overlap?.fetchOffset ?? startPastCursor ?? cursor.offset }
-    private var log: PartitionMirror { partition.log }
+    private var log: CopiedLog { partition.log }
     private var host: MirrorHost { partition.host }
     private var progress: MirrorProgress? { log.progress.flatMap { $0.isCopying ? $0 : nil } }
 

@@ -51,7 +51,7 @@ final class WriteForwarder {
 
     var isIdle: Bool { flights.isEmpty }
     private var isReadOnly: Bool { !partition.order.forwardsWrites && partition.order.step == .copy }
-    private var log: PartitionMirror { partition.log }
+    private var log: CopiedLog { partition.log }
     private var promoteCommand: String { "`martlet mirror promote \(partition.order.link) \(TopicsOption.naming([partition.key.topic]))`" }
 
     func holds(_ batch: AppendBatch) -> Bool {

@@ -1,9 +1,18 @@
+package import ClusterMetadata
 package import Gateway
 package import PeerCalls
+package import Storage
 
 /// A feature that plugs into a node. The module `AllFeatures` lists them. A feature implements only the requirements that it needs.
 package protocol NodeFeature: GatewayFeature {
     static var metrics: (any FeatureMetrics.Type)? { get }
+    /// The feature's part of each partition's state, with its log entries and its admission rules.
+    static var partitionSection: (any FeatureSection.Type)? { get }
+    /// What moves records off the nodes' disks. At most one feature has it.
+    static var archiver: (any PartitionArchiving.Type)? { get }
+
+    /// Sets what the feature's topic settings mean for each of the topic's partitions.
+    static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
 
     /// Adds the handlers of the feature's calls between nodes.
     static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes)
@@ -16,6 +25,10 @@ package protocol NodeFeature: GatewayFeature {
 
 extension NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { nil }
+    package static var partitionSection: (any FeatureSection.Type)? { nil }
+    package static var archiver: (any PartitionArchiving.Type)? { nil }
+
+    package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
 
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {}
 

@@ -32,7 +32,7 @@ final class StalledTransactionWatch {
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
-        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark, !partition.isMirror else { return }
+        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark, !partition.hasSource else { return }
         found.append((.records(partition.group, firstOffset: partition.lastStableOffset), nil))
     }
 

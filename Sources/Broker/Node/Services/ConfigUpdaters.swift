@@ -1,4 +1,3 @@
-import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
@@ -19,7 +18,7 @@ final class TopicConfigUpdater: CoreService {
         let changed = delta.topicsConfigured.union(Self.grownAndPublished(in: delta, image))
         guard delta.brokersConfigured || !changed.isEmpty else { return }
         for topic in image.topics.values where delta.brokersConfigured || changed.contains(topic.id) {
-            var settings = PartitionSettings(of: topic, in: image, on: context.configuration)
+            var settings = PartitionSettings(of: topic, in: image, on: context)
             if settings.archive != nil { features.usesArchive = true }
             if settings.published != nil { features.usesPublishing = true }
             if settings.compaction != nil { features.usesCompaction = true }
@@ -40,8 +39,8 @@ final class TopicConfigUpdater: CoreService {
 
 extension PartitionSettings {
     /// The settings that all partitions of a topic share. The caller sets the partition's index in ``place``.
-    init(of topic: TopicRecord, in image: MetadataImage, on node: NodeConfiguration) {
-        let settings = image.settings(of: topic, node: node.id, staticConfigs: node.settings)
+    init(of topic: TopicRecord, in image: MetadataImage, on context: CoreContext) {
+        let settings = image.settings(of: topic, node: context.nodeID, staticConfigs: context.configuration.settings)
         let deletes = settings.cleanup.deletes
         self.init(
             retentionMilliseconds: deletes ? settings.retentionMilliseconds : nil,
@@ -51,34 +50,9 @@ extension PartitionSettings {
             compaction: settings.cleanup.compacts
                 ? CompactionSettings(
                     dirtyRatioMin: settings.dirtyRatioMin, lagMin: settings.compactionLagMin, lagMax: settings.compactionLagMax,
-                    tombstones: settings.tombstoneMilliseconds) : nil,
-            archive: settings.isArchived
-                ? ArchiveSettings(
-                    takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
-                    localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
-                    topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs)) : nil,
-            published: settings.published.map {
-                PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
-            },
-            place: ArchivePlace(topic: topic.name, topicID: settings.archiveOrigin?.topicID ?? "\(topic.id)", partition: 0))
-        publishingFormat = settings.publishingFormat
-        publishingReset = settings.publishingReset
-        published?.mapsOffsets = TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs)
-        if let mirror = image.mirrors[topic.id] { (isLinked, copyEpochMin) = (true, mirror.epochMin) }
-        if let mirror = image.mirrors[topic.id], mirror.phase.followsSource || mirror.phase.isPromoted {
-            mirroredSince = mirror.mirroredSince
-        }
-        expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
-        guard let origin = settings.archiveOrigin else { return }
-        if let folder = origin.topicName { (place.topic, newName) = (folder, topic.name) }
-        objects = origin.isReadOnly ? .borrowed : .adopted
-        archive?.isReadOnly = origin.isReadOnly
-        archive?.skipsGaps = origin.skipsGaps
-        archive?.recoveryEnds = origin.ends
-        archive?.restoredEpoch = origin.epoch
-        archive?.restoredOwnerEpoch = origin.ownerEpoch
-        // The origin can be long, and a later restore sets its own.
-        archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
-        if origin.isReadOnly { archive?.takesRecords = false }
+                    tombstones: settings.tombstoneMilliseconds) : nil)
+        place.topic = topic.name
+        place.topicID = "\(topic.id)"
+        for feature in context.features { type(of: feature).configure(&self, of: topic, settings, in: image) }
     }
 }

@@ -1,8 +1,7 @@
-import TieredStorage
-import Journal
 package import ClusterMetadata
 package import Environment
 package import Gateway
+import Journal
 package import PeerCalls
 package import Replication
 package import Storage
@@ -60,7 +59,7 @@ package struct CoreContext {
     init(_ index: Int, of node: Node) {
         self.node = node
         self.index = index
-        engine = EmbeddedEngine(archiver: PartitionArchiver.self)
+        engine = EmbeddedEngine(archiver: node.features.compactMap { type(of: $0).archiver }.first)
         replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
@@ -83,6 +82,7 @@ package struct CoreContext {
     package var inboxes: [Inbox<NodeCore>] { node.inboxes }
 
     // Read-only facts. ``Node`` explains them.
+    var features: [any NodeFeature] { node.features }
     var home: Int { node.home }
     package var hasCaughtUp: Bool { node.hasCaughtUp }
     var isRegistered: Bool { node.isRegistered }

@@ -48,7 +48,7 @@ final class HangingTransactionAborter {
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {
-        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark, !partition.isMirror else { return }
+        guard partition.isLeading, partition.lastStableOffset < partition.highWatermark, !partition.hasSource else { return }
         for (producer, epoch, number, offsets) in partition.producers.openTransactions {
             found[Place(participant: partition.group, producerID: producer)] = .records(epoch: epoch, number: number, offsets: offsets)
         }

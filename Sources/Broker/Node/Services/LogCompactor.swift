@@ -4,7 +4,6 @@ import Gateway
 import PeerCalls
 import Replication
 import Storage
-import TieredStorage
 
 /// Compacts the partitions of a core one at a time, beginning with the one that needs it most.
 final class LogCompactor: CoreService {
@@ -49,8 +48,8 @@ final class LogCompactor: CoreService {
             keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
             freeBytesMin: 2 * context.limits.journal.freeBytesReserve)
         // Only one archived log at a time, because each pass keeps a table of keys in memory.
-        if !compacted.contains(where: { $0.archiver?.compactor.isRunning == true }) {
-            mostUrgent { $0.archiver?.compactor.urgency(at: wall) }?.archiver?.compactor.begin(at: wall, budget)
+        if !compacted.contains(where: { $0.archiving?.compaction.isRunning == true }) {
+            mostUrgent { $0.archiving?.compaction.urgency(at: wall) }?.archiving?.compaction.begin(at: wall, budget)
         }
         guard let partition = mostUrgent(by: { $0.compactor.urgency(at: wall) }) else { return }
         state = .compacting

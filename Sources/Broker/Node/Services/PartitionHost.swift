@@ -25,6 +25,7 @@ final class PartitionHost: CoreService {
     private let selfRepair: SelfRepair
     private let leftovers: LeftoverCleaner
     private let featureServices: FeatureServices
+    private let sections: [any FeatureSection.Type]
     private let openSegments: OpenSegments
     /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
     private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
@@ -47,6 +48,7 @@ final class PartitionHost: CoreService {
         context.engine.futureEpochs.forward = { [peerClient = context.peerClient] epoch, group, leader in
             peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
         }
+        sections = context.features.compactMap { type(of: $0).partitionSection }
         openSegments = OpenSegments(context.limits.recordLog, sharedBy: context.environment.cores.coreCount)
     }
 
@@ -217,14 +219,14 @@ final class PartitionHost: CoreService {
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
         if opened.applied != .none {
-            guard let state = Partition.decodeOwnerState(opened.ownerState) else {
+            guard let state = Partition.decodeOwnerState(opened.ownerState, sections: sections) else {
                 throw .group(group, "the manifest in \(directory) was written by a newer Martlet; upgrade this node")
             }
             (configuration, partitionImage) = state
             if context.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
         }
         let partition = Partition(
-            group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings,
+            group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings, sections: sections,
             environment: context.environment, limits: context.limits, mutant: context.configuration.mutant)
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
@@ -244,7 +246,7 @@ final class PartitionHost: CoreService {
 
     private func settings(of topic: TopicRecord, in image: MetadataImage) -> PartitionSettings {
         if let last = lastSettings, last.topic == topic.id, last.version == image.version { return last.settings }
-        let settings = PartitionSettings(of: topic, in: image, on: context.configuration)
+        let settings = PartitionSettings(of: topic, in: image, on: context)
         lastSettings = (topic.id, image.version, settings)
         return settings
     }

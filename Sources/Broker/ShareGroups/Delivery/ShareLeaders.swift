@@ -31,8 +31,8 @@ package final class ShareLeaders: CorePart {
         self.budget = budget
         self.rejections = rejections
         self.deadLetterTargets = deadLetterTargets
-        engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
-        engine.observeShareRoles { [weak self] partition in
+        engine.embedded?.observeFollowerBytes { [budget] in budget.addFollowerBytes($0) }
+        engine.embedded?.observeRoles(for: DeliverySection.slot) { [weak self] partition in
             self?.stopLeaders(of: partition) { _ in true }
             self?.reconcile(partition)
         }

@@ -168,33 +168,11 @@ extension Metric {
     static let archiveFailing = Metric(
         .gauge, "martlet_archive_failing_partitions", "topic",
         help: "Partitions that this node leads whose last upload to the archive failed. The log gives the reason.")
-    static let unpublished = Metric(
-        .gauge, "martlet_seaweedmq_waiting_records", "topic",
-        help: "Records that are not yet known to be stored in SeaweedMQ, for partitions that this node leads.")
-    static let publishingOldestWaiting = Metric(
-        .gauge, "martlet_seaweedmq_oldest_waiting_seconds", "topic",
-        help: "The age of the oldest record that waits for SeaweedMQ, counted from when this node got it or started. 0 if there is none.")
-    static let publishingSent = Metric(
-        .counter, "martlet_seaweedmq_sent_records_total", "topic",
-        help: "Records that this node has sent to SeaweedMQ.")
-    static let publishingStored = Metric(
-        .counter, "martlet_seaweedmq_stored_records_total", "topic",
-        help: "Records that this node has sent and SeaweedMQ has written to its filer.")
-    static let publishingResent = Metric(
-        .counter, "martlet_seaweedmq_resent_records_total", "topic",
-        help: "Records that this node has sent to the same SeaweedMQ topic again, after a failure or a reset.")
-    static let publishingSkipped = Metric(
-        .counter, "martlet_seaweedmq_skipped_records_total", "topic",
-        help: "Records that were deleted before SeaweedMQ was known to have stored them, in partitions that this node led.")
-    static let publishingUndecoded = Metric(
-        .counter, "martlet_seaweedmq_undecoded_records_total", "topic",
-        help: "Records that this node has sent without typed columns, because the value has no schema of its subject or does not match it.")
     static let segments = Metric(.gauge, "martlet_segments", help: "Segment files of all partitions on this node.")
 
     static let topics = [
         topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, archiveBytes,
-        archiveWaiting, archiveOldestWaiting, archiveFailing, unpublished, publishingOldestWaiting, publishingSent, publishingStored,
-        publishingResent, publishingSkipped, publishingUndecoded, segments,
+        archiveWaiting, archiveOldestWaiting, archiveFailing, segments,
     ]
 
     // MARK: Replication

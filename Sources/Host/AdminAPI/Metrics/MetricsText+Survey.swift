@@ -157,7 +157,6 @@ extension MetricsText {
         _ = writeOffsets(.partitionStart, names, survey, seriesMax) { $0.logStart }
         writeCompaction(survey, names, seriesMax)
         writeArchive(survey, names, seriesMax)
-        PublishingMetrics(survey, topics: names, seriesMax: seriesMax).write(to: &self)
         begin(.segments)
         add(survey.partitions.values.reduce(0) { $0 + $1.segments })
         // The start and end offset metrics omit the same number of series.

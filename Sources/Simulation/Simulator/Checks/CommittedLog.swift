@@ -1,8 +1,10 @@
+import AllFeatures
 import ClusterMetadata
 import Coordination
 import Environment
 import GroupCoordinator
 import NIOCore
+import Node
 import Raft
 import RecordLog
 import Storage
@@ -150,7 +152,7 @@ final class CommittedLog {
                 group: group, log: opened.log, image: PartitionImage(), directory: "shadow",
                 settings: PartitionSettings(
                     retentionMilliseconds: nil, retentionBytes: nil, segmentBytes: 1 << 30, segmentMilliseconds: 1 << 40),
-                environment: environment, limits: Limits())
+                sections: allFeatures.compactMap { $0.partitionSection }, environment: environment, limits: Limits())
             partition = made
             return made
         } catch {

@@ -1,4 +1,5 @@
 import Environment
+import Publishing
 
 extension SimulatedWorld {
     /// Checks that every record reached the other system's topic, and that first deliveries are in order. Duplicates are allowed.

@@ -26,7 +26,7 @@ package struct RestoredPartition: Sendable {
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         guard let count = bytes.readInteger(as: UInt32.self), let part = bytes.readSlice(length: Int(count)),
-            let snapshot = PartitionSnapshot(decoding: part)
+            let snapshot = PartitionSnapshot(decoding: part, sections: [])
         else { return nil }
         self.init(snapshot: snapshot, batches: bytes)
     }

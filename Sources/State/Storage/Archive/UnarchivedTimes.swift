@@ -1,14 +1,16 @@
-import Environment
+package import Environment
 
 /// Since when a replica has had the records that are not archived yet. Followers keep it too, so a new leader knows the age of the backlog.
-struct UnarchivedTimes {
+package struct UnarchivedTimes {
     /// The records below `end`, and from the previous element's `end` on, were first seen at `time`.
     private var samples: [(end: Int64, time: Instant)] = []
 
     private static let samplesMax = 32
 
+    package init() {}
+
     /// Records the log's end, and forgets the records below `archivedEnd`.
-    mutating func note(end: Int64, archivedEnd: Int64, at now: Instant) {
+    package mutating func note(end: Int64, archivedEnd: Int64, at now: Instant) {
         samples.removeAll { $0.end <= archivedEnd }
         guard end > max(archivedEnd, samples.last?.end ?? 0) else { return }
         if samples.count == Self.samplesMax {
@@ -22,5 +24,5 @@ struct UnarchivedTimes {
     }
 
     /// When the record at an offset was first seen; nil if it has not been.
-    func since(_ offset: Int64) -> Instant? { samples.first { $0.end > offset }?.time }
+    package func since(_ offset: Int64) -> Instant? { samples.first { $0.end > offset }?.time }
 }

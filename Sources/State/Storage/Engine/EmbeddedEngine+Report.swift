@@ -14,8 +14,6 @@ package struct PartitionReport: Sendable {
     package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
     package var archive: ArchiveReport?
-    /// nil if the topic is not published.
-    package var publishing: PublishingReport?
 }
 
 extension EmbeddedEngine {
@@ -28,6 +26,6 @@ extension PartitionReport {
         self.init(
             group: partition.group, logStart: partition.logStart, logEnd: partition.highWatermark, bytes: partition.state.log.byteCount,
             segments: partition.state.log.segmentCount, isLeading: partition.isLeading, compaction: partition.compactionReport,
-            archive: partition.archiveReport, publishing: partition.publishing.report)
+            archive: partition.archiveReport)
     }
 }

@@ -14,11 +14,11 @@ package final class EmbeddedEngine: StorageEngine {
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    private let archiverType: any PartitionArchiving.Type
+    private let archiverType: (any PartitionArchiving.Type)?
     private let observer = PartitionObserver()
 
-    /// - Parameter archiver: the implementation of tiered storage.
-    package init(archiver: any PartitionArchiving.Type) { archiverType = archiver }
+    /// - Parameter archiver: the implementation of tiered storage; nil if the node has none.
+    package init(archiver: (any PartitionArchiving.Type)?) { archiverType = archiver }
 
     package var count: Int { partitions.count }
 
@@ -28,7 +28,7 @@ package final class EmbeddedEngine: StorageEngine {
         partition.state.cold = cold
         partition.archiverType = archiverType
         partition.state.observer = observer
-        partition.state.countShareBytes()
+        partition.state.countFollowerBytes()
         partitions[partition.group] = partition
         sorted = nil
     }
@@ -132,17 +132,15 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func cancelWatch(_ id: PartitionWatch.ID, in group: RaftGroupID) { partitions[group]?.state.waiters.removeWatcher(id) }
 
-    package func shares(of group: RaftGroupID) -> PartitionShares? {
-        guard let state = partitions[group]?.state, let leadership = state.leadership, !state.isToBeRestored else { return nil }
-        return PartitionShares(partition: state, engine: self, leaderEpoch: leadership.epoch)
+    package var embedded: EmbeddedEngine? { self }
+
+    /// Calls `observer` whenever a partition has changed its role or was removed, if its section in `slot` follows the role.
+    package func observeRoles(for slot: SectionSlot, _ observer: @escaping (RaftGroupID) -> Void) {
+        self.observer.roleChanged[slot] = observer
     }
 
-    package func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) { self.observer.shareRoleChanged = observer }
-
-    /// Calls `observer` whenever a partition that is or was a mirror has changed its role or was removed.
-    package func observeMirrorRoles(_ observer: @escaping (RaftGroupID) -> Void) { self.observer.mirrorRoleChanged = observer }
-
-    package func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void) {
+    /// Calls `observer` with the size of the features' sections in the replicas that do not lead, and then with each change of that size.
+    package func observeFollowerBytes(_ observer: @escaping (Int) -> Void) {
         self.observer.followerBytesChanged = observer
         observer(self.observer.followerBytes)
     }
@@ -152,7 +150,16 @@ package final class EmbeddedEngine: StorageEngine {
         var usage = PartitionUsage(
             bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
             segments: partition.state.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
-        usage.publishing = partition.publishing.status
+        for type in partition.state.sections { type.describe(partition.state, in: &usage) }
         return usage
+    }
+}
+
+/// Passes on the role changes of a core's partitions, and the size of the followers' sections.
+final class PartitionObserver {
+    var roleChanged: [SectionSlot: (RaftGroupID) -> Void] = [:]
+    var followerBytesChanged: (Int) -> Void = { _ in }
+    var followerBytes = 0 {
+        didSet { followerBytesChanged(followerBytes - oldValue) }
     }
 }

@@ -40,14 +40,9 @@ package protocol StorageEngine: AnyObject {
     /// - Returns: false if the result has changed already, or can change without notice. `notify` is not called then.
     func startWatch(_ watch: PartitionWatch, in partition: RaftGroupID, notify: @escaping @Sendable () -> Void) -> Bool
     func cancelWatch(_ id: PartitionWatch.ID, in partition: RaftGroupID)
-    /// The delivery state of the partition's share groups; nil unless this replica leads and serves.
-    func shares(of partition: RaftGroupID) -> PartitionShares?
 
-    /// Calls `observer` whenever a partition that has share groups has changed its role or was removed.
-    func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void)
-
-    /// Calls `observer` with the size of the delivery state in the replicas that do not lead, and then with each change of that size.
-    func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void)
+    /// For the features that keep state in partitions; nil for an engine that cannot hold it.
+    var embedded: EmbeddedEngine? { get }
 
     /// Bytes on disk and offsets, for log directories and metrics; nil if the partition is not here.
     func usage(of partition: RaftGroupID) -> PartitionUsage?
@@ -258,7 +253,7 @@ package struct PartitionUsage: Sendable {
     package var compaction: CompactionReport?
     /// nil if the partition does not use tiered storage.
     package var archive: ArchiveReport?
-    /// nil if this node does not publish the partition.
+    /// What `martlet topics publishing` shows; nil if this node does not publish the partition.
     package var publishing: PublishingStatus?
 
     package init(
@@ -271,5 +266,18 @@ package struct PartitionUsage: Sendable {
         self.segments = segments
         self.compaction = compaction
         self.archive = archive
+    }
+}
+
+/// The fields of a `PublishingPosition` that DescribeLogDirs returns.
+package struct PublishingStatus: Sendable {
+    package var offset: Int64
+    package var skipped: Int64
+    package var resetID: Int64
+
+    package init(offset: Int64, skipped: Int64, resetID: Int64) {
+        self.offset = offset
+        self.skipped = skipped
+        self.resetID = resetID
     }
 }

@@ -3,7 +3,6 @@ package import NIOCore
 package import Raft
 import RecordLog
 package import Replication
-import ShareDelivery
 
 extension Partition: StateMachine {
     package var isDamaged: Bool { state.log.isDamaged }
@@ -23,13 +22,12 @@ extension Partition: StateMachine {
                 // A leader's first entry: every replica begins the epoch at the same offset.
                 guard entry.kind == .empty else { continue }
                 guard flush(&batches, upTo: position, &applied) else { return applied }
-                // A mirror has only its source's epochs.
-                if !state.image.mirror.isActive { state.log.beginEpoch(entry.term.leaderEpoch) }
+                if !state.rules.hasSourceEpochs { state.log.beginEpoch(entry.term.leaderEpoch) }
                 // The entry counts as applied even if the batches after it find the disk full.
                 applied = position + 1
                 continue
             }
-            guard let content = PartitionEntry(decoding: entry.payload) else {
+            guard let content = PartitionEntry(decoding: entry.payload, sections: state.sections) else {
                 state.environment.crash(
                     "partition's Raft group \(group): entry \(entry.index) is of a kind that this version of Martlet does not know; upgrade this node"
                 )
@@ -48,7 +46,7 @@ extension Partition: StateMachine {
         guard flush(&batches, upTo: entries.count, &applied) else { return applied }
         state.waiters.wake(below: state.highWatermark, stable: state.lastStableOffset)
         if let leadership = state.leadership {
-            leadership.mirror?.entriesApplied()
+            leadership.source?.entriesApplied()
             retention.proposeRollIfDue()
             if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
         }
@@ -76,10 +74,7 @@ extension Partition: StateMachine {
         case .retention(let command): retention.replay(command)
         case .compaction(let command): if command.replay(in: state) { snapshotOnlyThrough = entry.index }
         case .archive(let command): return command.replay(entry, in: state)
-        case .publishing(let command): command.replay(in: state)
-        case .shares(let command): command.replay(in: state)
-        case .shareRecovery(let command): command.replay(in: state)
-        case .mirror(let command): command.replay(entry, in: state)
+        case .feature(let content): content.command.replay(entry, in: state)
         }
         return true
     }
@@ -111,10 +106,8 @@ extension Partition: StateMachine {
         return PartitionLeadership(term: term, tookOver: hasPredecessor ? now : nil, nextOffset: state.log.endOffset, at: now)
     }
 
-    /// Always logged, because the entries that create a share group's state may not be applied yet.
     package func noticeOfUncleanElection() -> ByteBuffer? {
-        guard replica.featureLevel >= FeatureLevel.recoveryNotices else { return nil }
-        return ShareRecoveryCommand(startOffset: state.logStart).frame.encoded
+        state.sections.compactMap { $0.noticeOfUncleanElection(in: state) }.first?.frame.encoded
     }
 
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
@@ -127,8 +120,9 @@ extension Partition: StateMachine {
     }
 
     private func announceRole() {
-        if !state.image.shares.isEmpty { state.observer?.shareRoleChanged(group) }
-        if state.settings.isLinked || state.image.mirror.progress != nil { state.observer?.mirrorRoleChanged(group) }
+        for type in state.sections where (state.image.features[type.slot] ?? type.init()).followsRole(settings: state.settings) {
+            state.observer?.roleChanged[type.slot]?(group)
+        }
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {

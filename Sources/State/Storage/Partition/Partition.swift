@@ -11,7 +11,7 @@ package import Replication
 package final class Partition {
     struct WriteKey { fileprivate init() {} }
 
-    let state: PartitionState
+    package let state: PartitionState
     package let producers: PartitionProducers
     private lazy var abortLookup = AbortIndexLookup(state.view)
     private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
@@ -30,10 +30,11 @@ package final class Partition {
     /// - Parameter image: the image in the log's manifest; an empty one for a new log.
     package init(
         group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
-        environment: any NodeEnvironment, limits: Limits, mutant: Mutant? = nil
+        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits, mutant: Mutant? = nil
     ) {
         state = PartitionState(
-            group: group, log: log, image: image, directory: directory, settings: settings, environment: environment, limits: limits,
+            group: group, log: log, image: image, directory: directory, settings: settings, sections: sections, environment: environment,
+            limits: limits,
             mutant: mutant)
         producers = PartitionProducers(state)
     }
@@ -47,12 +48,11 @@ package final class Partition {
     var snapshotter: PartitionSnapshotter { PartitionSnapshotter(partition: state, producers: producers) }
     package var retention: PartitionRetention { PartitionRetention(partition: state) }
     package var compactionAgreement: CompactionAgreement { CompactionAgreement(partition: state) }
-    package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
-    /// Whether the partition copies its records from a source, and is not promoted yet.
-    package var isMirror: Bool { state.isMirror }
+    /// See ``AdmissionRules/hasSource``.
+    package var hasSource: Bool { state.rules.hasSource }
     /// nil unless this replica leads.
-    package var mirror: PartitionMirror? {
-        state.leadership.map { PartitionMirror(partition: state, producers: producers, leadership: $0) }
+    package var copiedLog: CopiedLog? {
+        state.leadership.map { CopiedLog(partition: state, producers: producers, leadership: $0) }
     }
     package var inspector: PartitionInspector { PartitionInspector(partition: state.view) }
 
@@ -142,9 +142,11 @@ package final class Partition {
 
     /// Decodes the members and the image that a checkpoint stored in the log's manifest.
     /// - Returns: nil if a newer release wrote the bytes, or if they are invalid.
-    package static func decodeOwnerState(_ bytes: ByteBuffer) -> (Configuration, PartitionImage)? {
+    package static func decodeOwnerState(_ bytes: ByteBuffer, sections: [any FeatureSection.Type]) -> (Configuration, PartitionImage)? {
         var bytes = bytes
-        guard let configuration = Configuration(reading: &bytes), let image = PartitionImage(decoding: bytes) else { return nil }
+        guard let configuration = Configuration(reading: &bytes), let image = PartitionImage(decoding: bytes, sections: sections) else {
+            return nil
+        }
         return (configuration, image)
     }
 

@@ -21,7 +21,7 @@ struct PartitionAppender {
     /// See ``StorageEngine/isBusy(for:in:)``.
     func isBusy(for batch: AppendBatch) -> Bool {
         guard let leadership = partition.leadership else { return false }
-        if partition.isMirror { return leadership.mirror?.holds(batch) ?? false }
+        if partition.rules.hasSource { return leadership.source?.holds(batch) ?? false }
         // Batches leave some room for transaction markers and commands.
         let bytes = max(batch.bytes.readableBytes, leadership.appends.bytesAwaitingSpace) + partition.limits.raft.uncommittedBytesMax / 16
         switch partition.replica.obstacle(toProposing: bytes) {
@@ -36,11 +36,11 @@ struct PartitionAppender {
     func append(_ batch: AppendBatch, done: @escaping Completion) {
         do throws(StorageError) {
             let leadership = try partition.requireLeadership(currentLeaderEpoch: batch.currentLeaderEpoch)
-            if partition.isMirror {
-                guard let mirror = leadership.mirror else { throw .notReady(.mirrorStart) }
-                return mirror.forward(batch, done: done)
+            if partition.rules.hasSource {
+                guard let source = leadership.source else { throw .notReady(.mirrorStart) }
+                return source.forward(batch, done: done)
             }
-            if partition.image.mirror.isYielding, producers.openOffsets(of: batch.producerID) == nil {
+            if partition.rules.isClosing, producers.openOffsets(of: batch.producerID) == nil {
                 producers.expectRetry(leadership)
                 throw .notReady(.reversal)
             }
@@ -112,7 +112,7 @@ struct PartitionAppender {
     func apply(_ batches: CommittedBatches) -> Bool {
         let logEnd = partition.highWatermark
         guard batches.write(to: partition) else { return false }
-        if partition.image.mirror.isActive { MirrorCommand.noteGaps(in: batches, after: logEnd, in: partition) }
+        if partition.rules.hasSourceEpochs { noteGaps(in: batches, after: logEnd) }
         for ((header, transaction), batch) in zip(batches.headers, batches.inLog) {
             if let transaction, header.isControl {
                 MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, in: partition)
@@ -124,6 +124,17 @@ struct PartitionAppender {
             respond(to: LogIndex(batch.applied.index), baseOffset: header.baseOffset, leadership)
         }
         return true
+    }
+
+    private func noteGaps(in copied: CommittedBatches, after logEnd: Int64) {
+        var end = logEnd
+        for (header, _) in copied.headers {
+            // Compaction in tiered storage may replace a producer's batch with an empty one.
+            if header.baseOffset > end || header.recordCount == 0 && !header.isIdempotent {
+                partition.updateSections { $0.noteGap(before: header.baseOffset) }
+            }
+            end = header.nextOffset
+        }
     }
 
     private func respond(to index: LogIndex, baseOffset: Int64, _ leadership: PartitionLeadership) {
@@ -160,12 +171,12 @@ struct PendingAppends {
         add(recordCount: 1, at: index, done: done)
     }
 
-    mutating func addMirrored(_ header: RecordBatchHeader, at index: LogIndex, _: PartitionMirror.WriteKey) {
+    mutating func addCopied(_ header: RecordBatchHeader, at index: LogIndex, _: CopiedLog.WriteKey) {
         inFlight.append(InFlight(index: index, baseOffset: header.baseOffset, done: []))
         nextOffset = header.nextOffset
     }
 
-    mutating func skip(to offset: Int64, _: PartitionMirror.WriteKey) { nextOffset = max(nextOffset, offset) }
+    mutating func skip(to offset: Int64, _: CopiedLog.WriteKey) { nextOffset = max(nextOffset, offset) }
 
     mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { nextOffset = end }
 

@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 /// The content of an entry in a partition's Raft log: a record batch, or a command of one of the partition's parts.
 ///
@@ -13,10 +13,7 @@ enum PartitionEntry: Equatable, Sendable {
     case retention(RetentionCommand)
     case compaction(CompactionCommand)
     case archive(ArchivingCommand)
-    case publishing(PublishingCommand)
-    indirect case shares(ShareCommand)
-    case shareRecovery(ShareRecoveryCommand)
-    indirect case mirror(MirrorCommand)
+    case feature(FeatureEntry)
 
     /// The batch that the entry appends to the log, if any.
     var batch: ByteBuffer? {
@@ -38,25 +35,22 @@ enum PartitionEntry: Equatable, Sendable {
         case .retention(let command): command.frame.encoded
         case .compaction(let command): command.frame.encoded
         case .archive(let command): command.frame.encoded
-        case .publishing(let command): command.frame.encoded
-        case .shares(let command): command.frame.encoded
-        case .shareRecovery(let command): command.frame.encoded
-        case .mirror(let command): command.frame.encoded
+        case .feature(let entry): entry.command.frame.encoded
         }
     }
 
     /// nil if the kind or the version is unknown. A newer release wrote the entry then, and this node must stop.
-    init?(decoding bytes: ByteBuffer) {
+    init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
         if bytes.getInteger(at: bytes.readerIndex, as: UInt8.self) == 0 {
             self = .batch(bytes)
-        } else if let frame = CommandFrame(decoding: bytes), let command = Self.command(in: frame) {
+        } else if let frame = CommandFrame(decoding: bytes), let command = Self.command(in: frame, of: sections) {
             self = command
         } else {
             return nil
         }
     }
 
-    private static func command(in frame: CommandFrame) -> PartitionEntry? {
+    private static func command(in frame: CommandFrame, of sections: [any FeatureSection.Type]) -> PartitionEntry? {
         if let command = OpeningBatchCommand(frame) { return .openingBatch(command) }
         if let command = MarkerCommand(frame) { return .marker(command) }
         if let command = ProducerCommand(frame) { return .producers(command) }
@@ -64,10 +58,11 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = RetentionCommand(frame) { return .retention(command) }
         if let command = CompactionCommand(frame) { return .compaction(command) }
         if let command = ArchivingCommand(frame) { return .archive(command) }
-        if let command = PublishingCommand(frame) { return .publishing(command) }
-        if let command = ShareCommand(frame) { return .shares(command) }
-        if let command = ShareRecoveryCommand(frame) { return .shareRecovery(command) }
-        if let command = MirrorCommand(frame) { return .mirror(command) }
+        for section in sections {
+            for type in section.commands {
+                if let command = type.init(frame) { return .feature(FeatureEntry(command: command)) }
+            }
+        }
         return nil
     }
 }
@@ -76,25 +71,37 @@ enum PartitionEntry: Equatable, Sendable {
 ///
 /// A new kind needs a feature level. The leader proposes it only when the cluster has that level. If it adds to the image, its replay calls
 /// ``PartitionImage/requireFeatureLevel(_:)``.
-protocol PartitionCommand: Equatable, Sendable {
+package protocol PartitionCommand: Equatable, Sendable {
     /// The part of the image that the command changes.
     associatedtype Section: PartitionSection
 
     /// nil if the frame belongs to another part, or is invalid.
     init?(_ frame: CommandFrame)
     var frame: CommandFrame { get }
+    /// Whether retention and other housekeeping wait while the command is in flight.
+    var delaysHousekeeping: Bool { get }
+}
+
+extension PartitionCommand {
+    package var delaysHousekeeping: Bool { true }
 }
 
 /// The encoding that all commands share: a kind from 1 to 255, a version byte, a 64-bit value, and for some kinds a payload.
-struct CommandFrame {
-    var kind: UInt8
-    var value: Int64 = 0
-    var payload = ByteBuffer()
+package struct CommandFrame {
+    package var kind: UInt8
+    package var value: Int64
+    package var payload: ByteBuffer
 
     private static let version: UInt8 = 1
     private static let headerBytes = 10
 
-    var hasPayload: Bool { payload.readableBytes > 0 }
+    package init(kind: UInt8, value: Int64 = 0, payload: ByteBuffer = ByteBuffer()) {
+        self.kind = kind
+        self.value = value
+        self.payload = payload
+    }
+
+    package var hasPayload: Bool { payload.readableBytes > 0 }
 
     var encoded: ByteBuffer {
         var buffer = ByteBuffer()

@@ -1,7 +1,6 @@
 package import Environment
 import KafkaRecords
 package import NIOCore
-import ShareDelivery
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
 /// epochs.
@@ -12,10 +11,8 @@ package struct PartitionImage: Hashable, Sendable {
     package internal(set) var transactions = PartitionTransactions()
     package internal(set) var archive = PartitionArchive()
     var compaction = CompactionProgress()
-    var publishing = PublishingProgress()
     var arrivals = ArrivalTimes()
-    var shares = DeliveryTable()
-    var mirror = MirrorSection()
+    var features = FeatureSections()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
     /// cluster's level, because that would lose content.
     private(set) var featureLevel = FeatureLevel.first
@@ -44,7 +41,7 @@ package struct PartitionImage: Hashable, Sendable {
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
         producers.endTransaction(of: marker, serial: serial)
-        if commits { mirror.noteCommit(marker) }
+        if commits { features.updateAll { $0.noteCommit(marker) } }
         requireFeatureLevel(FeatureLevel.transactions)
     }
 
@@ -66,35 +63,27 @@ extension PartitionImage {
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     package func encoded(at level: FeatureLevel) -> ByteBuffer {
-        // A partition without share groups or a mirror keeps the format without their section.
-        var level = shares.isEmpty ? min(max(level, featureLevel), FeatureLevel.shareGroups.previous) : FeatureLevel.shareGroups
-        if mirror.progress != nil { level = FeatureLevel.mirrors }
-        if publishing.position != nil { level = FeatureLevel.publishingPositions }
+        // The later formats only add places for features. A partition that uses none keeps the format without them.
+        let level = features.formatLevel ?? min(max(level, featureLevel), FeatureLevel.shareGroups.previous)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
         producers.encode(into: &buffer, at: level, with: arrivals)
         transactions.encode(into: &buffer, at: level)
         archive.encode(into: &buffer, at: level)
-        publishing.encode(into: &buffer, at: level)
-        if level >= FeatureLevel.shareGroups { shares.encode(into: &buffer) }
-        if level > FeatureLevel.mirrors { buffer.writeInteger(UInt8(mirror.progress == nil ? 0 : 1)) }
-        mirror.encode(into: &buffer)
+        features.encode(into: &buffer, at: level)
         return buffer
     }
 
-    /// nil if the bytes are invalid, or of a newer format.
-    package init?(decoding bytes: ByteBuffer) {
+    /// nil if the bytes are invalid, are of a newer format, or need a feature that is not among `sections`.
+    package init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
         var bytes = bytes
         guard let version = bytes.readInteger(as: Int16.self), let level = Self.versions.level(of: Int(version)),
             let compaction = CompactionProgress(reading: &bytes, at: level),
             let (producers, arrivals) = ProducerTable.read(&bytes, at: level),
             let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.states.compactMap(\.transactionStart)),
             let archive = PartitionArchive(reading: &bytes, at: level),
-            let publishing = PublishingProgress(reading: &bytes, at: level),
-            let shares = level >= FeatureLevel.shareGroups ? DeliveryTable(reading: &bytes) : DeliveryTable(),
-            let mirrorCount: UInt8 = level > FeatureLevel.mirrors ? bytes.readInteger() : level == FeatureLevel.mirrors ? 1 : 0,
-            let mirror = mirrorCount == 1 ? MirrorSection(reading: &bytes) : MirrorSection(),
+            let features = FeatureSections(reading: &bytes, at: level, as: sections),
             bytes.readableBytes == 0
         else { return nil }
         featureLevel = level
@@ -103,8 +92,6 @@ extension PartitionImage {
         self.arrivals = arrivals
         self.transactions = transactions
         self.archive = archive
-        self.publishing = publishing
-        self.shares = shares
-        self.mirror = mirror
+        self.features = features
     }
 }

@@ -34,14 +34,12 @@ final class PartitionLeadership {
     var producers: PartitionProducers.LeaderState
     var retention: PartitionRetention.LeaderState
     var compaction = CompactionAgreement.Reports()
-    /// Whether a ``PublishingPosition`` is proposed and not yet applied.
-    var isMovingPosition = false
     /// The log end when the leadership began.
     let inheritedEnd: Int64
     /// nil until the partition uses tiered storage. The ``Partition`` owns it.
     private(set) weak var archiver: (any PartitionArchiving)?
-    /// nil unless the topic has a link.
-    var mirror: (any MirrorLeading)?
+    /// Set by the feature that copies the partition, if there is one.
+    var source: (any PartitionSource)?
 
     /// How long a producer has to retry a rejected batch.
     private static let retryTimeMax: Duration = .seconds(30)

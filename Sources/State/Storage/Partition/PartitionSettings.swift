@@ -29,7 +29,7 @@ package struct PartitionSettings: Hashable, Sendable {
     package var publishingFormat = PublishingFormat.raw
     package var publishingReset: PublishingReset?
     /// The partition's topic and number, which also locate its objects in the archive.
-    package var place: ArchivePlace
+    package var place = ArchivePlace(topic: "", topicID: "", partition: 0)
     package var objects = Objects.own
     /// False for a dead-letter topic, which must recognize a batch that its source sends again after an outage of any length.
     package var expiresProducers = true
@@ -49,10 +49,7 @@ package struct PartitionSettings: Hashable, Sendable {
 
     package init(
         retentionMilliseconds: Int64?, retentionBytes: Int64?, segmentBytes: Int64, segmentMilliseconds: Int64,
-        indexIntervalBytes: Int = TopicSettingDefaults.indexIntervalBytes, compaction: CompactionSettings? = nil,
-        archive: ArchiveSettings? = nil,
-        published: PublishedPartition? = nil,
-        place: ArchivePlace = ArchivePlace(topic: "", topicID: "", partition: 0)
+        indexIntervalBytes: Int = TopicSettingDefaults.indexIntervalBytes, compaction: CompactionSettings? = nil
     ) {
         self.retentionMilliseconds = retentionMilliseconds
         self.retentionBytes = retentionBytes
@@ -60,8 +57,5 @@ package struct PartitionSettings: Hashable, Sendable {
         self.segmentMilliseconds = segmentMilliseconds
         self.indexIntervalBytes = indexIntervalBytes
         self.compaction = compaction
-        self.archive = archive
-        self.published = published
-        self.place = place
     }
 }

@@ -1,47 +1,50 @@
 import ArchiveFormat
 import DequeModule
-import Environment
+package import Environment
 import KafkaRecords
 import NIOCore
 import Raft
-import RecordLog
-import Replication
-import ShareDelivery
+package import RecordLog
+package import Replication
 import Synchronization
 
 /// What the parts that change a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry. The other
-/// parts get a ``PartitionView``, and tiered storage gets an ``ArchiveSource``.
+/// parts get a ``PartitionView``, and tiered storage gets an ``ArchiveSource``. A ``FeatureSection`` sees the `package` members.
 ///
 /// It retains no part. A part's callback can therefore hold it strongly, and may outlive the partition.
-final class PartitionState {
-    let group: RaftGroupID
-    let environment: any NodeEnvironment
+package final class PartitionState {
+    package let group: RaftGroupID
+    package let environment: any NodeEnvironment
     let limits: Limits
     let mutant: Mutant?
     let directory: String
-    let log: PartitionLog
+    package let log: PartitionLog
+    /// Those of the node's features.
+    let sections: [any FeatureSection.Type]
 
     private(set) var image: PartitionImage
-    private(set) var settings: PartitionSettings
+    package private(set) var settings: PartitionSettings
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
     var unarchived = UnarchivedTimes()
-    private(set) lazy var publishingActivity = PublishingActivity()
+    package private(set) var rules = AdmissionRules()
+    /// What the features keep for this replica without replicating it.
+    package var attachments: [SectionSlot: AnyObject] = [:]
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
     /// Shared by all partitions of the core.
     var cold = ColdSegments()
     /// Set by the engine.
     var observer: PartitionObserver?
-    private var countedShareBytes = 0
+    private var countedBytes = 0
     /// Unowned, because the replica owns the partition.
-    unowned var replica: Replica!
+    package internal(set) unowned var replica: Replica!
     private lazy var finishedSearch = FinishedSearch()
 
     init(
         group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
-        environment: any NodeEnvironment, limits: Limits, mutant: Mutant?
+        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits, mutant: Mutant?
     ) {
         self.group = group
         self.log = log
@@ -51,6 +54,8 @@ final class PartitionState {
         self.environment = environment
         self.limits = limits
         self.mutant = mutant
+        self.sections = sections
+        deriveRules()
     }
 
     /// For log lines.
@@ -75,19 +80,24 @@ final class PartitionState {
         _modify { yield &image.compaction }
     }
 
-    subscript(shares _: ShareCommand.WriteKey) -> DeliveryTable {
-        get { image.shares }
-        _modify { yield &image.shares }
+    package func section<Section: FeatureSection>(_ type: Section.Type) -> Section { image.features[type] }
+
+    /// Only the replay of a ``FeatureCommand`` may call it. `change` must not use the partition.
+    package func update<Section: FeatureSection>(_ type: Section.Type, _ change: (inout Section) -> Void) {
+        image.features.update(type, change)
+        deriveRules()
     }
 
-    subscript(mirror _: MirrorCommand.WriteKey) -> MirrorSection {
-        get { image.mirror }
-        _modify { yield &image.mirror }
+    /// Like ``update(_:_:)``, for an event that concerns the sections of all features.
+    package func updateSections(_ change: (inout any FeatureSection) -> Void) {
+        image.features.updateAll(change)
+        deriveRules()
     }
 
-    subscript(publishing _: PublishingCommand.WriteKey) -> PublishingProgress {
-        get { image.publishing }
-        _modify { yield &image.publishing }
+    private func deriveRules() {
+        var derived = AdmissionRules()
+        for type in sections { (image.features[type.slot] ?? type.init()).restrict(&derived, settings: settings) }
+        rules = derived
     }
 
     func noteBatch(_ header: RecordBatchHeader, opening number: UInt64?, _: PartitionProducers.WriteKey) {
@@ -102,7 +112,11 @@ final class PartitionState {
 
     func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) { image.producers.replay(command) }
     func indexAborted(nextAt offset: Int64, _: AbortIndexer.WriteKey) { image.indexAborted(nextAt: offset) }
-    func configure(_ settings: PartitionSettings, _: Partition.WriteKey) { self.settings = settings }
+
+    func configure(_ settings: PartitionSettings, _: Partition.WriteKey) {
+        self.settings = settings
+        deriveRules()
+    }
 
     // A part that deletes or archives records also updates what other sections say about them.
     func removeArchived(below offset: Int64, _: PartitionRetention.WriteKey) -> Bool { image.archive.removeBelow(offset) }
@@ -116,33 +130,40 @@ final class PartitionState {
 
     private func replaceImage(with new: PartitionImage) {
         image = new
-        countShareBytes()
+        deriveRules()
+        countFollowerBytes()
     }
 
-    /// Reports the size of a follower's delivery state. A leader's state is counted together with its locks.
-    /// - Parameter change: since the last call, if it is known. That saves a pass over all share groups.
-    func countShareBytes(change: Int? = nil) {
+    /// Reports the size of a follower's sections. On a leader, the features count them with their other state.
+    /// - Parameter change: since the last call, if it is known. That saves a pass over the sections.
+    package func countFollowerBytes(change: Int? = nil) {
         var bytes = 0
-        if !isLeading, !isRemoved { bytes = change.map { countedShareBytes + $0 } ?? image.shares.byteCount }
-        guard bytes != countedShareBytes, let observer else { return }
-        observer.followerBytes += bytes - countedShareBytes
-        countedShareBytes = bytes
+        if !isLeading, !isRemoved { bytes = change.map { countedBytes + $0 } ?? image.features.byteCount }
+        guard bytes != countedBytes, let observer else { return }
+        observer.followerBytes += bytes - countedBytes
+        countedBytes = bytes
     }
 
     /// Any part may raise the level.
-    func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
+    package func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
 
     // MARK: - Offsets
 
-    var logStart: Int64 { image.logStart(onNodes: log.startOffset) }
-    var highWatermark: Int64 { log.endOffset }
-    var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
+    package var logStart: Int64 { image.logStart(onNodes: log.startOffset) }
+    package var highWatermark: Int64 { log.endOffset }
+    package var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
 
     /// The offset below which a consumer may read.
-    func readableEnd(committedOnly: Bool) -> Int64 { committedOnly && mutant != .undecidedRead ? lastStableOffset : highWatermark }
+    package func readableEnd(committedOnly: Bool) -> Int64 { committedOnly && mutant != .undecidedRead ? lastStableOffset : highWatermark }
+
+    /// See ``OffsetLookup/latestOffset(committedOnly:)``.
+    package var latestOffset: Int64? { OffsetLookup(partition: self).latestOffset(committedOnly: false) }
+
+    /// Has the waiting fetches read again.
+    package func wakeConsumers() { waiters.wakeAll() }
 
     /// Below this offset, this replica has only the newest record of each key.
-    var cleanedUpTo: Int64 { max(log.cleanedUpTo, image.compaction.cleanedUpTo) }
+    package var cleanedUpTo: Int64 { max(log.cleanedUpTo, image.compaction.cleanedUpTo) }
 
     /// The first offset that is not archived yet.
     var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
@@ -153,15 +174,14 @@ final class PartitionState {
     var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
 
     /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
-    var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
-
-    /// Whether only records from a source may be appended. Either the metadata or the log may be the first to say so.
-    var isMirror: Bool { image.mirror.isActive || settings.mirroredSince > image.mirror.version }
+    package var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
 
     // MARK: - Role
 
     var leadership: PartitionLeadership? { if case .leader(let leadership) = role { leadership } else { nil } }
-    var isLeading: Bool { if case .leader = role { true } else { false } }
+    /// nil unless this replica leads.
+    package var leaderEpoch: Int32? { leadership?.epoch }
+    package var isLeading: Bool { if case .leader = role { true } else { false } }
     var isRemoved: Bool { if case .removed = role { true } else { false } }
 
     /// The leader, as far as this replica knows.
@@ -171,7 +191,7 @@ final class PartitionState {
     func changeRole(to newRole: PartitionRole) {
         let lost = leadership
         role = newRole
-        countShareBytes()
+        countFollowerBytes()
         lost?.failProposals(with: .outcomeUnknown)
     }
 
@@ -200,19 +220,19 @@ final class PartitionState {
     // MARK: - Proposing commands
 
     /// - Parameter done: gets the log start offset when the command is applied.
-    func propose(_ command: some PartitionCommand, done: @escaping (Result<Int64, StorageError>) -> Void) throws(StorageError) {
+    package func propose(_ command: some PartitionCommand, done: @escaping (Result<Int64, StorageError>) -> Void) throws(StorageError) {
         let index: LogIndex
         do throws(ProposalRefused) {
             index = try replica.propose(command.frame.encoded, onFullDisk: true, onFullMemory: true)
         } catch {
             throw StorageError(error)
         }
-        leadership?.commands.inFlight.append((index, command is ShareCommand, done))
+        leadership?.commands.inFlight.append((index, command.delaysHousekeeping, done))
     }
 
     /// Proposes housekeeping. A rejection is only logged, because the next round tries again.
     /// - Parameter done: called when the command is applied, is rejected, or has an unknown outcome.
-    func proposeQuietly(_ command: some PartitionCommand, done: @escaping () -> Void = {}) {
+    package func proposeQuietly(_ command: some PartitionCommand, done: @escaping () -> Void = {}) {
         do throws(StorageError) {
             try propose(command) { _ in done() }
         } catch {
@@ -279,10 +299,10 @@ final class PartitionState {
 
 /// The commands that a leader has proposed and that are not yet committed.
 struct PendingCommands {
-    fileprivate(set) var inFlight = Deque<(index: LogIndex, isDelivery: Bool, done: (Result<Int64, StorageError>) -> Void)>()
+    fileprivate(set) var inFlight = Deque<(index: LogIndex, delaysHousekeeping: Bool, done: (Result<Int64, StorageError>) -> Void)>()
 
-    /// Housekeeping waits for this. Delivery state does not count, because a busy share group always has an acknowledgement in flight.
-    var areSettled: Bool { inFlight.allSatisfy { $0.isDelivery } }
+    /// Housekeeping waits for this.
+    var areSettled: Bool { inFlight.allSatisfy { !$0.delaysHousekeeping } }
 }
 
 /// Holds the last detached search, so that the log can adopt what it has learned before the next one begins.

@@ -99,7 +99,7 @@ import Testing
                     }
                     again = writer.buffer
                 default:
-                    let content = try #require(PartitionEntry(decoding: entry.payload))
+                    let content = try #require(PartitionEntry(decoding: entry.payload, sections: []))
                     kinds.insert("partition \(Self.kind(entry.payload))")
                     again = content.encoded
                 }
@@ -137,7 +137,7 @@ import Testing
             for partition in topic.partitions {
                 let directory = "partitions/\(partition.group)"
                 let opened = try PartitionLog.open(disk, directory: directory, configuration: LogConfiguration())
-                let (configuration, image) = try #require(Partition.decodeOwnerState(opened.ownerState))
+                let (configuration, image) = try #require(Partition.decodeOwnerState(opened.ownerState, sections: []))
                 producers += image.producers.count
                 var again = ByteBuffer()
                 configuration.encode(into: &again)

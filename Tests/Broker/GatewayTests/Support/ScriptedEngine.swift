@@ -102,9 +102,7 @@ final class ScriptedEngine: StorageEngine {
         done(offsetOutcome)
     }
 
-    func shares(of partition: RaftGroupID) -> PartitionShares? { nil }
-    func observeFollowerShareBytes(_ observer: @escaping (Int) -> Void) {}
-    func observeShareRoles(_ observer: @escaping (RaftGroupID) -> Void) {}
+    var embedded: EmbeddedEngine? { nil }
 
     func usage(of group: RaftGroupID) -> PartitionUsage? {
         partitions[group].map { PartitionUsage(bytes: 0, logStart: 3, highWatermark: $0.end, segments: 1) }

@@ -121,7 +121,7 @@ import TransactionCoordinator
             image: PartitionImage(), directory: "p",
             settings: PartitionSettings(
                 retentionMilliseconds: nil, retentionBytes: nil, segmentBytes: 1 << 30, segmentMilliseconds: 1 << 40),
-            environment: environment, limits: Limits())
+            sections: [], environment: environment, limits: Limits())
         let entries = [
             LogEntry(index: LogIndex(1), term: Term(1), kind: .empty, payload: ByteBuffer()),
             LogEntry(index: LogIndex(2), term: Term(1), kind: .normal, payload: try AppendBatch.record().bytes),

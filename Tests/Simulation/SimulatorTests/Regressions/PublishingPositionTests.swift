@@ -6,6 +6,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
+import Publishing
 import Storage
 import Testing
 
@@ -32,7 +33,7 @@ struct PublishingPositionTests {
         try cluster.awaitPublished([0, 1, 2, 3, 2, 3], in: "b")
         #expect(cluster.position?.resetID == 5 && cluster.position?.generation == 2 && !cluster.reportsSkipped)
         // One record was sent to the deleted topic, and so never stored.
-        let counts = try #require(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts)
+        let counts = try #require(cluster.replica(on: 1)?.publishing.report?.counts)
         #expect([counts.sent, counts.stored, counts.resent, counts.skipped] == [13, 12, 2, 0])
     }
 
@@ -91,7 +92,7 @@ struct PublishingPositionTests {
         try cluster.commitOffset(1)
         // Longer than a new stream waits.
         try cluster.run(for: .seconds(7))
-        #expect(cluster.core(1)?.engine.report(cluster.partition)?.publishing?.counts.sent == 1)
+        #expect(cluster.replica(on: 1)?.publishing.report?.counts.sent == 1)
         #expect(history.stored(of: .named("a")) == [0] && history.commits.isEmpty)
         #expect(cluster.node(1)?.problems.all.contains { $0.kind == .publishingStalled } == true)
 

@@ -83,7 +83,7 @@ package final class PartitionProducers {
     }
 
     /// Whether the producer has written nothing since a mirror's last gap. The source may have acknowledged batches that never came here.
-    private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.image.mirror.lastGap }
+    private func mayHaveLostBatches(_ known: ProducerState) -> Bool { known.newestOffset < partition.rules.lastGap }
 
     /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
     private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
@@ -102,7 +102,7 @@ package final class PartitionProducers {
     func awaitsEarlierBatch(than batch: AppendBatch, _ leadership: PartitionLeadership) -> Bool {
         let now = partition.environment.clock.now
         // After a forced promotion the earlier batches may never come. A producer retries only its oldest unacknowledged batch.
-        if partition.image.mirror.progress?.isForced == true,
+        if partition.rules.mayLackFirstBatches,
             refusedBeginnings.isRetry(producer: batch.producerID, epoch: batch.producerEpoch, sequence: batch.baseSequence)
         {
             return false
@@ -155,7 +155,7 @@ package final class PartitionProducers {
     }
 
     func noteRejected(_ batch: AppendBatch) {
-        guard batch.producerID >= 0, partition.isMirror || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true,
+        guard batch.producerID >= 0, partition.rules.hasSource || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true,
             partition.mutant != .refusedBeginningForgotten
         else {
             return

@@ -76,8 +76,8 @@ struct OffsetLookup {
             TimestampSearch(partition: partition.view).findRecord(atOrAfter: timestamp) {
                 respond(to: query, with: $0, localStart: localStart, done)
             }
-        case .endOfEpoch(let epoch) where partition.isMirror && epoch >= (hasValidEpochs ? log.epochs.latest ?? 0 : 0):
-            done(endOfMirroredEpoch(epoch))
+        case .endOfEpoch(let epoch) where partition.rules.hasSource && epoch >= (hasValidEpochs ? log.epochs.latest ?? 0 : 0):
+            done(endOfSourceEpoch(epoch))
         case .endOfEpoch(let epoch):
             let end = log.epochs.end(of: epoch, logEnd: partition.highWatermark)
             done(.success(end.map { OffsetOutcome(offset: $0.endOffset, timestamp: -1, leaderEpoch: $0.epoch) } ?? .nothing))
@@ -106,15 +106,15 @@ struct OffsetLookup {
     }
 
     /// Whether the partition is a mirror that may lack many of its source's records.
-    private var isCatchingUp: Bool { partition.leadership.map { $0.mirror?.isCatchingUp ?? partition.isMirror } ?? false }
+    private var isCatchingUp: Bool { partition.leadership.map { $0.source?.isCatchingUp ?? partition.rules.hasSource } ?? false }
 
     private var noMatch: Result<OffsetOutcome, StorageError> { isCatchingUp ? .failure(.endUnknown) : .success(.nothing) }
 
     /// Kafka Connect and Streams restore their state up to this offset, so a mirror's lag must not lower it. Nil if it is not known yet.
     func latestOffset(committedOnly: Bool) -> Int64? {
         let end = partition.readableEnd(committedOnly: committedOnly)
-        guard let mirror = partition.leadership?.mirror else { return isCatchingUp ? nil : end }
-        return mirror.expectedEnd(committedOnly: committedOnly).map { max($0, end) }
+        guard let source = partition.leadership?.source else { return isCatchingUp ? nil : end }
+        return source.expectedEnd(committedOnly: committedOnly).map { max($0, end) }
     }
 
     private func outcome(at offset: Int64) -> OffsetOutcome {
@@ -122,15 +122,15 @@ struct OffsetLookup {
     }
 
     /// librdkafka validates its position with this epoch. A mirror's next record has an epoch of the source, which is not known yet.
-    private var epochAtEnd: Int32 { partition.isMirror ? -1 : partition.leadership?.epoch ?? -1 }
+    private var epochAtEnd: Int32 { partition.rules.hasSource ? -1 : partition.leadership?.epoch ?? -1 }
 
     /// Until a mirror has reached its source, the log has the epochs of its own leaders.
-    private var hasValidEpochs: Bool { !partition.isMirror || partition.image.mirror.isActive }
+    private var hasValidEpochs: Bool { !partition.rules.hasSource || partition.rules.hasSourceEpochs }
 
     /// The epoch may continue on the source, past any end that the mirror has heard of. A consumer that has read further there must not
     /// take the mirror's lag for a truncation. A forced promotion raises the epoch, so the consumer then asks again.
-    private func endOfMirroredEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
-        guard hasValidEpochs, epoch == log.epochs.latest || partition.leadership?.mirror?.sourceEnd != nil else {
+    private func endOfSourceEpoch(_ epoch: Int32) -> Result<OffsetOutcome, StorageError> {
+        guard hasValidEpochs, epoch == log.epochs.latest || partition.leadership?.source?.sourceEnd != nil else {
             return .failure(.endUnknown)
         }
         return .success(OffsetOutcome(offset: .max, timestamp: -1, leaderEpoch: epoch))

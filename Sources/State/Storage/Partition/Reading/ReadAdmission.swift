@@ -71,12 +71,12 @@ struct ReadAdmission {
 
     /// A consumer that has read further on a mirror's source waits too.
     private func mayBeOnSource(_ offset: Int64) -> Bool {
-        partition.isMirror && partition.leadership?.mirror?.isPastSourceEnd(offset) != true
+        partition.rules.hasSource && partition.leadership?.source?.isPastSourceEnd(offset) != true
     }
 
     /// Detects a consumer whose last record is of an epoch that ended earlier in this log (KIP-320 with KIP-595).
     private func divergingEpoch(_ request: ReadRequest, logEnd: Int64) throws(StorageError) -> EpochEnd? {
-        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0, !partition.isMirror else { return nil }
+        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0, !partition.rules.hasSource else { return nil }
         guard let (epoch, end) = partition.log.epochs.end(of: lastFetched, logEnd: logEnd) else { throw outOfRange }
         return epoch < lastFetched || end < request.offset ? EpochEnd(epoch: epoch, endOffset: end) : nil
     }
@@ -163,7 +163,7 @@ struct ReadAdmission {
 extension LogEntry {
     /// nil if the entry holds no batch.
     fileprivate var batchHeader: RecordBatchHeader? {
-        guard kind == .normal, let bytes = PartitionEntry(decoding: payload)?.batch else { return nil }
+        guard kind == .normal, let bytes = PartitionEntry(decoding: payload, sections: [])?.batch else { return nil }
         do throws(RecordsError) {
             return try RecordBatchHeader(parsing: bytes)
         } catch {

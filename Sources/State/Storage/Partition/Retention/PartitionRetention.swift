@@ -62,7 +62,7 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-            if partition.isMirror { throw .notReady(.promotion) }
+            if partition.rules.hasSource { throw .notReady(.promotion) }
             let start = partition.logStart
             let end = partition.highWatermark
             let target = offset == -1 ? end : offset
@@ -91,7 +91,7 @@ package struct PartitionRetention {
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
-        if !partition.isMirror, let start = newLogStart(by: retention, at: now) {
+        if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {

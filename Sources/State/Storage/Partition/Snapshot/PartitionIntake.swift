@@ -62,7 +62,8 @@ final class PartitionIntake: SnapshotIntake {
     /// Resumes a snapshot that was saved before a restart; nil if the saved state is invalid or outdated.
     convenience init?(resuming opened: PartitionLog.Opened, of snapshotter: PartitionSnapshotter) {
         var bytes = opened.ownerState
-        guard let configuration = Configuration(reading: &bytes), let snapshot = PartitionSnapshot(decoding: bytes),
+        guard let configuration = Configuration(reading: &bytes),
+            let snapshot = PartitionSnapshot(decoding: bytes, sections: snapshotter.partition.sections),
             snapshot.endOffset >= snapshotter.partition.highWatermark
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)

@@ -36,7 +36,7 @@ struct PartitionSnapshot: Hashable, Sendable {
     }
 
     /// nil if the bytes are invalid, or of another version.
-    init?(decoding bytes: ByteBuffer) {
+    init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
         var bytes = bytes
         guard bytes.readInteger(as: Int16.self) == Self.formatVersion,
             let (start, end) = bytes.readMultipleIntegers(as: (Int64, Int64).self), start >= 0, start <= end,
@@ -47,7 +47,7 @@ struct PartitionSnapshot: Hashable, Sendable {
             guard let (epoch, offset) = bytes.readMultipleIntegers(as: (Int32, Int64).self) else { return nil }
             entries.append(EpochTable.Entry(epoch: epoch, startOffset: offset))
         }
-        guard let epochs = EpochTable(entries), let image = PartitionImage(decoding: bytes) else { return nil }
+        guard let epochs = EpochTable(entries), let image = PartitionImage(decoding: bytes, sections: sections) else { return nil }
         self.init(startOffset: start, endOffset: end, epochs: epochs, image: image)
     }
 }

@@ -29,7 +29,7 @@ struct PartitionSnapshotter {
         }
     }
 
-    /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:)`` reads it.
+    /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
     func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
         var buffer = ByteBuffer()
         configuration.encode(into: &buffer)
@@ -79,7 +79,7 @@ struct PartitionSnapshotter {
 
     /// See ``StateMachine/receiveSnapshot(_:_:after:)``.
     func beginIntake(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: PartitionIntake?) -> PartitionIntake? {
-        guard let snapshot = PartitionSnapshot(decoding: head) else {
+        guard let snapshot = PartitionSnapshot(decoding: head, sections: partition.sections) else {
             partition.environment.log(
                 .error,
                 "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"

@@ -73,7 +73,7 @@ struct MarkerWriter {
         do throws(StorageError) {
             let leadership = try partition.requireLeadership()
             // A mirror's transactions end on its source. A local marker would take one of the source's offsets.
-            if partition.isMirror { return respondWithoutMarker(done) }
+            if partition.rules.hasSource { return respondWithoutMarker(done) }
             let known = producers.pendingState(of: end.producerID)
             if let known {
                 if end.serial > 0, known.outcomes >= end.serial, partition.mutant != .markerWrittenTwice {
@@ -93,7 +93,7 @@ struct MarkerWriter {
                         .warning, "\(partition.name): aborted a hanging transaction of producer \(end.producerID), whose marker was lost")
                 }
             }
-            if partition.image.mirror.isYielding, known?.transactionStart == nil { return respondWithoutMarker(done) }
+            if partition.rules.isClosing, known?.transactionStart == nil { return respondWithoutMarker(done) }
             try proposeMarker(for: end, known, leadership, done)
         } catch {
             done(.failure(error))

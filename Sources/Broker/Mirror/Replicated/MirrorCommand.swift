@@ -3,10 +3,11 @@ import KafkaRecords
 import NIOCore
 import Raft
 import RecordLog
+import Storage
 
 /// The log entry that replaces a partition's ``MirrorProgress``. Since `FeatureLevel.mirrors`.
-struct MirrorCommand: PartitionCommand {
-    struct WriteKey { fileprivate init() {} }
+struct MirrorCommand: FeatureCommand {
+    typealias Section = MirrorSection
 
     private let progress: MirrorProgress
     private static let kind: UInt8 = 34
@@ -26,25 +27,13 @@ struct MirrorCommand: PartitionCommand {
     }
 
     func replay(_ entry: LogEntry, in partition: PartitionState) {
-        if progress.isCopying, !partition.image.mirror.isActive { begin(partition.log) }
-        if progress.phase == .cutOff { ShareCommand.lowerStarts(to: progress.promotionOffset, in: partition) }
+        if progress.isCopying, !partition.section(MirrorSection.self).isActive { begin(partition.log) }
+        if progress.phase == .cutOff { partition.updateSections { $0.lowerOffsets(to: progress.promotionOffset) } }
         if progress.phase == .promoted { partition.log.beginEpoch(entry.term.leaderEpoch) }
-        partition[mirror: WriteKey()].replace(progress)
+        partition.update(MirrorSection.self) { $0.replace(progress) }
         partition.requireFeatureLevel(FeatureLevel.mirrors)
         // A consumer that waits past the log end may be out of range now.
-        if progress.phase == .promoted { partition.waiters.wakeAll() }
-    }
-
-    /// Call it after a mirror has appended these batches at `logEnd`.
-    static func noteGaps(in batches: CommittedBatches, after logEnd: Int64, in partition: PartitionState) {
-        var end = logEnd
-        for (header, _) in batches.headers {
-            // Compaction in tiered storage may replace a producer's batch with an empty one.
-            if header.baseOffset > end || header.recordCount == 0 && !header.isIdempotent {
-                partition[mirror: WriteKey()].noteGap(before: header.baseOffset)
-            }
-            end = header.nextOffset
-        }
+        if progress.phase == .promoted { partition.wakeConsumers() }
     }
 
     /// Drops the epochs without records, because the source's epochs may be lower.
@@ -57,15 +46,18 @@ struct MirrorCommand: PartitionCommand {
 }
 
 /// The section of a partition's image for its mirror.
-struct MirrorSection: Hashable, Sendable {
+struct MirrorSection: FeatureSection {
+    static let slot = SectionSlot.mirroring
+    static let commands: [any FeatureCommand.Type] = [MirrorCommand.self]
+
     private struct Content: Hashable {
         var progress: MirrorProgress
-        var commits: [Int64: MirroredTransaction] = [:]
+        var commits: [Int64: CopiedTransaction] = [:]
         /// The end of the last gap in the copied offsets.
         var gapEnd: Int64 = -1
     }
 
-    /// At most one element. The array costs other partitions one word, and changes in place.
+    /// At most one element. The array keeps the section as small as one word, and changes in place.
     private var content: [Content] = []
     /// At this number of producers, the older half of their last commits is forgotten.
     private static let commitsMax = 512
@@ -75,15 +67,22 @@ struct MirrorSection: Hashable, Sendable {
     /// nil if the partition has never been a mirror.
     var progress: MirrorProgress? { content.first?.progress }
     var isActive: Bool { !content.isEmpty && (content[0].progress.isCopying || content[0].progress.phase == .cutOff) }
-    var isYielding: Bool { !content.isEmpty && content[0].progress.phase == .yielding }
-    var version: UInt64 { content.isEmpty ? 0 : content[0].progress.version }
-    /// The source may have had batches that never came here: at the last compaction gap, or at a forced promotion. -1 without either.
-    var lastGap: Int64 {
-        guard !content.isEmpty else { return -1 }
-        return max(content[0].gapEnd, content[0].progress.isForced ? content[0].progress.promotionOffset : -1)
-    }
     /// The last commit marker of each of the source's producers, by offset. They reveal the transactions that a forced promotion tears.
-    var lastCommits: [MirroredTransaction] { content.first?.commits.values.sorted { $0.offset < $1.offset } ?? [] }
+    var lastCommits: [CopiedTransaction] { content.first?.commits.values.sorted { $0.offset < $1.offset } ?? [] }
+
+    func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {
+        // Either the metadata or the log may be the first to say that the partition is a mirror.
+        rules.hasSource = isActive || settings.mirroredSince > progress?.version ?? 0
+        guard let progress else { return }
+        rules.hasSourceEpochs = isActive
+        rules.isClosing = progress.phase == .yielding
+        rules.mayHaveGaps = true
+        // The source may have had batches that never came here: at the last compaction gap, or at a forced promotion.
+        rules.lastGap = max(content[0].gapEnd, progress.isForced ? progress.promotionOffset : -1)
+        rules.mayLackFirstBatches = progress.isForced
+    }
+
+    func followsRole(settings: PartitionSettings) -> Bool { settings.isLinked || !content.isEmpty }
 
     mutating func replace(_ progress: MirrorProgress) {
         let keepsCommits = progress.isForced || isActive && progress.isCopying
@@ -95,23 +94,38 @@ struct MirrorSection: Hashable, Sendable {
 
     mutating func noteCommit(_ marker: RecordBatchHeader) {
         guard isActive else { return }
-        content[0].commits[marker.producerID] = MirroredTransaction(
+        content[0].commits[marker.producerID] = CopiedTransaction(
             producerID: marker.producerID, producerEpoch: marker.producerEpoch, offset: marker.baseOffset, timestamp: marker.maxTimestamp)
         guard content[0].commits.count >= Self.commitsMax else { return }
         for old in lastCommits.prefix(Self.commitsMax / 2) { content[0].commits[old.producerID] = nil }
     }
 
-    func encode(into buffer: inout ByteBuffer) {
+    var formatLevel: FeatureLevel? { content.isEmpty ? nil : .mirrors }
+
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+        if level > FeatureLevel.mirrors { buffer.writeInteger(UInt8(content.count)) }
         guard let progress else { return }
         progress.encode(into: &buffer)
-        MirroredTransaction.encode(lastCommits, into: &buffer)
+        CopiedTransaction.encode(lastCommits, into: &buffer)
         buffer.writeInteger(content[0].gapEnd)
     }
 
-    init?(reading bytes: inout ByteBuffer) {
-        guard let progress = MirrorProgress(reading: &bytes), let commits = MirroredTransaction.read(&bytes),
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
+        guard level == FeatureLevel.mirrors || bytes.readInteger(as: UInt8.self) == 1 else { return nil }
+        guard let progress = MirrorProgress(reading: &bytes), let commits = CopiedTransaction.read(&bytes),
             let gapEnd = bytes.readInteger(as: Int64.self)
         else { return nil }
         content = [Content(progress: progress, commits: Dictionary(commits.map { ($0.producerID, $0) }) { $1 }, gapEnd: gapEnd)]
+    }
+}
+
+extension CopiedLog {
+    var isMirror: Bool { partition.rules.hasSource }
+    /// As committed.
+    var progress: MirrorProgress? { partition.section(MirrorSection.self).progress }
+    var lastCommits: [CopiedTransaction] { partition.section(MirrorSection.self).lastCommits }
+
+    func propose(_ progress: MirrorProgress, done: @escaping () -> Void) throws(StorageError) {
+        try propose(MirrorCommand(progress), firstOffset: progress.firstOffset, done: done)
     }
 }

@@ -1,6 +1,8 @@
 package import Environment
 import NIOCore
+import Raft
 import Replication
+package import Storage
 
 /// Records how far a partition is published to another system's topic, so that the next leader continues there.
 ///
@@ -22,12 +24,17 @@ package struct PartitionPublishing {
     /// The first offset that the other system is not known to have stored.
     package var publishedTo: Int64 { max(position == nil && progress.position != nil ? 0 : progress.publishedTo, partition.logStart) }
 
-    package var activity: PublishingActivity { partition.publishingActivity }
+    package var activity: PublishingActivity {
+        if let activity = partition.attachments[PublishingProgress.slot] as? PublishingActivity { return activity }
+        let activity = PublishingActivity()
+        partition.attachments[PublishingProgress.slot] = activity
+        return activity
+    }
 
     /// nil if the topic is not published.
-    var report: PublishingReport? {
+    package var report: PublishingReport? {
         guard partition.settings.published != nil else { return nil }
-        var report = PublishingReport(counts: activity.counts)
+        var report = PublishingReport(topic: partition.settings.topicName, counts: activity.counts)
         guard isActive else { return report }
         report.waiting = partition.highWatermark - publishedTo
         if let since = activity.arrivals.since(publishedTo) { report.oldestWaiting = partition.environment.clock.now - since }
@@ -45,7 +52,7 @@ package struct PartitionPublishing {
     /// Whether the topic's settings move the position. No stream may run until ``applySettings()`` has logged that.
     package var isOutdated: Bool { requiredPosition != nil }
 
-    private var progress: PublishingProgress { partition.image.publishing }
+    private var progress: PublishingProgress { partition.section(PublishingProgress.self) }
 
     private var logsPositions: Bool { progress.position != nil || partition.replica.featureLevel >= FeatureLevel.publishingPositions }
 
@@ -78,7 +85,7 @@ package struct PartitionPublishing {
     /// - Parameter isEmpty: whether the destination has no records of the partition.
     /// - Returns: nil until that position is logged. Call it again then.
     package func start(inGeneration generation: Int64, isEmpty: Bool, layout: Int64) -> PublishingPosition? {
-        guard let destination = partition.settings.published?.destination, !isOutdated, partition.leadership?.isMovingPosition == false
+        guard let destination = partition.settings.published?.destination, !isOutdated, partition.isLeading, !activity.isMovingPosition
         else { return nil }
         var start = firstPosition(in: destination)
         if let position {
@@ -113,26 +120,23 @@ package struct PartitionPublishing {
     package var lacksPosition: Bool { logsPositions && position == nil }
 
     private func propose(_ position: PublishingPosition) {
-        guard let leadership = partition.leadership, !leadership.isMovingPosition else { return }
-        leadership.isMovingPosition = true
+        guard partition.isLeading, !activity.isMovingPosition else { return }
+        activity.isMovingPosition = true
         let skipped = max(0, position.skipped - (progress.position?.skipped ?? 0))
-        partition.proposeQuietly(PublishingCommand.move(position)) { [weak leadership] in
-            leadership?.isMovingPosition = false
+        partition.proposeQuietly(PublishingCommand.move(position)) {
+            activity.isMovingPosition = false
             if progress.position == position { activity.counts.skipped += skipped }
         }
     }
 }
 
-/// What `martlet topics publishing` shows of a partition. See ``PublishingPosition``.
-package struct PublishingStatus: Sendable {
-    package var offset: Int64
-    package var skipped: Int64
-    package var resetID: Int64
+extension Partition {
+    package var publishing: PartitionPublishing { PartitionPublishing(partition: state) }
 }
 
 /// The log entries that change ``PublishingProgress``.
-enum PublishingCommand: PartitionCommand {
-    struct WriteKey { fileprivate init() {} }
+enum PublishingCommand: FeatureCommand {
+    typealias Section = PublishingProgress
 
     /// The other system has stored the records below the offset. From `FeatureLevel.archive` until `FeatureLevel.publishingPositions`.
     case notePublished(to: Int64)
@@ -163,26 +167,34 @@ enum PublishingCommand: PartitionCommand {
         }
     }
 
-    func replay(in partition: PartitionState) {
+    func replay(_ entry: LogEntry, in partition: PartitionState) {
         switch self {
         case .notePublished(let offset):
-            partition[publishing: WriteKey()].publishedTo = max(partition.image.publishing.publishedTo, offset)
+            partition.update(PublishingProgress.self) { $0.publishedTo = max($0.publishedTo, offset) }
             partition.requireFeatureLevel(FeatureLevel.archive)
         case .move(let position):
-            partition[publishing: WriteKey()] = PublishingProgress(position)
+            partition.update(PublishingProgress.self) { $0 = PublishingProgress(position) }
             partition.requireFeatureLevel(FeatureLevel.publishingPositions)
         }
     }
 }
 
 /// The section of a partition's image that says how far it is published.
-struct PublishingProgress: Hashable, Sendable {
+struct PublishingProgress: FeatureSection {
+    static let slot = SectionSlot.publishing
+    static let commands: [any FeatureCommand.Type] = [PublishingCommand.self]
+
     /// The position's offset, if there is a position.
     fileprivate(set) var publishedTo: Int64 = 0
-    /// At most one element. The array costs other partitions one word.
+    /// At most one element. The array keeps the section small.
     private var positions: [PublishingPosition] = []
 
     var position: PublishingPosition? { positions.first }
+    var formatLevel: FeatureLevel? { positions.isEmpty ? nil : .publishingPositions }
+
+    static func describe(_ partition: PartitionState, in usage: inout PartitionUsage) {
+        usage.publishing = PartitionPublishing(partition: partition).status
+    }
 
     init() {}
 

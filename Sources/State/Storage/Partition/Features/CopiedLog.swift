@@ -5,39 +5,18 @@ package import NIOCore
 import Raft
 package import RecordLog
 import Replication
-import ShareDelivery
 
-/// The part of a mirrored partition's leader that talks to the source.
-package protocol MirrorLeading: AnyObject {
-    /// The end of the source's partition; nil until this leader has learned it.
-    var sourceEnd: Int64? { get }
-    /// The source's latest offset, if the copy is on its way there. Nil while the copy reconnects, and otherwise 0.
-    func expectedEnd(committedOnly: Bool) -> Int64?
-    /// Whether the copy is, or may be, working through a backlog.
-    var isCatchingUp: Bool { get }
-    /// Whether the source would reject a fetch at this offset, which is past the log end. False until the source has confirmed that.
-    func isPastSourceEnd(_ offset: Int64) -> Bool
-    /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
-    func holds(_ batch: AppendBatch) -> Bool
-    func forward(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
-    /// Called during replay.
-    func entriesApplied()
-}
-
-/// A partition as its mirror uses it, for one leadership. Proposals fail once that has ended.
-package struct PartitionMirror {
+/// A partition as the feature uses it that copies a ``PartitionSource``, for one leadership. Proposals fail once that has ended.
+package struct CopiedLog {
     struct WriteKey { fileprivate init() {} }
 
-    let partition: PartitionState
+    package let partition: PartitionState
     let producers: PartitionProducers
     let leadership: PartitionLeadership
 
     package var isLeading: Bool { partition.leadership === leadership }
-    package var isMirror: Bool { partition.isMirror }
     package var group: RaftGroupID { partition.group }
     package var leaderEpoch: Int32 { leadership.epoch }
-    /// As committed.
-    package var progress: MirrorProgress? { partition.image.mirror.progress }
     package var startOffset: Int64 { partition.logStart }
     package var endOffset: Int64 { partition.highWatermark }
     /// The log end once the proposed batches are committed.
@@ -45,17 +24,16 @@ package struct PartitionMirror {
     package var epochs: EpochTable { partition.log.epochs }
     /// `delete.retention.ms`; nil if the topic is not compacted.
     package var tombstoneMilliseconds: Int64? { partition.settings.compaction?.tombstones }
-    package var lastCommits: [MirroredTransaction] { partition.image.mirror.lastCommits }
     package var producerStates: [Int64: ProducerState] { partition.image.producers.byID }
 
-    package var hasShareStartPastEnd: Bool { partition.image.shares.hasStart(past: endOffset) }
+    package var hasOffsetPastEnd: Bool { partition.image.features.hasOffset(past: endOffset) }
 
     /// By their first offsets.
-    package var openTransactions: [MirroredTransaction] {
+    package var openTransactions: [CopiedTransaction] {
         guard partition.image.transactions.firstOpen != nil else { return [] }
         let open = producerStates.compactMap { id, state in
             state.transactionStart.map {
-                MirroredTransaction(producerID: id, producerEpoch: state.epoch, offset: $0, timestamp: state.lastTimestamp)
+                CopiedTransaction(producerID: id, producerEpoch: state.epoch, offset: $0, timestamp: state.lastTimestamp)
             }
         }
         return open.sorted { $0.offset < $1.offset }
@@ -63,7 +41,7 @@ package struct PartitionMirror {
 
     // MARK: - The leadership
 
-    package func attach(_ leader: (any MirrorLeading)?) { leadership.mirror = leader }
+    package func attach(_ source: (any PartitionSource)?) { leadership.source = source }
 
     package var isTransferring: Bool {
         guard isLeading, case .transferring = partition.replica.obstacle(toProposing: 0) else { return false }
@@ -80,24 +58,26 @@ package struct PartitionMirror {
     package func campaign(forEpoch epoch: Int32) -> Bool { isLeading && partition.replica.renewLeadership(after: Term(UInt64(epoch))) }
 
     /// Call it if this leadership has come directly from ``campaign(forEpoch:)``, which is no reason to make producers wait.
-    package func resume(after previous: PartitionMirror) {
+    package func resume(after previous: CopiedLog) {
         leadership.resume(after: previous.leadership)
         producers.expectRetry(leadership)
     }
 
     // MARK: - Proposals
 
-    /// - Parameter done: called when the entry is applied, or the leadership has ended.
-    package func propose(_ progress: MirrorProgress, done: @escaping () -> Void) throws(StorageError) {
+    /// - Parameters:
+    ///   - firstOffset: where the copy begins.
+    ///   - done: called when the entry is applied, or the leadership has ended.
+    package func propose(_ command: some FeatureCommand, firstOffset: Int64, done: @escaping () -> Void) throws(StorageError) {
         try requireLeadership()
-        try partition.propose(MirrorCommand(progress)) { _ in done() }
-        leadership.appends.skip(to: progress.firstOffset, WriteKey())
+        try partition.propose(command) { _ in done() }
+        leadership.appends.skip(to: firstOffset, WriteKey())
     }
 
     /// Proposes a batch with its own offsets and leader epoch. The caller has verified its checksum, and that a marker can be decoded.
     package func append(_ batch: RecordBatch) throws(StorageError) {
         try requireLeadership()
-        invariant(partition.image.mirror.isActive && batch.header.baseOffset >= nextOffset, "a mirrored batch must follow the log end")
+        invariant(partition.rules.hasSourceEpochs && batch.header.baseOffset >= nextOffset, "a copied batch must follow the log end")
         let entry = batch.header.isControl ? MarkerCommand(serial: 0, batch: batch.bytes).frame.encoded : batch.bytes
         // As with producers, leave some room for commands.
         if let obstacle = partition.replica.obstacle(toProposing: entry.readableBytes + partition.limits.raft.uncommittedBytesMax / 16) {
@@ -105,15 +85,15 @@ package struct PartitionMirror {
         }
         do throws(ProposalRefused) {
             let index = try partition.replica.propose(entry)
-            leadership.appends.addMirrored(batch.header, at: index, WriteKey())
+            leadership.appends.addCopied(batch.header, at: index, WriteKey())
         } catch {
             throw StorageError(error)
         }
     }
 
-    package func abort(_ open: MirroredTransaction) throws(StorageError) { try abort(open, epoch: leaderEpoch) }
+    package func abort(_ open: CopiedTransaction) throws(StorageError) { try abort(open, epoch: leaderEpoch) }
 
-    private func abort(_ open: MirroredTransaction, epoch: Int32) throws(StorageError) {
+    private func abort(_ open: CopiedTransaction, epoch: Int32) throws(StorageError) {
         let marker: RecordBatch
         do throws(RecordsError) {
             marker = try RecordBatch(
@@ -203,5 +183,21 @@ package struct PartitionMirror {
             case .failure(let error): done(.failure(error))
             }
         }
+    }
+}
+
+/// A transaction of the source in one partition.
+package struct CopiedTransaction: Hashable, Sendable {
+    package var producerID: Int64
+    package var producerEpoch: Int16
+    /// Of an open transaction, its first offset and its newest timestamp. Of a committed one, those of its marker.
+    package var offset: Int64
+    package var timestamp: Int64
+
+    package init(producerID: Int64, producerEpoch: Int16, offset: Int64, timestamp: Int64) {
+        self.producerID = producerID
+        self.producerEpoch = producerEpoch
+        self.offset = offset
+        self.timestamp = timestamp
     }
 }

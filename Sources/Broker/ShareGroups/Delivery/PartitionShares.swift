@@ -1,8 +1,10 @@
-import Environment
+package import Environment
 import NIOCore
 package import Raft
+import RecordLog
 import Replication
 package import ShareDelivery
+package import Storage
 
 /// A partition's delivery state for share groups, and the way to change it. Valid only while this replica leads.
 package struct PartitionShares {
@@ -11,16 +13,16 @@ package struct PartitionShares {
     package let leaderEpoch: Int32
 
     /// The committed state.
-    package var table: DeliveryTable { partition.image.shares }
+    package var table: DeliveryTable { partition.section(DeliverySection.self).table }
     package var topic: String { partition.settings.topicName }
     package var index: Int32 { Int32(partition.settings.place.partition) }
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
     /// The records below this offset are only in tiered storage.
     package var localStart: Int64 { partition.log.startOffset }
     package var mayHaveGaps: Bool {
-        partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.image.mirror.progress != nil
+        partition.settings.compaction != nil || partition.cleanedUpTo > partition.logStart || partition.rules.mayHaveGaps
     }
-    package var latestOffset: Int64? { OffsetLookup(partition: partition).latestOffset(committedOnly: false) }
+    package var latestOffset: Int64? { partition.latestOffset }
 
     package func readableEnd(committedOnly: Bool) -> Int64 { partition.readableEnd(committedOnly: committedOnly) }
 
@@ -53,8 +55,8 @@ package struct PartitionShares {
 }
 
 /// The log entry that carries a `DeliveryCommand`. Since `FeatureLevel.shareGroups`.
-struct ShareCommand: PartitionCommand {
-    struct WriteKey { fileprivate init() {} }
+struct ShareCommand: FeatureCommand {
+    typealias Section = DeliverySection
 
     private let command: DeliveryCommand
     private let payload: ByteBuffer
@@ -70,15 +72,14 @@ struct ShareCommand: PartitionCommand {
     }
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, payload: payload) }
+    /// A busy share group always has an acknowledgement in flight.
+    var delaysHousekeeping: Bool { false }
 
-    /// Call it when a mirror stops copying, because new records will get the offsets after its log end.
-    static func lowerStarts(to logEnd: Int64, in partition: PartitionState) { partition[shares: WriteKey()].lowerStarts(to: logEnd) }
-
-    func replay(in partition: PartitionState) {
-        let before = partition.image.shares[command.group]?.byteCount ?? 0
-        partition[shares: WriteKey()].replay(command)
-        let after = partition.image.shares[command.group]?.byteCount ?? 0
-        partition.countShareBytes(change: after - before)
+    func replay(_ entry: LogEntry, in partition: PartitionState) {
+        let before = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
+        partition.update(DeliverySection.self) { $0.table.replay(command) }
+        let after = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
+        partition.countFollowerBytes(change: after - before)
         partition.requireFeatureLevel(FeatureLevel.shareGroups)
     }
 }
@@ -86,8 +87,8 @@ struct ShareCommand: PartitionCommand {
 /// The first entry after an unclean election. Since `FeatureLevel.recoveryNotices`.
 ///
 /// The entry in which a share group chose its start offset may be lost. If the group chose again, `latest` would skip the new records.
-struct ShareRecoveryCommand: PartitionCommand {
-    typealias Section = DeliveryTable
+struct ShareRecoveryCommand: FeatureCommand {
+    typealias Section = DeliverySection
 
     /// The log start offset of the replica that continues.
     let startOffset: Int64
@@ -103,15 +104,48 @@ struct ShareRecoveryCommand: PartitionCommand {
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, value: startOffset) }
 
-    func replay(in partition: PartitionState) { partition[shares: ShareCommand.WriteKey()].startRemaining(at: startOffset) }
+    func replay(_ entry: LogEntry, in partition: PartitionState) {
+        partition.update(DeliverySection.self) { $0.table.startRemaining(at: startOffset) }
+    }
 }
 
-/// Passes on the role changes of a core's partitions that have share groups or mirrors, and the size of the followers' delivery state.
-final class PartitionObserver {
-    var shareRoleChanged: (RaftGroupID) -> Void = { _ in }
-    var mirrorRoleChanged: (RaftGroupID) -> Void = { _ in }
-    var followerBytesChanged: (Int) -> Void = { _ in }
-    var followerBytes = 0 {
-        didSet { followerBytesChanged(followerBytes - oldValue) }
+/// The section of a partition's image for its share groups.
+struct DeliverySection: FeatureSection {
+    static let slot = SectionSlot.deliveries
+    static let commands: [any FeatureCommand.Type] = [ShareCommand.self, ShareRecoveryCommand.self]
+
+    var table = DeliveryTable()
+
+    init() {}
+
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
+        guard let table = DeliveryTable(reading: &bytes) else { return nil }
+        self.table = table
+    }
+
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+        if level >= FeatureLevel.shareGroups { table.encode(into: &buffer) }
+    }
+
+    var formatLevel: FeatureLevel? { table.isEmpty ? nil : .shareGroups }
+    var byteCount: Int { table.byteCount }
+
+    func followsRole(settings: PartitionSettings) -> Bool { !table.isEmpty }
+    func hasOffset(past logEnd: Int64) -> Bool { table.hasStart(past: logEnd) }
+    mutating func lowerOffsets(to logEnd: Int64) { table.lowerStarts(to: logEnd) }
+
+    /// Always logged, because the entries that create a share group's state may not be applied yet.
+    static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? {
+        partition.replica.featureLevel >= FeatureLevel.recoveryNotices ? ShareRecoveryCommand(startOffset: partition.logStart) : nil
+    }
+}
+
+extension StorageEngine {
+    /// The delivery state of the partition's share groups; nil unless this replica leads and serves.
+    package func shares(of group: RaftGroupID) -> PartitionShares? {
+        guard let embedded, let state = embedded.partition(group)?.state, let epoch = state.leaderEpoch, !state.isToBeRestored else {
+            return nil
+        }
+        return PartitionShares(partition: state, engine: embedded, leaderEpoch: epoch)
     }
 }

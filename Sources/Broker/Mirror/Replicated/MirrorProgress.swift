@@ -1,4 +1,5 @@
 import NIOCore
+package import Storage
 
 /// What the leaders of a mirrored partition have decided and learned. Times are milliseconds since the Unix epoch.
 package struct MirrorProgress: Hashable, Sendable {
@@ -36,7 +37,7 @@ package struct MirrorProgress: Hashable, Sendable {
     package var epochMin: Int32 = 0
     package var isForced = false
     /// The transactions that were open at the cut-off.
-    package var aborted: [MirroredTransaction] = []
+    package var aborted: [CopiedTransaction] = []
     /// The source has accepted the first batch after the promotion.
     package var hasWrittenBack = false
 
@@ -52,7 +53,7 @@ package struct MirrorProgress: Hashable, Sendable {
             buffer.writeInteger(UInt32(text.utf8.count))
             buffer.writeString(text)
         }
-        MirroredTransaction.encode(aborted, into: &buffer)
+        CopiedTransaction.encode(aborted, into: &buffer)
     }
 
     init?(reading bytes: inout ByteBuffer) {
@@ -61,7 +62,7 @@ package struct MirrorProgress: Hashable, Sendable {
             let phase = Phase(rawValue: code), flags < 8,
             let (first, begun, complete, end, diverged, promotion) = bytes.readMultipleIntegers(
                 as: (Int64, Int64, Int64, Int64, Int64, Int64).self),
-            first >= 0, let stop = readText(), let file = readText(), let aborted = MirroredTransaction.read(&bytes)
+            first >= 0, let stop = readText(), let file = readText(), let aborted = CopiedTransaction.read(&bytes)
         else { return nil }
         self.init(phase, version: version)
         (isDemoted, isForced, hasWrittenBack) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
@@ -77,25 +78,18 @@ package struct MirrorProgress: Hashable, Sendable {
     }
 }
 
-/// A transaction of the source in one partition.
-package struct MirroredTransaction: Hashable, Sendable {
-    package var producerID: Int64
-    package var producerEpoch: Int16
-    /// Of an open transaction, its first offset and its newest timestamp. Of a committed one, those of its marker.
-    package var offset: Int64
-    package var timestamp: Int64
-
-    static func encode(_ all: [MirroredTransaction], into buffer: inout ByteBuffer) {
+extension CopiedTransaction {
+    static func encode(_ all: [CopiedTransaction], into buffer: inout ByteBuffer) {
         buffer.writeInteger(UInt32(all.count))
         for one in all { buffer.writeMultipleIntegers(one.producerID, one.producerEpoch, one.offset, one.timestamp) }
     }
 
-    static func read(_ bytes: inout ByteBuffer) -> [MirroredTransaction]? {
+    static func read(_ bytes: inout ByteBuffer) -> [CopiedTransaction]? {
         guard let count = bytes.readInteger(as: UInt32.self) else { return nil }
-        var all: [MirroredTransaction] = []
+        var all: [CopiedTransaction] = []
         for _ in 0..<count {
             guard let (id, epoch, offset, time) = bytes.readMultipleIntegers(as: (Int64, Int16, Int64, Int64).self) else { return nil }
-            all.append(MirroredTransaction(producerID: id, producerEpoch: epoch, offset: offset, timestamp: time))
+            all.append(CopiedTransaction(producerID: id, producerEpoch: epoch, offset: offset, timestamp: time))
         }
         return all
     }

@@ -1,5 +1,6 @@
 import DequeModule
 package import Environment
+import Storage
 
 /// What one replica has published since the node started. It outlives leaderships, so that the counters only rise.
 package final class PublishingActivity {
@@ -14,6 +15,8 @@ package final class PublishingActivity {
     }
 
     var counts = Counts()
+    /// Whether a ``PublishingPosition`` is proposed and not yet applied. The end of a leadership completes its proposal.
+    var isMovingPosition = false
     var arrivals = UnarchivedTimes()
     /// The offsets that the current stream has sent, and that are not stored yet.
     private var unstored = Deque<Range<Int64>>()
@@ -48,6 +51,7 @@ package final class PublishingActivity {
 
 /// The metrics of a replica whose topic is published.
 package struct PublishingReport: Sendable {
+    var topic: String
     package var counts: PublishingActivity.Counts
     /// The number of records that the destination is not known to have stored; nil if this node does not publish the partition.
     package var waiting: Int64?

@@ -1,0 +1,67 @@
+package import Environment
+package import KafkaRecords
+package import NIOCore
+package import Raft
+
+/// A feature's part of a partition's replicated state. It implements only the requirements that it needs.
+package protocol FeatureSection: PartitionSection, Hashable, Sendable {
+    static var slot: SectionSlot { get }
+    /// The log entries that change the section.
+    static var commands: [any FeatureCommand.Type] { get }
+
+    /// The section of a partition that has never used the feature.
+    init()
+    /// nil if the bytes are invalid.
+    init?(reading bytes: inout ByteBuffer, at level: FeatureLevel)
+    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel)
+    /// The oldest format of the image that holds the content; nil if the other sections may decide.
+    var formatLevel: FeatureLevel? { get }
+    /// The memory that counts for ``EmbeddedEngine/observeFollowerBytes(_:)``.
+    var byteCount: Int { get }
+
+    /// Called whenever a section or the settings have changed.
+    func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings)
+    /// Whether ``EmbeddedEngine/observeRoles(for:_:)`` reports this partition.
+    func followsRole(settings: PartitionSettings) -> Bool
+    /// What a new leader logs first after an unclean election.
+    static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)?
+    static func describe(_ partition: PartitionState, in usage: inout PartitionUsage)
+
+    /// Called for each marker that commits a transaction.
+    mutating func noteCommit(_ marker: RecordBatchHeader)
+    /// Called where a copied batch shows that the source has removed earlier ones.
+    mutating func noteGap(before offset: Int64)
+    /// Whether the section refers to an offset that only the partition's source has reached.
+    func hasOffset(past logEnd: Int64) -> Bool
+    /// Called when copying ends, because new records will get the offsets after the log end.
+    mutating func lowerOffsets(to logEnd: Int64)
+}
+
+extension FeatureSection {
+    package static var state: ReplicatedState { slot.state }
+    package var byteCount: Int { 0 }
+    package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {}
+    package func followsRole(settings: PartitionSettings) -> Bool { false }
+    package static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? { nil }
+    package static func describe(_ partition: PartitionState, in usage: inout PartitionUsage) {}
+    package mutating func noteCommit(_ marker: RecordBatchHeader) {}
+    package mutating func noteGap(before offset: Int64) {}
+    package func hasOffset(past logEnd: Int64) -> Bool { false }
+    package mutating func lowerOffsets(to logEnd: Int64) {}
+}
+
+/// A log entry that changes a ``FeatureSection``.
+package protocol FeatureCommand: PartitionCommand {
+    func replay(_ entry: LogEntry, in partition: PartitionState)
+}
+
+/// A command of any feature.
+struct FeatureEntry: Equatable {
+    let command: any FeatureCommand
+
+    static func == (left: Self, right: Self) -> Bool { left.command.equals(right.command) }
+}
+
+extension FeatureCommand {
+    fileprivate func equals(_ other: any FeatureCommand) -> Bool { self == other as? Self }
+}
