@@ -80,7 +80,7 @@ final class RecoveryAttempt {
 
     private func holdCommits() {
         require(.holdCommits, of: transactionShards, else: "cannot hold commits, or has a commit that does not finish") { attempt, held in
-            let isSettled = held.allSatisfy { $0.value == 0 } || attempt.context.configuration.mutant == .recoveryPointWithoutHold
+            let isSettled = held.allSatisfy { $0.value == 0 }
             guard isSettled else { return attempt.after(Self.holdPause) { $0.holdCommits() } }
             attempt.point.takenAt = attempt.context.environment.clock.wallTime.milliseconds
             attempt.captureNext()
@@ -198,9 +198,7 @@ final class RecoveryAttempt {
             }
             let left = waiting.filter { !gone.contains($0.group) && reached[$0.group] ?? -1 < $0.value }
             attempt.isBlocked = left.contains { reached[$0.group] == nil }
-            guard let first = left.first, attempt.context.configuration.mutant != .recoveryPointBeforeUpload else {
-                return attempt.publish()
-            }
+            guard let first = left.first else { return attempt.publish() }
             attempt.status = "\(attempt.name(of: first.group)) has not uploaded its records"
             var pause = pause
             let wait = pause.failed()

@@ -109,8 +109,7 @@ package final class Node: Sendable {
         self.elections = elections
         let localNode = LocalNode(
             id: configuration.id, environment: environment, limits: configuration.limits, staticConfigs: configuration.settings,
-            logins: configuration.logins, authorization: configuration.authorization, security: configuration.security,
-            mutant: configuration.mutant)
+            logins: configuration.logins, authorization: configuration.authorization, security: configuration.security)
         gateway = GatewayShared(
             localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,

@@ -223,7 +223,6 @@ final class TopicPublisher: CoreService {
         case .opened(let generation, let isEmpty): streams[group]?.found = (generation, isEmpty)
         case .taken(let offset):
             streams[group]?.log?.take(before: offset)
-            if context.configuration.mutant == .publishedTooEarly { streams[group]?.log?.store(before: offset) }
         case .stored(let offset):
             streams[group]?.log?.store(before: offset)
             context.engine.partition(group)?.publishing.activity.noteStored(before: offset)

@@ -86,7 +86,7 @@ public final class Journal: Sendable {
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
         clock: (any Environment.Clock)? = nil, client: any JournalClient, review: ((JournalEnd) -> Bool)? = nil
     ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
-        var recovery = JournalRecovery(disk: disk, directory: directory, acceptsTornTail: mutant == .tornTailAccepted)
+        var recovery = JournalRecovery(disk: disk, directory: directory)
         let mark = review.map { _ in DurableMark(ofJournalIn: directory, on: disk) }
         let durable: UInt64
         do { durable = try mark?.read() ?? 0 } catch { throw JournalError(error) }

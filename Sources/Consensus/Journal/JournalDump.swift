@@ -32,7 +32,7 @@ public enum JournalDump {
             let path = directory + "/" + name
             // Every flush is newer than flush 0, so after damage the scan resumes at the next valid header.
             let scan = SegmentScan(
-                segment: number, path: path, window: try ReadWindow(try disk.open(path, .read)), nextSequence: 0, acceptsTornTail: false)
+                segment: number, path: path, window: try ReadWindow(try disk.open(path, .read)), nextSequence: 0)
             var position: Int64 = 0
             while position < scan.window.size {
                 if let header = try scan.header(at: position) {

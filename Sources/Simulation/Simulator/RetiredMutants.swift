@@ -1,7 +1,20 @@
+package import Environment
+
 /// Names that a release accepted in `martlet simulate --mutant`, and whose switches no longer exist.
 package enum RetiredMutants {
     /// The test suite that builds the situation of the mutant's bug; nil if no mutant of that name was retired.
     package static func suite(replacing name: String) -> String? { namesBySuite.first { $0.value.contains(name) }?.key }
+
+    /// Whether the bug exists only as a patch, in the build of `scripts/mutants`.
+    package static func needsPatch(_ mutant: Mutant) -> Bool { !switches.contains(mutant) }
+
+    private static let switches: Set<Mutant> = [
+        .voteNotSynced, .answerBeforeSync, .commitOlderTerm, .newcomerVotes, .doubleVote, .conflictKept, .readUnconfirmed,
+        .refusedBeginningForgotten, .dedupTableForgotten, .answerBeforeQuorum, .coordinatorUnconfirmed, .producersNotRestored,
+        .stalledEntriesDropped, .caretakerTellsEnd, .undecidedRead, .lateTransactionalBatchTaken, .beginningAtFormerLeaderForgotten,
+        .overtakenBatchForgotten, .outcomeOvertaken, .openTransactionHidden, .plainBatchInsideTransaction, .producersEvictedByTimestamp,
+        .reusedSequenceAcknowledged,
+    ]
 
     private static let namesBySuite: [String: [String]] = [
         "ArchiveBackupTests": ["archiveMarkIgnored", "newerManifestOverwritten"],

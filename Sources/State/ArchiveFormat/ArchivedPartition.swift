@@ -33,10 +33,10 @@ package struct ArchivedPartition: Sendable {
     ///   - listed: the partition's objects in the store's listing, if the caller has them. They count only if there is no manifest.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package init(
-        _ place: ArchivePlace, ownerEpoch: UInt32, listed: [ArchivedName]? = nil, in store: any ObjectStore, mutant: Mutant? = nil
+        _ place: ArchivePlace, ownerEpoch: UInt32, listed: [ArchivedName]? = nil, in store: any ObjectStore
     ) throws {
         self.place = place
-        if mutant != .leftoversRestored, let manifest = try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: store) {
+        if let manifest = try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: store) {
             startOffset = manifest.startOffset
             hasManifest = true
             objects = manifest.segments.map { Object(name: $0.name, size: $0.size, maxTimestamp: $0.maxTimestamp) }
@@ -45,7 +45,7 @@ package struct ArchivedPartition: Sendable {
             return
         }
         let names = try listed ?? place.listObjects(in: store)
-        let history = mutant == .leftoversRestored ? names : ArchivedName.history(names)
+        let history = ArchivedName.history(names)
         let start = history.first?.baseOffset ?? 0
         startOffset = start
         hasManifest = false

@@ -39,13 +39,13 @@ package final class ConsumerGroups: CoordinatorLogic {
     ///   - load: shared likewise.
     ///   - catalog: returns the newest metadata. Only the offset history and groups of the consumer protocol need it.
     package init(
-        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false, mutant: Mutant? = nil,
+        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false,
         meter: RebalanceMeter = RebalanceMeter(), load: HeartbeatLoad = HeartbeatLoad(),
         memory: ShardMemory<GroupFootprint> = ShardMemory(),
         catalog: @escaping () -> any GroupCatalog = { violated("a shard at feature level 10 must have a catalog") }
     ) {
         let state = GroupShardState(
-            settings: settings, limits: limits, random: random, mutant: mutant, meter: meter, memory: GroupMemory(shard: memory),
+            settings: settings, limits: limits, random: random, meter: meter, memory: GroupMemory(shard: memory),
             catalog: catalog)
         let classic = ClassicProtocol(state: state)
         let consumers = ConsumerGroupTable(state: state, load: load)

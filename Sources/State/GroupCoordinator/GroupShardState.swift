@@ -13,19 +13,17 @@ final class GroupShardState {
     var random: SeededRandom
     let limits: GroupLimits
     let memory: GroupMemory
-    let mutant: Mutant?
     private let meter: RebalanceMeter
     private let newestCatalog: () -> any GroupCatalog
 
     init(
-        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, mutant: Mutant?, meter: RebalanceMeter, memory: GroupMemory,
+        settings: GroupSettings, limits: GroupLimits, random: SeededRandom, meter: RebalanceMeter, memory: GroupMemory,
         catalog: @escaping () -> any GroupCatalog
     ) {
         newestCatalog = catalog
         self.settings = settings
         self.limits = limits
         self.random = random
-        self.mutant = mutant
         self.meter = meter
         self.memory = memory
     }
@@ -51,7 +49,6 @@ final class GroupShardState {
         default: tallies[group, default: GroupTally()].note(change)
         }
         meter.note(change, of: group)
-        if mutant == .deletedGroupResurrects, change == .deleted { return }
         decision.log(record)
     }
 
@@ -59,8 +56,6 @@ final class GroupShardState {
     func load(_ image: GroupsImage) {
         self.image = image
         memory.count(image)
-        if mutant == .offsetsNotRebuilt { self.image.forgetOffsets() }
-        if mutant == .historyNotRebuilt { self.image.history = NameTable() }
     }
 
     /// This node no longer leads.

@@ -45,7 +45,7 @@ package final class CommitHold {
     /// Parks a commit if commits are held. `perform` runs when the hold ends, and must respond through `reply`.
     /// - Returns: whether the commit was parked.
     func parks(reply: @escaping Reply<ProducerResult>, perform: @escaping (Transactions, inout TransactionDecision) -> Void) -> Bool {
-        guard deadline != nil, transactions.mutant != .recoveryPointWithoutHold else { return false }
+        guard deadline != nil else { return false }
         parked.append((perform, { reply(.failure($0)) }))
         return true
     }

@@ -61,7 +61,6 @@ package final class Transactions: CoordinatorLogic {
     /// Expired ids that are waiting to be removed.
     var idle: [String] = []
     let memory: ShardMemory<TransactionFootprint>
-    let mutant: Mutant?
 
     struct OpenOutcome {
         var unwritten: Set<RaftGroupID>
@@ -77,13 +76,12 @@ package final class Transactions: CoordinatorLogic {
     }
 
     package init(
-        settings: TransactionSettings, producerIDs: any ProducerIDSource, mutant: Mutant? = nil,
+        settings: TransactionSettings, producerIDs: any ProducerIDSource,
         memory: ShardMemory<TransactionFootprint> = ShardMemory()
     ) {
         self.producerIDs = producerIDs
         self.memory = memory
         self.settings = settings
-        self.mutant = mutant
     }
 
     /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.

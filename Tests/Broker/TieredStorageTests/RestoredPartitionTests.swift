@@ -97,15 +97,14 @@ import Testing
 
     /// The store's response for offsets 5 to 11 was lost, so the leader never logged that object. Records below 10 were deleted before its
     /// next upload.
-    @Test(arguments: [nil, Mutant.leftoversRestored])
-    func anObjectThatWasNeverLoggedCostsNoRecords(mutant: Mutant?) throws {
+    @Test func anObjectThatWasNeverLoggedCostsNoRecords() throws {
         let store = MemoryStore()
         for offsets in [5..<12, 10..<15, 15..<20] as [Range<Int64>] {
             try archive(offsets.map { try batch($0, by: -1, epoch: 1) }, epoch: 1, in: store)
         }
-        let restored = try restore(from: store, RestoreScan.Rules(mutant: mutant))
+        let restored = try restore(from: store, RestoreScan.Rules())
         let ranges = restored.snapshot.image.archive.segments.map { $0.baseOffset..<$0.endOffset }
-        #expect(ranges == (mutant == nil ? [10..<15, 15..<20] : [5..<12]))
+        #expect(ranges == [10..<15, 15..<20])
     }
 
     @Test func aPartitionEndsAtItsFirstCommitAfterTheRecoveryPoint() throws {

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness.node import binary
+from harness.node import ROOT, binary
 from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes
@@ -22,7 +22,7 @@ def simulate(*words: str) -> tuple[int, list[str]]:
 
 
 def test_a_failure_ends_with_what_repeats_it():
-    status, lines = simulate("--seeds", "1..30", "--mutant", "logStartUnlogged")
+    status, lines = simulate("--seeds", "1..30", "--mutant", "dedupTableForgotten")
     assert status == 1 and ": safety: " in lines[-2]
     program, *words = lines[-1].split()
     assert program == "martlet"
@@ -45,9 +45,9 @@ def test_keep_going_without_a_failure_reports_success():
 
 @pytest.mark.parametrize("flags", [(), ("--keep-going",)])
 def test_a_mutant_that_no_seed_catches_is_a_failure(flags):
-    # One node has no replica that could move.
-    status, lines = simulate("--seeds", "1", "--nodes", "1", "--mutant", "movedReplicaKept", *flags)
-    assert status == 4 and lines[-1] == "No seed caught the mutant movedReplicaKept. Try more seeds."
+    # One node has no second candidate to vote for.
+    status, lines = simulate("--seeds", "1", "--nodes", "1", "--mutant", "doubleVote", *flags)
+    assert status == 4 and lines[-1] == "No seed caught the mutant doubleVote. Try more seeds."
 
 
 @pytest.mark.parametrize("flags", [(), ("--keep-going",)])
@@ -55,6 +55,14 @@ def test_a_retired_mutant_is_a_failure_that_names_its_tests(flags: tuple[str, ..
     status, lines = simulate("--mutant", "snapshotOutrun", *flags)
     assert status == 4 and len(lines) == 1
     assert "snapshotOutrun is retired" in lines[0] and "CatchUpTests" in lines[0]
+
+
+def test_a_mutant_that_is_a_patch_is_a_failure_that_names_its_script() -> None:
+    status, lines = simulate("--mutant", "logStartUnlogged")
+    assert status == 4 and len(lines) == 1
+    script, name = lines[0].split("run: ")[1].split()
+    assert name == "logStartUnlogged"
+    subprocess.run([ROOT / script, name, "--check"], check=True)
 
 
 def test_a_seed_is_the_same_story_in_every_process():

@@ -11,18 +11,12 @@ import Testing
         .staticMemberReturned, .matchedTopicAssigned, .staleEpochRejected, .groupUpgraded, .groupDowngraded,
     ]
 
-    private static let mutants: [(Mutant, String)] = [
-        (.partitionGivenBeforeRevoked, "two owners"), (.migrationForgetsOwners, "two owners"), (.memberEpochReused, "an epoch is reused"),
-        (.waitingMemberForgotten, "does not converge"), (.staleMemberEpochCommits, "a stale commit is accepted"),
-        (.staleAssignmentInstalled, "does not fit the group"), (.newTopicUnmatched, "does not converge: matched-"),
-    ]
-
     private func run(
-        seed: UInt64, mutant: Mutant? = nil, adjust: (inout Profile) -> Void
+        seed: UInt64, adjust: (inout Profile) -> Void
     ) -> (failure: SimulationFailure?, reached: Set<Coverage>) {
         var trace = Trace()
         if ProcessInfo.processInfo.environment["MARTLET_TRACE"] != nil { trace = Trace { print($0) } }
-        let world = SimulatedWorld(seed: seed, mutant: mutant, trace: trace, adjust: adjust)
+        let world = SimulatedWorld(seed: seed, trace: trace, adjust: adjust)
         defer { world.end() }
         do throws(SimulationFailure) {
             try world.live()
@@ -52,18 +46,5 @@ import Testing
         }
         #expect(failure == nil, "MARTLET_TRACE=1 MARTLET_SEEDS=\(seed) scripts/test-module Simulator --filter ThroughFaults")
         return reached
-    }
-
-    /// The same run must pass without the mutant, so the failure is no false alarm.
-    @Test(arguments: mutants)
-    func theIntendedCheckCatchesTheMutant(mutant: Mutant, words: String) {
-        for seed in UInt64(1)...15 {
-            let failure = run(seed: seed, mutant: mutant) { Simulation.weather(for: mutant, &$0) }.failure
-            guard let failure, failure.kind == .safety, failure.description.contains(words) else { continue }
-            let healthy = run(seed: seed) { Simulation.weather(for: mutant, &$0) }.failure
-            #expect(healthy == nil)
-            return print("\(mutant) is caught by seed \(seed): \(failure)")
-        }
-        Issue.record("\(mutant) survived: martlet simulate --mutant \(mutant) --seeds 1..15")
     }
 }

@@ -152,7 +152,7 @@ package final class AccessControl {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
-        if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion || localNode.mutant == .rightsKept {
+        if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion {
             return known.rights
         }
         let rights = rights(of: Name("\(connection.principal)"), at: connection.address, in: metadata)

@@ -91,8 +91,7 @@ package final class GatewayCore {
             leaderWaits: leaderWaits, quotas: quotas)
 
         producerIDs = ProducerIDBlock(
-            cluster: cluster, controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.localNode.id,
-            mutant: shared.localNode.mutant
+            cluster: cluster, controllerClient: controllerClient, clock: runtime.environment.clock, node: shared.localNode.id
         )
         transactionJoiner = TransactionJoiner(
             runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient, cluster: cluster,

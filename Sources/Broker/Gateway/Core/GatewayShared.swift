@@ -45,7 +45,6 @@ package final class GatewayShared: Sendable {
     ) {
         let environment = localNode.environment
         let limits = localNode.limits
-        let mutant = localNode.mutant
         self.localNode = localNode
         self.metadata = metadata
         self.leaders = leaders
@@ -62,7 +61,7 @@ package final class GatewayShared: Sendable {
         self.connections = ConnectionRegistry(limits.connections)
         self.inboxes = (0..<environment.cores.coreCount).map { Inbox(host: environment.cores, core: $0) }
         self.fetchSessions = FetchSessions(
-            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax, mutant: mutant
+            random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax
         ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.problems = problems
         self.health = NodeHealth(

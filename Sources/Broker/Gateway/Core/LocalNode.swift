@@ -17,14 +17,12 @@ package final class LocalNode: Sendable {
     package let security: NodeSecurity?
     /// Nil if delegation tokens are disabled.
     package let tokens: TokenRules?
-    let mutant: Mutant?
     package let coreCount: Int
     private let singleAddressListeners: Set<ListenerName>
 
     package init(
         id: NodeID, environment: any NodeEnvironment, limits: Limits, staticConfigs: [String: String],
-        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
-        mutant: Mutant? = nil
+        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil
     ) {
         self.id = id
         self.environment = environment
@@ -33,7 +31,6 @@ package final class LocalNode: Sendable {
         self.logins = logins
         self.authorization = authorization
         self.security = security
-        self.mutant = mutant
         tokens = TokenRules(staticConfigs)
         coreCount = environment.cores.coreCount
         singleAddressListeners = Set(BrokerConfigs.singleAddressListeners.value(in: staticConfigs).map { ListenerName($0.uppercased()) })

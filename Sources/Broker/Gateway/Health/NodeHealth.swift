@@ -63,7 +63,7 @@ package final class NodeHealth: Sendable {
         let presence = liveCluster.presence
         var facts = HealthFacts(now: environment.clock.wallTime)
         facts.nodes = Set(image.nodes.keys).union([node]).sorted().map { id in
-            let state = localNode.mutant == .healthIgnoresNodeState ? .active : HealthFacts.Node.State(image.state(of: id))
+            let state = HealthFacts.Node.State(image.state(of: id))
             return id == node ? .init(id, state: state, contact: .responds, report: ownReport(image)) : .init(id, state: state)
         }
         let security = SecurityFindings(image)

@@ -104,7 +104,7 @@ package final class QuotaEnforcer {
         let connection = request.connection
         guard !metadata.quotas.isEmpty, !connection.isForwarded else { return nil }
         let clientID = request.clientID ?? ""
-        if let known = connection.quotas.cached, known.version == metadata.quotasVersion || localNode.mutant == .quotasKept,
+        if let known = connection.quotas.cached, known.version == metadata.quotasVersion,
             known.clientID.hasSameBytes(as: clientID)
         {
             return known.isEmpty ? nil : known

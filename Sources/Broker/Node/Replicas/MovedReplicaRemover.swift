@@ -29,7 +29,6 @@ final class MovedReplicaRemover {
             guard isDispensable || isIgnored || isAheadOfLeader(group), let replica = context.replication.memberReport(of: group) else {
                 continue
             }
-            if context.configuration.mutant == .movedReplicaKept, !isDispensable { continue }
             // The metadata proves the end of a reassignment only for a partition. A shard that is moving may still need this vote.
             let wasRemovedWhileDown = group.isPartition && image.moves[group] == nil && context.hasCaughtUp && isIgnored
             let knowsOfRemoval = context.replication.replica(group)?.configuration.isMember(replica.member) == false

@@ -86,8 +86,7 @@ final class ReplicaOpener {
             // checkpoint's directory.
             do throws(DiskError) { try context.environment.disk.syncPath(directory) } catch { throw .disk(error) }
         }
-        let keeps = continues || context.configuration.mutant == .staleSuffixKept
-        let entries = keeps ? journaled.entries.filter { $0.index > mark.index } : []
+        let entries = continues ? journaled.entries.filter { $0.index > mark.index } : []
         var hardState = journaled.hardState ?? .initial
         if journaled.isForgotten, mark.index == .zero, !isNewcomer { hardState.term = max(hardState.term, firstTerm) }
         // The snapshot has a newer term than any that this member has seen, so the member has not voted in that term.

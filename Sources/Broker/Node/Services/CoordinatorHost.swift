@@ -88,7 +88,7 @@ final class CoordinatorHost: CoreService {
         let checkpoint = try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
-            exportsOffsets: node.environment.archive != nil, mutant: node.configuration.mutant, meter: rebalances, load: heartbeatLoad,
+            exportsOffsets: node.environment.archive != nil, meter: rebalances, load: heartbeatLoad,
             memory: .limited(for: "a consumer group", on: node),
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(
@@ -105,7 +105,7 @@ final class CoordinatorHost: CoreService {
     ) throws(StartError) {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
-            settings: settings, producerIDs: CoreProducerIDs(gateway: gateway), mutant: node.configuration.mutant,
+            settings: settings, producerIDs: CoreProducerIDs(gateway: gateway),
             memory: .limited(for: "a transactional id", on: node))
         logic.recoveryFence.restoredAt = node.restoredAt
         let shard = TransactionShard(

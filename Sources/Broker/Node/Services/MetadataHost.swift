@@ -33,7 +33,6 @@ final class MetadataHost: CoreService {
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
         let machine = MetadataMachine(
             image: checkpoint?.image ?? MetadataImage(), cell: node.gateway.metadata, environment: context.environment,
-            mutant: node.configuration.mutant,
             changed: { [unowned self] delta, image in distribute(delta, image) },
             roleChange: { [unowned self] role in controllerChanged(role) },
             sendRequest: { [peers = node.peers] node, number, request in

@@ -255,7 +255,6 @@ final class PartitionHost: CoreService {
         configuration.segmentTime = settings.segmentTime
         configuration.indexIntervalBytes = settings.indexIntervalBytes
         configuration.limits = context.limits.recordLog
-        configuration.mutant = context.configuration.mutant
         return configuration
     }
 }

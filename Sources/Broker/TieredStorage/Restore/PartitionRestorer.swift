@@ -42,7 +42,7 @@ final class PartitionRestorer {
             recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
             ownerEpoch: settings.restoredOwnerEpoch,
             abortedMax: partition.replica.featureLevel >= .abortIndex ? partition.limits.recordLog.abortedPerSegment : .max,
-            downloadBytesMax: 4 * Int64(partition.limits.archive.objectBytesMax), mutant: partition.mutant)
+            downloadBytesMax: 4 * Int64(partition.limits.archive.objectBytesMax))
     }
 
     private func propose(_ restored: RestoredPartition, _ done: @escaping (StorageError?) -> Void) {

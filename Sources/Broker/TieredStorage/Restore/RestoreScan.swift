@@ -20,7 +20,6 @@ struct RestoreScan: Sendable {
         var downloadBytesMax: Int64 = 64 << 20
         /// A step ends with its slowest request, so small steps would spend much of their time waiting for retries.
         var objectsPerStep = 2048
-        var mutant: Mutant?
     }
 
     /// An object's footer, and its records if it has transactions and they are downloaded.
@@ -39,7 +38,7 @@ struct RestoreScan: Sendable {
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, ``StorageError``.
     init(_ place: ArchivePlace, _ rules: Rules, in store: any ObjectStore) throws {
         let ownerEpoch = min(try ArchiveOwner.read(in: store)?.epoch ?? 0, rules.ownerEpoch ?? .max)
-        var source = try ArchivedPartition(place, ownerEpoch: ownerEpoch, in: store, mutant: rules.mutant)
+        var source = try ArchivedPartition(place, ownerEpoch: ownerEpoch, in: store)
         if rules.skipsGaps {
             source.skip(Set(try place.findMissing(among: source.objects.map(\.name), in: store)))
         } else if let needed = rules.recoveryEnd, source.endOffset < needed {
@@ -91,7 +90,7 @@ struct RestoreScan: Sendable {
     private mutating func take(_ label: ArchiveLabel, _ object: ArchiveObject?) throws {
         let segment = label.segment
         let batches = try object.map { try RecordBatch.all(in: $0.batches) } ?? []
-        let from = rules.mutant == .restorePassesRecoveryPoint ? nil : rules.recoveryEnd.map { max($0, source.startOffset) }
+        let from = rules.recoveryEnd.map { max($0, source.startOffset) }
         if let from, segment.endOffset > from, let cut = try object?.firstCommitMarker(from: from) {
             try builder.end(with: batches, below: cut)
             rest = []

@@ -73,7 +73,7 @@ package final class ArchiveCompactor {
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
         cleaning = ArchiveCleaning(
             cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.archive.cleanedUpTo, rules,
-            epoch: epoch, mutant: partition.mutant)
+            epoch: epoch)
     }
 
     /// Abandons a running compaction, and forgets all progress.

@@ -128,13 +128,12 @@ final class ArchiveUploads {
 
     private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, overwrites: Bool, _ epoch: Int32) {
         (upload.phase, upload.segment) = (.sending, object.segment)
-        let mutant = partition.mutant
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> StorageError? in
             do throws(ObjectStoreError) {
                 try Self.create(object, in: store, overwrites: overwrites)
                 return nil
             } catch {
-                return mutant == .unsentCountsAsArchived ? nil : .archiveUnavailable("\(error)")
+                return .archiveUnavailable("\(error)")
             }
         } done: { [self] failure in
             if failure == .archiveUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }

@@ -4,19 +4,17 @@ struct FlushReader {
     private let bytes: UnsafeRawBufferPointer
     private let segment: UInt64
     private let position: Int64
-    private let checksumWaived: Bool
     private var offset = FlushHeader.bytes
     private var left: UInt32
 
     /// - Parameters:
     ///   - bytes: the whole flush, header included.
     ///   - position: the flush's offset in its segment.
-    init(_ header: FlushHeader, _ bytes: UnsafeRawBufferPointer, segment: UInt64, position: Int64, checksumWaived: Bool = false) {
+    init(_ header: FlushHeader, _ bytes: UnsafeRawBufferPointer, segment: UInt64, position: Int64) {
         self.header = header
         self.bytes = bytes
         self.segment = segment
         self.position = position
-        self.checksumWaived = checksumWaived
         left = header.records
     }
 
@@ -29,8 +27,7 @@ struct FlushReader {
         guard offset <= bytes.count else { throw .damaged("a flush has fewer records than its header declares") }
         let at = recordPosition
         let record = try JournalRecordView(
-            UnsafeRawBufferPointer(rebasing: bytes[offset...]), generation: header.generation, segment: segment, position: at,
-            checksumWaived: checksumWaived)
+            UnsafeRawBufferPointer(rebasing: bytes[offset...]), generation: header.generation, segment: segment, position: at)
         left -= 1
         // No overflow: the record lies within the flush.
         offset += record.length.roundedUp(to: RecordFormat.alignment) ?? record.length

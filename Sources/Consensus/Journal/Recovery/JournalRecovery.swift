@@ -6,7 +6,6 @@ public import Raft
 struct JournalRecovery {
     let disk: any Disk
     let directory: String
-    let acceptsTornTail: Bool
 
     private(set) var index = JournalIndex()
     /// The segment and offset at which the log ends. Nil if there is no journal yet.
@@ -24,10 +23,9 @@ struct JournalRecovery {
     /// The first proof that synced data is damaged or missing.
     private(set) var loss: JournalError?
 
-    init(disk: any Disk, directory: String, acceptsTornTail: Bool) {
+    init(disk: any Disk, directory: String) {
         self.disk = disk
         self.directory = directory
-        self.acceptsTornTail = acceptsTornTail
     }
 
     func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
@@ -117,8 +115,7 @@ struct JournalRecovery {
     private func segment(_ number: UInt64, expected: UInt64?) throws(JournalError) -> SegmentScan {
         do {
             return SegmentScan(
-                segment: number, path: path(number), window: try ReadWindow(try disk.open(path(number), .read)), nextSequence: expected,
-                acceptsTornTail: acceptsTornTail)
+                segment: number, path: path(number), window: try ReadWindow(try disk.open(path(number), .read)), nextSequence: expected)
         } catch { throw JournalError(error) }
     }
 

@@ -19,19 +19,16 @@ struct SegmentScan {
     let segment: UInt64
     let path: String
     let window: ReadWindow
-    /// Accepts the readable part of a torn flush. Only a mutant sets this.
-    let acceptsTornTail: Bool
     /// The number the next flush must have; nil at the beginning of the oldest segment.
     private(set) var nextSequence: UInt64?
     private(set) var lastHeader: FlushHeader?
     private(set) var lastFlush: Range<Int64>?
 
-    init(segment: UInt64, path: String, window: ReadWindow, nextSequence: UInt64?, acceptsTornTail: Bool) {
+    init(segment: UInt64, path: String, window: ReadWindow, nextSequence: UInt64?) {
         self.segment = segment
         self.path = path
         self.window = window
         self.nextSequence = nextSequence
-        self.acceptsTornTail = acceptsTornTail
     }
 
     /// The header at `position`, or nil if there is no valid one.
@@ -67,7 +64,6 @@ struct SegmentScan {
             }
             found.removeAll(keepingCapacity: true)
             if let fault = try read(header, at: position, into: &found) {
-                if acceptsTornTail { note(found, position) }
                 return Stop(position: position, reason: fault)
             }
             let end = position + header.length
@@ -86,7 +82,7 @@ struct SegmentScan {
         let bytes: UnsafeRawBufferPointer?
         do { bytes = try window.bytes(at: position, count: length) } catch { throw JournalError(error) }
         guard let bytes else { return "a flush is truncated" }
-        var reader = FlushReader(header, bytes, segment: segment, position: position, checksumWaived: acceptsTornTail)
+        var reader = FlushReader(header, bytes, segment: segment, position: position)
         do throws(JournalRecordView.Fault) {
             while let (record, position) = try reader.next() {
                 found.append(Found(group: record.group, content: record.content, position: position, length: record.length))
@@ -96,7 +92,6 @@ struct SegmentScan {
             switch error {
             case .damaged(let reason): return reason
             case .notUnderstood(let reason):
-                if acceptsTornTail { return reason }
                 throw .notUnderstood(file: path, offset: reader.recordPosition, reason: reason)
             }
         }

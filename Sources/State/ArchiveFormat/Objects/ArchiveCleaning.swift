@@ -47,15 +47,14 @@ package final class ArchiveCleaning: Sendable {
     ///   - rules: `segmentBytes` is the maximum size of an object.
     ///   - epoch: the epoch of the leader that compacts.
     package init(
-        _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32,
-        mutant: Mutant? = nil
+        _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32
     ) {
         self.place = place
         self.epoch = epoch
         objectBytesMax = rules.segmentBytes
         state = Mutex(
             State(
-                cleaner: BatchCleaner(rules, cleanedUpTo: cleanedUpTo, mutant: mutant),
+                cleaner: BatchCleaner(rules, cleanedUpTo: cleanedUpTo),
                 toLearn: segments.drop { $0.endOffset <= cleanedUpTo },
                 toClean: segments, end: segments.last?.endOffset ?? cleanedUpTo))
     }

@@ -23,7 +23,6 @@ package final class MetadataMachine: StateMachine {
     var delegation = Delegation()
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
-    private let mutant: Mutant?
     private var leadership: Leadership?
     /// When to checkpoint a change of users, tokens or ACLs; nil if none is waiting. A node that restarts without a majority knows only its
     /// checkpoint, and uses that to admit the operator who recovers the cluster.
@@ -46,14 +45,13 @@ package final class MetadataMachine: StateMachine {
     ///   - roleChange: called when this node becomes or ceases to be the controller.
     ///   - sendRequest: sends a request to another node's ``handle(_:respond:)``. The response goes to ``receive(_:to:)``.
     package init(
-        image: MetadataImage, cell: MetadataCell, environment: any NodeEnvironment, mutant: Mutant? = nil,
+        image: MetadataImage, cell: MetadataCell, environment: any NodeEnvironment,
         changed: @escaping (MetadataDelta, MetadataImage) -> Void, roleChange: @escaping (GroupRole) -> Void,
         sendRequest: @escaping (NodeID, UInt64, ControllerRequest) -> Void = { _, _, _ in }
     ) {
         self.image = image
         self.cell = cell
         self.environment = environment
-        self.mutant = mutant
         self.changed = changed
         self.roleChange = roleChange
         self.sendRequest = sendRequest
@@ -80,7 +78,7 @@ package final class MetadataMachine: StateMachine {
             return done(.failure(.refused(error)))
         }
         let seen = leadership?.lastProposed ?? .zero
-        guard decision.commands.isEmpty, mutant != .controllerUnconfirmed else { return respond(decision.value, after: seen, done) }
+        guard decision.commands.isEmpty else { return respond(decision.value, after: seen, done) }
         // Another node may lead by now. The commit of an earlier proposal does not rule that out: its acknowledgements may predate this
         // request.
         let term = replica.term

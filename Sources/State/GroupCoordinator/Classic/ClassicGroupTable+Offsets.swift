@@ -17,7 +17,7 @@ extension ClassicGroupTable {
         }
         if committer.isAnonymous { return .unknownMemberId }
         if let error = memberRefusal(committer.member, instance: committer.instance, in: group) { return error }
-        if committer.generation != group.generation, state.mutant != .skipGenerationFence { return .illegalGeneration }
+        if committer.generation != group.generation { return .illegalGeneration }
         guard let member = group.members[committer.member] else { return .unknownMemberId }
         member.touch(from: committer.client, for: .working, at: now)
         if case .completing = group.phase { return .rebalanceInProgress }

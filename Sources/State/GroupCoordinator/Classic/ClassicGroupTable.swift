@@ -56,7 +56,7 @@ final class ClassicGroupTable {
     func memberRefusal(_ id: String, instance: String?, in group: LiveGroup) -> ErrorCode? {
         if let instance {
             guard let owner = group.instances[instance] else { return .unknownMemberId }
-            return owner.hasSameBytes(as: id) || state.mutant == .staticNotFenced
+            return owner.hasSameBytes(as: id)
                 ? (group.members[owner] == nil ? .unknownMemberId : nil) : .fencedInstanceId
         }
         return group.members[id] == nil ? .unknownMemberId : nil
@@ -109,7 +109,7 @@ final class ClassicGroupTable {
             member.sessionDeadline = now + max(member.sessionTimeout, sessionMin)
             if cause.kind == .coordinatorMoved { member.contact.noteCoordinatorChange() }
             adopted.add(member)
-            if state.mutant != .sessionNotRebuilt { deadlines.watchSession(of: member, in: adopted, at: now) }
+            deadlines.watchSession(of: member, in: adopted, at: now)
         }
         let deadline = now + adopted.rebalanceTimeout
         switch group.phase {

@@ -12,7 +12,7 @@ extension ConsumerGroupTable {
         if let version, version < 9, member.info.classic == nil { return .unsupportedVersion }
         let stale: ErrorCode = member.info.classic != nil ? .illegalGeneration : .staleMemberEpoch
         guard !member.isAway, committer.generation >= 0, committer.generation <= member.progress.epoch else { return stale }
-        if committer.generation == member.progress.epoch || state.mutant == .staleMemberEpochCommits { return nil }
+        if committer.generation == member.progress.epoch { return nil }
         var held: Set<GroupPartition> = []
         for run in member.progress.holdings.filter({ $0.since <= committer.generation }).map(\.item).byTopic {
             guard let topic = group.name(ofTopic: run.topic) else { continue }

@@ -57,11 +57,7 @@ final class ConsumerGroupTable {
     func raiseEpoch(of group: LiveConsumerGroup, _ causes: [RebalanceCause], _ decision: inout GroupDecision) {
         let epoch = group.logged.epoch
         if group.logged.hasCurrentTarget { watch.beginWait(of: group.name, at: decision.now) }
-        if state.mutant == .memberEpochReused, causes.contains(where: { [.memberLeft, .sessionExpired, .disconnected].contains($0.kind) }) {
-            log(.target(ConsumerChange.Target(epoch: epoch - 1, assignor: "", metadataVersion: 0, members: [])), of: group, &decision)
-        } else {
-            log(.epoch(Rebalancer.next(epoch)), of: group, &decision)
-        }
+        log(.epoch(Rebalancer.next(epoch)), of: group, &decision)
         if group.draft == nil { group.draft = RebalanceDraft(begunAt: decision.wallTime, begun: decision.now) }
         for cause in causes { group.draft?.note(cause) }
         // As in Kafka, a target is computed for a heartbeat. One that is held open counts.

@@ -86,7 +86,7 @@ struct GroupMigration {
         var targets: [ConsumerChange.MemberTarget] = []
         for migrant in migrants {
             var owned: Set<GroupTopicPartition> = []
-            for named in migrant.assigned + migrant.claimed where state.mutant != .migrationForgetsOwners {
+            for named in migrant.assigned + migrant.claimed {
                 guard let topic = catalog.topic(named: named.topic), (0..<topic.partitionCount).contains(named.partition) else { continue }
                 topics[topic.name] = topic
                 owned.insert(GroupTopicPartition(topic: topic.id, partition: named.partition))

@@ -14,11 +14,6 @@ package struct GroupsImage: CoordinatorImage, Equatable {
 
     /// It visits every group.
     package var hasShareGroups: Bool { groups.unordered.contains { $0.membership.share != nil } }
-
-    /// Only for the mutant `offsetsNotRebuilt`.
-    mutating func forgetOffsets() {
-        for name in groups.names { groups[name]?.offsets = OffsetTable() }
-    }
 }
 
 /// The replicated state of one group.

@@ -12,7 +12,7 @@ extension OffsetCleaner {
             guard until <= decision.now else { return }
             origins.scheduleScan()
             queryUnknownTopics(in: topics, &decision)
-            expiry = .sweeping(state.mutant == .expiryForgotten ? [] : groupsToExpire(at: decision.wallTime))
+            expiry = .sweeping(groupsToExpire(at: decision.wallTime))
         }
         guard case .sweeping(var groups) = expiry else { return }
         while budget > 0, let group = groups.last {
@@ -42,7 +42,7 @@ extension OffsetCleaner {
         guard let group = state.image.groups[name], let rule = expiryRule(of: name, group) else { return [] }
         let subscription = group.membership.subscription
         var expired: [GroupPartition] = []
-        for topic in group.offsets.topics where state.mutant == .expiryWhileMembers || !subscription.includes(topic.name) {
+        for topic in group.offsets.topics where !subscription.includes(topic.name) {
             if topic.origin != nil, state.catalog.mirrorsOffsets(of: name, in: topic.name) { continue }
             for entry in topic.partitions
             where rule.isDue(entry.offset, at: now) && !state.image.transactional.has(name, topic.name, entry.partition) {
@@ -57,7 +57,7 @@ extension OffsetCleaner {
     private func expiryRule(of name: String, _ group: GroupImage) -> ExpiryRule? {
         let retention = state.settings.offsetsRetentionMilliseconds
         switch memberships.offsetExpiry(of: name, group.membership) {
-        case .suspended: return state.mutant == .expiryWhileMembers ? ExpiryRule(retentionMilliseconds: retention, countsFrom: nil) : nil
+        case .suspended: return nil
         case .sinceCommit: return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil)
         case .sinceEmpty(let time): return ExpiryRule(retentionMilliseconds: retention, countsFrom: time)
         }

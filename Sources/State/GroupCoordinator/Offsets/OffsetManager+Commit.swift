@@ -22,7 +22,6 @@ extension OffsetManager {
             request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
         }
         if isRestore { refusal = nil }
-        if state.mutant == .zombieCommitAccepted, state.image.groups[request.groupId] != nil { refusal = nil }
         if refusal == nil, state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
             refusal = .coordinatorNotAvailable
         }

@@ -59,9 +59,6 @@ extension OffsetManager {
             return answer
         }
         if !changes.isEmpty {
-            if state.mutant == .offsetsCountEarly {
-                state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
-            }
             let producer = transaction.producerID
             // Offsets of another transaction replace all that the producer has pending.
             let continues = state.image.transactional.open(of: producer) == transaction.number
@@ -74,7 +71,7 @@ extension OffsetManager {
                 origins.record(topic.name, of: request.groupId, &decision)
             }
             let overlapping = state.image.transactional.overlapping(changes, in: request.groupId)
-            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder, state.mutant != .offsetsAppliedInMarkerOrder {
+            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder {
                 state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }

@@ -21,15 +21,12 @@ package struct CheckpointJob: Sendable {
     var obsolete: [SegmentID] = []
     /// The partition's directory entry is not yet known to be durable.
     var isFirst: Bool
-    var mutant: Mutant?
 
     /// Blocks.
     package func run() -> CheckpointResult {
         var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes)
         do throws(DiskError) {
-            if mutant != .segmentNotSynced {
-                for file in files { try file.sync() }
-            }
+            for file in files { try file.sync() }
             for var reader in unindexed {
                 guard let bytes = try index(of: &reader) else { continue }
                 // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.

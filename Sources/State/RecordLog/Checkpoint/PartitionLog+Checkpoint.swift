@@ -16,8 +16,7 @@ extension PartitionLog {
             hasDirectory = true
         }
         var job = CheckpointJob(
-            disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable,
-            mutant: configuration.mutant)
+            disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable)
         for segment in segments {
             if segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
             job.sizes.append((segment.id, segment.size))

@@ -1,4 +1,4 @@
-package import Environment
+import Environment
 package import KafkaRecords
 package import NIOCore
 
@@ -7,17 +7,15 @@ package import NIOCore
 package struct BatchCleaner {
     private let rules: CleaningRules
     private let cleanedUpTo: Int64
-    private let mutant: Mutant?
     private var keys: KeyOffsets
     /// Producers that have records in a transaction whose marker has not been seen yet.
     private var writing: Set<Int64> = []
     /// Aborted transactions that the rules may not list: those within the archived object whose batches come next.
     package var alsoAborted = AbortedRanges()
 
-    package init(_ rules: CleaningRules, cleanedUpTo: Int64, mutant: Mutant?) {
+    package init(_ rules: CleaningRules, cleanedUpTo: Int64) {
         self.rules = rules
         self.cleanedUpTo = cleanedUpTo
-        self.mutant = mutant
         keys = KeyOffsets(bytesMax: rules.keyBytesMax)
     }
 
@@ -44,10 +42,7 @@ package struct BatchCleaner {
         if isAborted(batch.header) { return nil }
         let (horizon, overflow) = rules.now.addingReportingOverflow(rules.tombstoneMilliseconds)
         let tombstonesGo = batch.header.hasDeleteHorizon && rules.now > batch.header.baseTimestamp
-        return try batch.cleaned(
-            limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon,
-            checksHorizon: mutant != .tombstoneStopsCompaction
-        ) { record in
+        return try batch.cleaned(limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon) { record in
             let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
             // A marker may be removed only when no replica has records of its transaction, which would otherwise join the next transaction.
             // The delete horizon may have been set on disk while the records were only in the archive. Keep the marker as long as they
@@ -56,7 +51,6 @@ package struct BatchCleaner {
             // A record without a key predates compaction of the topic. Remove it, as Kafka does.
             guard let key = record.key else { return false }
             if let newest = keys.newest(key), newest > record.offset { return false }
-            if mutant == .newestRecordCleaned, keys.newest(key) != nil { return false }
             return record.value != nil || !mayGo
         }
     }

@@ -15,13 +15,12 @@ package struct CleaningJob: Sendable {
     let cleanedUpTo: Int64
     let rules: CleaningRules
     let stop: CleaningStop
-    let mutant: Mutant?
 
     /// Blocks, possibly for a long time.
     package func run() -> CleaningResult {
         var result = CleaningResult()
         do throws(RecordLogError) {
-            var cleaner = BatchCleaner(rules, cleanedUpTo: cleanedUpTo, mutant: mutant)
+            var cleaner = BatchCleaner(rules, cleanedUpTo: cleanedUpTo)
             let end = try learnKeys(&cleaner)
             for group in groups(below: end) {
                 if stop.isSet { return result }
@@ -83,10 +82,7 @@ package struct CleaningJob: Sendable {
                 var segment = segment
                 var batches = try BatchStream(&segment)
                 while !stop.isSet, let batch = try batches.next() {
-                    if var rest = try reading(batch, segment, { () throws(RecordsError) in try cleaner.rest(of: batch) }) {
-                        if mutant == .cleanedOffsetsMove, cleaned.entry.endOffset < batch.header.baseOffset {
-                            rest.setInteger(batch.header.baseOffset - 1, at: rest.readerIndex)
-                        }
+                    if let rest = try reading(batch, segment, { () throws(RecordsError) in try cleaner.rest(of: batch) }) {
                         try cleaned.append(rest, isSame: rest == batch.bytes)
                     } else {
                         try cleaned.differ()

@@ -57,7 +57,7 @@ extension PartitionLog {
         cleaning = stop
         return CleaningJob(
             disk: disk, directory: directory, segments: sealed.map { SegmentReader($0, of: self) }, cleanedUpTo: cleanedUpTo, rules: rules,
-            stop: stop, mutant: configuration.mutant)
+            stop: stop)
     }
 
     /// Signals a running compaction to stop.

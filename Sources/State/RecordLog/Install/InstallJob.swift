@@ -21,16 +21,13 @@ package struct InstallJob: Sendable {
     /// Segments whose files are removed after the install.
     var obsolete: [SegmentID] = []
     var isFirst: Bool
-    var mutant: Mutant?
 
     /// Blocks.
     package func run() -> InstallResult {
         var result = InstallResult(generation: generation)
         do throws(DiskError) {
-            if mutant != .installNotSynced {
-                for file in files { try file.sync() }
-            }
-            try disk.writeWhole(manifest, to: path(SegmentFiles.manifestTemporary), syncs: mutant != .installNotSynced)
+            for file in files { try file.sync() }
+            try disk.writeWhole(manifest, to: path(SegmentFiles.manifestTemporary))
         } catch {
             result.failure = error
             return result
@@ -44,14 +41,10 @@ package struct InstallJob: Sendable {
                 // A leftover index with this name may describe a different file.
                 for name in SegmentFiles.indexes(target) { try disk.removeIfThere(path(name)) }
             }
-            if mutant != .installNotSynced {
-                if !moves.isEmpty { try disk.syncDirectory(directory) }
-                try disk.rename(path(SegmentFiles.manifestTemporary), to: path(SegmentFiles.manifest))
-                try disk.syncDirectory(directory)
-                if isFirst, let parent = directory.lastIndex(of: "/").map({ directory[..<$0] }) { try disk.syncDirectory(String(parent)) }
-            } else {
-                try disk.rename(path(SegmentFiles.manifestTemporary), to: path(SegmentFiles.manifest))
-            }
+            if !moves.isEmpty { try disk.syncDirectory(directory) }
+            try disk.rename(path(SegmentFiles.manifestTemporary), to: path(SegmentFiles.manifest))
+            try disk.syncDirectory(directory)
+            if isFirst, let parent = directory.lastIndex(of: "/").map({ directory[..<$0] }) { try disk.syncDirectory(String(parent)) }
             result.isUndecided = false
             result.isDurable = true
             try cleanUp(&result)

@@ -22,7 +22,7 @@ extension PartitionLog {
             hasDirectory = true
         }
         var job = InstallJob(
-            disk: disk, directory: directory, stage: stage.directory, isFirst: !isDirectoryDurable, mutant: configuration.mutant)
+            disk: disk, directory: directory, stage: stage.directory, isFirst: !isDirectoryDurable)
         let kept = segments.filter { !snapshot.drops($0) }
         for segment in kept where segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
         for segment in stage.segments where segment.isDirty { job.files.append(try DirtySegment(segment, of: stage)) }

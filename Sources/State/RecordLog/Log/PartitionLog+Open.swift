@@ -104,7 +104,6 @@ extension PartitionLog {
                     throw .segmentShort(file: file.path, size: size, durable: entry.size, offset: entry.id.baseOffset)
                 }
                 if size > entry.size {
-                    if configuration.mutant == .segmentTailKept { segment.size = size }
                     longer.append((file, segment.size))
                 }
             } catch {

@@ -140,8 +140,6 @@ package struct LogConfiguration: Sendable {
     /// Bytes between two entries of a segment's offset index (Kafka: `index.interval.bytes`). Existing indexes keep their interval.
     package var indexIntervalBytes = TopicSettingDefaults.indexIntervalBytes
     package var limits = RecordLogLimits()
-    /// A bug to inject, for tests.
-    package var mutant: Mutant?
 
     package init() {}
 }

@@ -26,7 +26,6 @@ struct SegmentReader: Sendable {
     private(set) var outvoted: Range<Int64>?
     /// Batches from this offset on are not verified while they are in the page cache.
     var trustedFrom = Int64.max
-    private var verifies = true
     /// Why the last search failed.
     private(set) var failure: RecordLogError?
 
@@ -46,7 +45,6 @@ struct SegmentReader: Sendable {
         epochs = log.epochs
         damagedOffsets = segment.damage.map(\.offsets.lowerBound)
         outvoted = segment.outvoted
-        verifies = log.configuration.mutant != .damagedRecordsServed
     }
 
     /// Creates a reader for the local copy of archived records.
@@ -99,7 +97,6 @@ struct SegmentReader: Sendable {
     }
 
     func verify(_ first: BatchScanner.Frame, bytes: Int64? = nil, in file: any DiskFile) throws(RecordLogError) {
-        guard verifies else { return }
         let bytes = bytes ?? Int64(first.size)
         var verifier = BatchVerifier(file, of: self, from: first.position, offset: first.leastOffset, bytes: bytes)
         try verifier.verify(upTo: first.position + bytes)

@@ -15,7 +15,6 @@ package struct ArchiveSource {
     package var group: RaftGroupID { state.group }
     package var name: String { state.name }
     package var environment: any NodeEnvironment { state.environment }
-    package var mutant: Mutant? { state.mutant }
     package var replica: Replica { state.replica }
     package var log: PartitionLog { state.log }
     // These two are large, so they are borrowed instead of copied.

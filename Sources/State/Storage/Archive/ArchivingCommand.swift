@@ -112,7 +112,7 @@ enum ArchivingCommand: PartitionCommand {
             PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
             partition.leadership?.archiver?.handle(.archiveLeft(objects))
         case .advanceLocalStart(let offset):
-            let end = partition.mutant == .unarchivedDropped ? offset : partition.image.archive.endOffset ?? log.startOffset
+            let end = partition.image.archive.endOffset ?? log.startOffset
             log.advanceLogStart(to: min(offset, end), epochStart: partition.logStart)
         case .restore(let bytes): return Self.restore(partition, from: bytes, of: entry)
         }

@@ -132,7 +132,6 @@ extension Partition: StateMachine {
     }
 
     package func removeFiles(then: @escaping @Sendable () -> Void) {
-        if state.mutant == .deletedFilesKept { return then() }
         let directory = state.directory
         let environment = state.environment
         guard state.log.isCleaning else { return Self.removeFiles(directory, environment, then: then) }

@@ -76,9 +76,6 @@ struct PartitionAppender {
             index = try partition.replica.propose(entry)
             leadership.appends.bytesAwaitingSpace = 0
         } catch {
-            if case .diskFull = error, partition.mutant == .fullDiskAcknowledged {
-                return done(.success(AppendOutcome(baseOffset: baseOffset, logStart: partition.logStart)))
-            }
             if case .diskFull = error {
                 leadership.appends.bytesAwaitingSpace = max(leadership.appends.bytesAwaitingSpace, entry.readableBytes)
             }

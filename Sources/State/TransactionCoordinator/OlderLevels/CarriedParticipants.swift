@@ -64,8 +64,7 @@ final class CarriedParticipants {
         defer { forget(name) }
         let carries = FeatureLevel.carriedParticipants.contains(decision.featureLevel)
         guard carries || mayHaveBegun(name) else { return nil }
-        var everybody = transactions.participants(of: name, known)
-        if transactions.mutant == .carriedForgotten { everybody.subtract(participants(of: name)) }
+        let everybody = transactions.participants(of: name, known)
         if carries { return everybody.sorted() }
         // Participants that were carried over before the feature level rose are not in the log yet.
         let unlogged = everybody.subtracting(known.participants)

@@ -24,7 +24,7 @@ extension Transactions {
         case .success(let found): known = found
         }
         // With the current epoch, an abort is for the next transaction even if that has no participants yet.
-        let abortsNext = raisesEpoch && !commits && (known.endedAs == nil || mutant != .abortAfterCommitRejected)
+        let abortsNext = raisesEpoch && !commits
         if isOpen(name, known) || abortsNext, !isRepeated {
             let retry: (Transactions, inout TransactionDecision) -> Void = { transactions, decision in
                 transactions.end(name, producer, commits: commits, raisesEpoch: raisesEpoch, reply: reply, &decision)
@@ -41,7 +41,6 @@ extension Transactions {
             let isSame = commits == (known.phase == .committing)
             decision.respond(reply, .failure(isSame ? .concurrentTransactions : .invalidTxnState))
         case .committed where commits && isRepeated == raisesEpoch, .aborted where !commits && isRepeated == raisesEpoch:
-            if mutant == .staleCommitAcknowledged { return decision.answerUnconfirmed(reply, .success(known.producer)) }
             decision.respond(reply, .success(known.producer))
         case .empty, .committed, .aborted: decision.respond(reply, .failure(.invalidTxnState))
         }
@@ -103,7 +102,7 @@ extension Transactions {
         // After a rotation the next transaction has another producer id, so all records under this id belong to the ending transaction.
         let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
-            name: name, serial: transaction.serial, commits: commits && (mutant != .outcomeForgotten || open.sentAt == nil),
+            name: name, serial: transaction.serial, commits: commits,
             producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch)
     }
 

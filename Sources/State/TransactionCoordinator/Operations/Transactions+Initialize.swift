@@ -55,7 +55,7 @@ extension Transactions {
     /// - Parameter former: the identity with which the fenced client may continue.
     /// - Returns: false if a new producer id is needed and none is available yet. Nothing has changed then.
     func fence(_ name: String, _ known: TransactionImage, former: ProducerIdentity?, _ decision: inout TransactionDecision) -> Bool {
-        guard let next = mutant == .lastEpochNotRotated ? known.producer.next : successor(of: known.producer) else { return false }
+        guard let next = successor(of: known.producer) else { return false }
         beginEnding(commits: false, name, known, endedAs: known.producer.next, next: next, former: former, &decision)
         return true
     }

@@ -83,6 +83,6 @@ extension Transactions {
             // A rotation of the producer id fences like any other epoch bump.
             return .failure(producer.isLast && known.former == producer ? .producerFenced : .invalidProducerIdMapping)
         }
-        return known.producer.epoch == producer.epoch || mutant == .fencedProducerHeard ? .success(known) : .failure(.producerFenced)
+        return known.producer.epoch == producer.epoch ? .success(known) : .failure(.producerFenced)
     }
 }

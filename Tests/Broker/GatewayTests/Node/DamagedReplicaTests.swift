@@ -66,12 +66,11 @@ private final class DamagedPartition: PartitionScript {
 }
 
 @Suite struct DamagedReplicaTests {
-    @Test(arguments: [nil, Mutant.damagedRecordsServed])
-    func aLeaderNeverServesADamagedBatch(mutant: Mutant?) throws {
-        let script = try DamagedPartition(on: [1, 2, 3]) { $0.mutant = mutant }
+    @Test func aLeaderNeverServesADamagedBatch() throws {
+        let script = try DamagedPartition(on: [1, 2, 3])
         try script.flipRecord(1, on: 1)
         let isServed = if case .success = try script.read(1, on: 1) { true } else { false }
-        #expect(isServed == (mutant != nil))
+        #expect(!isServed)
     }
 
     @Test func aSegmentWithABadSectorIsRepaired() throws {

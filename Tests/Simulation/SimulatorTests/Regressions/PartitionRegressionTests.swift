@@ -82,9 +82,8 @@ import TransactionCoordinator
 
     /// A follower applies committed records before the leader does if the leader's own sync is the slowest. A consumer that read them there
     /// and returns to the leader must not get OFFSET_OUT_OF_RANGE, which would reset its position.
-    @Test(arguments: [nil, Mutant.leaderRefusesAhead])
-    func theLeaderAcceptsAFetchOffsetThatAFollowerHasAlreadyServed(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.syncMax = .milliseconds(50) }
+    @Test func theLeaderAcceptsAFetchOffsetThatAFollowerHasAlreadyServed() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { $0.syncMax = .milliseconds(50) }
         try cluster.createPartition(on: [1, 2, 3])
         let (leader, follower) = (try #require(cluster.replica(on: 1)), try #require(cluster.replica(on: 2)))
         for _ in 0..<100 where follower.highWatermark <= leader.highWatermark {
@@ -96,7 +95,7 @@ import TransactionCoordinator
         let request = ReadRequest(offset: follower.highWatermark, bytesMax: 1000, atLeastOneBatch: true)
         let end = leader.highWatermark
         let result = try cluster.perform(on: 1) { $0.engine.read(request, from: cluster.partition, done: $1) }
-        #expect(result.map(\.highWatermark) == (mutant == nil ? .success(end) : .failure(.offsetOutOfRange(logStart: 0, logEnd: end))))
+        #expect(result.map(\.highWatermark) == .success(end))
     }
 
     /// Transaction 1 (epoch 0) wrote nothing to the partition. A record of transaction 2 (epoch 1) arrives before the marker of transaction

@@ -20,27 +20,26 @@ struct ConsumerMembershipTests {
         #expect(a.sendFull().value?.assignment != nil)
     }
 
-    @Test(arguments: [nil, Mutant.partitionGivenBeforeRevoked, .waitingMemberForgotten])
-    func aPartitionMovesOnlyAfterItsOwnerHasRevokedIt(mutant: Mutant?) {
-        let coordinator = TestCoordinator.withTopic(mutant: mutant)
+    @Test func aPartitionMovesOnlyAfterItsOwnerHasRevokedIt() {
+        let coordinator = TestCoordinator.withTopic()
         let (a, b) = (coordinator.stableConsumers("a")[0], TestConsumer(coordinator, "b"))
         b.join()
         a.send()
         #expect(a.epoch == 2 && a.partitions == [0, 1])
         b.send()
-        #expect(b.partitions.isEmpty == (mutant != .partitionGivenBeforeRevoked))
+        #expect(b.partitions.isEmpty)
         a.acknowledge()
         b.send()
         #expect(a.epoch == 3 && b.epoch == 3)
-        #expect(b.partitions == (mutant == .waitingMemberForgotten ? [] : [2, 3]))
+        #expect(b.partitions == [2, 3])
     }
 
-    @Test(arguments: [nil, Mutant.memberEpochReused]) func theNextOwnerHasAHigherEpoch(mutant: Mutant?) {
-        let members = TestCoordinator.withTopic(mutant: mutant).stableConsumers("a", "b")
+    @Test func theNextOwnerHasAHigherEpoch() {
+        let members = TestCoordinator.withTopic().stableConsumers("a", "b")
         members[0].leave()
         members[1].send()
         #expect(members[1].partitions == [0, 1, 2, 3])
-        #expect(members[1].epoch == (mutant == nil ? 4 : 3))
+        #expect(members[1].epoch == 4)
     }
 
     @Test func invalidRequestsCreateNoGroup() {
@@ -226,14 +225,14 @@ struct ConsumerMembershipTests {
 
     // MARK: - Offsets
 
-    @Test(arguments: [nil, Mutant.staleMemberEpochCommits]) func anOldEpochMayCommitOnlyWhatItHasHeldSince(mutant: Mutant?) {
-        let coordinator = TestCoordinator.withTopic(mutant: mutant)
+    @Test func anOldEpochMayCommitOnlyWhatItHasHeldSince() {
+        let coordinator = TestCoordinator.withTopic()
         let members = coordinator.stableConsumers("a", "b")
         let a = members[0]
         members[1].leave()
         a.send()
         #expect(a.epoch == 4 && a.commit([0, 1], epoch: 2) == ErrorCode.none && a.commit([2]) == ErrorCode.none)
-        #expect(a.commit([1, 2], epoch: 3) == (mutant == nil ? .staleMemberEpoch : ErrorCode.none))
+        #expect(a.commit([1, 2], epoch: 3) == .staleMemberEpoch)
         #expect(a.commit([0], epoch: 5) == .staleMemberEpoch && a.commit([0], version: 8) == .unsupportedVersion)
         #expect(members[1].commit([2]) == .unknownMemberId && coordinator.commit([0], member: "", epoch: -1) == .unknownMemberId)
         a.leave()

@@ -15,8 +15,8 @@ struct ConsumerTargetTests {
         return limits
     }
 
-    @Test(arguments: [nil, Mutant.newTopicUnmatched]) func anExpressionMatchesATopicAsSoonAsItAppears(mutant: Mutant?) {
-        let coordinator = TestCoordinator.withTopic(mutant: mutant)
+    @Test func anExpressionMatchesATopicAsSoonAsItAppears() {
+        let coordinator = TestCoordinator.withTopic()
         let a = TestConsumer(coordinator, "a")
         (a.topics, a.expression) = ([], "t.?")
         a.join()
@@ -26,7 +26,7 @@ struct ConsumerTargetTests {
         #expect(a.epoch == 2)
         coordinator.metadata.create("t2", partitions: 1)
         a.send()
-        #expect(a.assignedTopics == (mutant == nil ? ["t", "t2"] : ["t"]))
+        #expect(a.assignedTopics == ["t", "t2"])
     }
 
     @Test func anExpressionMatchesOnlyWhatItsOwnMemberMayDescribe() {
@@ -146,16 +146,16 @@ struct ConsumerTargetTests {
         #expect(a.epoch == 2 && a.assigned.count == 5000)
     }
 
-    @Test(arguments: [nil, Mutant.staleAssignmentInstalled]) func aResultForAnOldEpochIsDropped(mutant: Mutant?) {
-        let coordinator = TestCoordinator.withTopic(limits: Self.onWorker, mutant: mutant)
+    @Test func aResultForAnOldEpochIsDropped() {
+        let coordinator = TestCoordinator.withTopic(limits: Self.onWorker)
         let (a, b) = (TestConsumer(coordinator, "a"), TestConsumer(coordinator, "b"))
         a.join()
         b.join()
         #expect(coordinator.jobs.count == 1)
         coordinator.runJobs()
-        #expect(coordinator.consumerGroup?.assignmentEpoch == (mutant == nil ? 1 : 3))
+        #expect(coordinator.consumerGroup?.assignmentEpoch == 1)
         coordinator.runJobs()
-        #expect(b.partitions == (mutant == nil ? [2, 3] : []))
+        #expect(b.partitions == [2, 3])
     }
 
     @Test func aResultWithAReplacedMembersIDIsDropped() {

@@ -31,13 +31,13 @@ struct GroupMigrationTests {
         return (a, classic)
     }
 
-    @Test(arguments: [nil, Mutant.migrationForgetsOwners]) func anUpgradeKeepsOwnersOffsetsAndCommits(mutant: Mutant?) {
-        let coordinator = TestCoordinator.withTopic(mutant: mutant)
+    @Test func anUpgradeKeepsOwnersOffsetsAndCommits() {
+        let coordinator = TestCoordinator.withTopic()
         let (classic, a) = (classicOwner(in: coordinator), TestConsumer(coordinator, "a"))
         #expect(coordinator.commit([0], member: classic.id, epoch: 1, version: 7) == ErrorCode.none)
         let held = classic.heartbeat(holdFor: .seconds(2))
         a.join()
-        #expect(a.epoch == 2 && a.partitions.isEmpty == (mutant == nil) && held.value?.errorCode == .rebalanceInProgress)
+        #expect(a.epoch == 2 && a.partitions.isEmpty && held.value?.errorCode == .rebalanceInProgress)
         #expect(
             classic.beat() == .rebalanceInProgress && coordinator.commit([1], member: classic.id, epoch: 1, version: 7) == ErrorCode.none)
         #expect(classic.rejoin() == [2, 3] && classic.beat() == ErrorCode.none)

@@ -165,44 +165,4 @@ import Testing
         coordinator.changeLeader()
         #expect(beats.allSatisfy { $0.result != nil && $0.value == nil })
     }
-
-    @Test func mutantsAreSeen() {
-        // Each law above fails for the fault that it is there for.
-        let forgetful = TestCoordinator(mutant: .sessionNotRebuilt)
-        let member = TestMember(forgetful)
-        forgetful.stable([member])
-        forgetful.changeLeader()
-        forgetful.advance(.seconds(3600))
-        #expect(forgetful.state("g") == "Stable")
-
-        let unlogged = TestCoordinator(mutant: .leaveUnlogged)
-        let pair = (0..<2).map { TestMember(unlogged, client: "c\($0)") }
-        unlogged.stable(pair)
-        pair[1].leave()
-        unlogged.changeLeader()
-        #expect(pair[1].beat() == ErrorCode.none)
-
-        let unfenced = TestCoordinator(mutant: .skipGenerationFence)
-        let zombie = TestMember(unfenced)
-        unfenced.stable([zombie])
-        zombie.generation = 0
-        #expect(zombie.commitRefusal() == nil)
-
-        let deduping = TestCoordinator(mutant: .memberDedupedByClientID)
-        let twins = (0..<2).map { _ in TestMember(deduping, client: "same") }
-        let joins = twins.map { $0.join() }
-        deduping.advance(.seconds(1))
-        for (twin, join) in zip(twins, joins) { twin.enter(join) }
-        #expect(deduping.group("g")?.members.count == 1)
-
-        let orphaning = TestCoordinator(mutant: .lateJoinerOrphaned)
-        let trio = (0..<2).map { TestMember(orphaning, client: "c\($0)") }
-        let first = trio[0].join()
-        orphaning.advance(.seconds(1))
-        trio[0].enter(first)
-        let late = trio[1].join()
-        trio[0].sync()
-        orphaning.advance(.seconds(20))
-        #expect(late.isOpen)
-    }
 }

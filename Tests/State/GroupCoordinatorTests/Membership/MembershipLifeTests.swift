@@ -14,18 +14,4 @@ import Testing
             }
         }
     }
-
-    @Test(arguments: [
-        Mutant.skipGenerationFence, .sessionNotRebuilt, .memberDedupedByClientID, .lateJoinerOrphaned, .leaveUnlogged, .staticNotFenced,
-    ])
-    func aFaultIsFound(_ mutant: Mutant) {
-        let caught = (1...UInt64(40)).contains { seed in
-            let life = RandomMembership(seed: seed, mutant: mutant)
-            // A fault may leave the images apart, which is not what is asked here.
-            life.coordinator.comparesImages = false
-            life.run(steps: 800)
-            return !life.breaches.isEmpty
-        }
-        #expect(caught)
-    }
 }

@@ -160,13 +160,4 @@ import Testing
         (b.id, b.instance) = (a.id, nil)
         #expect(b.sendJoin().value?.members.first?.groupInstanceId == "i1")
     }
-
-    @Test func aMutantThatDoesNotFenceIsSeen() {
-        let coordinator = TestCoordinator(mutant: .staticNotFenced)
-        let a = TestMember(coordinator, instance: "i1")
-        coordinator.stable([a])
-        let b = TestMember(coordinator, instance: "i1")
-        b.enter(b.sendJoin())
-        #expect(a.commitRefusal() != .fencedInstanceId)
-    }
 }

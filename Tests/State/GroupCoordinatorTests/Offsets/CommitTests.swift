@@ -112,12 +112,6 @@ struct CommitTests {
         #expect(new.commitRefusal() == .rebalanceInProgress)
     }
 
-    @Test func aZombieAcceptedIsSeen() throws {
-        let host = OffsetsHost(.withMember(), mutant: .zombieCommitAccepted)
-        #expect(try host.commit("g", [("t", 0, 5)], generation: 2, member: "a") == [.none])
-        #expect(try host.offsets("g") == ["t-0: 5"])
-    }
-
     @Test func metadataIsLimitedInCharactersAndPerPartition() throws {
         let host = OffsetsHost()
         func commit(_ first: String, _ second: String) throws -> [ErrorCode] {
@@ -170,11 +164,9 @@ struct CommitTests {
     }
 
     @Test func aCommitOutlivesItsCoordinator() throws {
-        for mutant in [nil, Mutant.offsetsNotRebuilt] {
-            let host = OffsetsHost(mutant: mutant)
-            try host.commit("g", [("t", 0, 1)])
-            try host.changeLeader()
-            #expect(try host.offsets("g") == (mutant == nil ? ["t-0: 1"] : []))
-        }
+        let host = OffsetsHost()
+        try host.commit("g", [("t", 0, 1)])
+        try host.changeLeader()
+        #expect(try host.offsets("g") == ["t-0: 1"])
     }
 }

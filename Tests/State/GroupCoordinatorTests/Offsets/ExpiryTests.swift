@@ -39,23 +39,21 @@ struct ExpiryTests {
     }
 
     @Test func aWeekendWithoutCommitsCostsALivingGroupNothing() throws {
-        for mutant in [nil, Mutant.expiryWhileMembers] {
-            var image = GroupsImage.withMember()
-            image.replay(.commit("g", "t", at: WallTime(milliseconds: 1_790_000_005_000)))
-            let host = OffsetsHost(image, mutant: mutant)
-            try host.advance(.seconds(20 * 86_400))
-            #expect(try host.offsets("g") == (mutant == nil ? ["t-0: 1"] : []))
-        }
+        var image = GroupsImage.withMember()
+        image.replay(.commit("g", "t", at: WallTime(milliseconds: 1_790_000_005_000)))
+        let host = OffsetsHost(image)
+        try host.advance(.seconds(20 * 86_400))
+        #expect(try host.offsets("g") == ["t-0: 1"])
     }
 
     /// KAFKA-13636.
-    @Test(arguments: [GroupPhase.preparing, .completing], [nil, Mutant.expiryWhileMembers])
-    func nothingExpiresWhileAGroupRebalances(_ phase: GroupPhase, _ mutant: Mutant?) throws {
+    @Test(arguments: [GroupPhase.preparing, .completing])
+    func nothingExpiresWhileAGroupRebalances(_ phase: GroupPhase) throws {
         var image = GroupsImage.withMember(phase: phase)
         for topic in ["t", "u"] { image.replay(.commit("g", topic, at: WallTime(milliseconds: 1_700_000_000_000))) }
-        let host = OffsetsHost(image, mutant: mutant)
+        let host = OffsetsHost(image)
         try host.advance(aLook)
-        #expect(try host.offsets("g") == (mutant == nil ? ["t-0: 1", "u-0: 1"] : []))
+        #expect(try host.offsets("g") == ["t-0: 1", "u-0: 1"])
     }
 
     @Test func aGroupThatIsJoinedAfterALongTimeKeepsItsOffsets() throws {
@@ -168,18 +166,16 @@ struct ExpiryTests {
     }
 
     @Test func aNewCoordinatorExpiresWhatTheOldOneDidNot() throws {
-        for mutant in [nil, Mutant.expiryForgotten] {
-            let host = OffsetsHost(mutant: mutant)
-            try host.commit("g", [("t", 0, 1)])
-            // No coordinator lasts until its first look; the last one does.
-            for _ in 0..<2500 {
-                host.skip(.seconds(299))
-                try host.changeLeader()
-            }
-            #expect(try host.offsets("g") == ["t-0: 1"])
-            try host.advance(aLook)
-            #expect(host.committed.groups.isEmpty == (mutant == nil))
+        let host = OffsetsHost()
+        try host.commit("g", [("t", 0, 1)])
+        // No coordinator lasts until its first look; the last one does.
+        for _ in 0..<2500 {
+            host.skip(.seconds(299))
+            try host.changeLeader()
         }
+        #expect(try host.offsets("g") == ["t-0: 1"])
+        try host.advance(aLook)
+        #expect(host.committed.groups.isEmpty)
     }
 
     @Test func newSettingsCountFromTheNextLook() throws {
@@ -192,15 +188,13 @@ struct ExpiryTests {
     }
 
     @Test func aDeletedGroupDoesNotComeBack() throws {
-        for mutant in [nil, Mutant.deletedGroupResurrects] {
-            let host = OffsetsHost(mutant: mutant)
-            try host.commit("g", [("t", 0, 1)])
-            #expect(try host.deleteGroup("g") == .none)
-            #expect(try host.offsets("g").isEmpty)
-            #expect((host.differences == 0) == (mutant == nil))
-            try host.changeLeader()
-            #expect(try host.offsets("g") == (mutant == nil ? [] : ["t-0: 1"]))
-        }
+        let host = OffsetsHost()
+        try host.commit("g", [("t", 0, 1)])
+        #expect(try host.deleteGroup("g") == .none)
+        #expect(try host.offsets("g").isEmpty)
+        #expect(host.differences == 0)
+        try host.changeLeader()
+        #expect(try host.offsets("g") == [])
     }
 
     @Test func aShardWithoutGroupsAsksForNoTime() throws {

@@ -74,11 +74,11 @@ struct RandomLifeTests {
         }
     }
 
-    private func live(_ seed: UInt64, mutant: Mutant? = nil) throws -> Life {
+    private func live(_ seed: UInt64) throws -> Life {
         var random = SeededRandom(seed: seed)
         var limits = GroupLimits()
         limits.offsetsRemovedMax = Int.random(in: 1...8, using: &random)
-        let host = OffsetsHost(limits: limits, mutant: mutant, seed: random.next())
+        let host = OffsetsHost(limits: limits, seed: random.next())
         var life = Life(host: host, random: random)
         for _ in 0..<300 { try life.step() }
         return life
@@ -97,20 +97,5 @@ struct RandomLifeTests {
                 Issue.record("\(error)\n\(GroupSeeds.repeatIt(seed, "RandomLifeTests"))")
             }
         }
-    }
-
-    @Test(arguments: [Mutant.deletedGroupResurrects, .offsetsNotRebuilt])
-    func aFaultIsSeenWithinAFewLives(_ mutant: Mutant) {
-        let failed = (1...3).filter { seed in
-            var isCaught = false
-            withKnownIssue("the mutant is caught", isIntermittent: true) {
-                do { _ = try live(UInt64(seed), mutant: mutant) } catch {
-                    isCaught = true
-                    throw error
-                }
-            }
-            return isCaught
-        }
-        #expect(failed.count == 3)
     }
 }

@@ -25,28 +25,26 @@ final class OffsetsHost {
     var client = OffsetsHost.client
     /// The cluster's feature level.
     var featureLevel = FeatureLevel.first
-    private var checksMemory: Bool { mutant == nil && log.count < 200 }
+    private var checksMemory: Bool { log.count < 200 }
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.
     private(set) var differences = 0
     private let limits: GroupLimits
-    private let mutant: Mutant?
     private var settings: GroupSettings
     private var random: SeededRandom
 
     init(
         _ image: GroupsImage = GroupsImage(), settings: GroupSettings = GroupSettings(), limits: GroupLimits = GroupLimits(),
-        mutant: Mutant? = nil, seed: UInt64 = 1, memoryMax: Int = .max
+        seed: UInt64 = 1, memoryMax: Int = .max
     ) {
         self.settings = settings
         self.limits = limits
-        self.mutant = mutant
         let metadata = TestMetadata()
         self.metadata = metadata
         committed = image
         random = SeededRandom(seed: seed)
         groups = ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: ShardMemory(bytesMax: memoryMax),
+            settings: settings, limits: limits, random: random.fork(), memory: ShardMemory(bytesMax: memoryMax),
             catalog: { metadata.catalog })
         groups.lead(image, at: now, in: TestCluster())
     }
@@ -96,7 +94,7 @@ final class OffsetsHost {
     func changeLeader() throws {
         groups.resign(.outcomeUnknown)
         groups = ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, catalog: { [metadata] in metadata.catalog })
+            settings: settings, limits: limits, random: random.fork(), catalog: { [metadata] in metadata.catalog })
         groups.lead(try GroupsImage(encoded: committed.encoded), at: now, in: TestCluster())
     }
 

@@ -50,13 +50,13 @@ final class RandomMembership {
         var partition: Int
     }
 
-    init(seed: UInt64, mutant: Mutant? = nil) {
+    init(seed: UInt64) {
         random = SeededRandom(seed: seed)
         var limits = GroupLimits()
         limits.joinQuiet = .milliseconds(Int64.random(in: 0...20, using: &random))
         limits.joinWaitMax = .milliseconds(Int64.random(in: 0...200, using: &random))
         limits.deadlinesPerTurn = Int.random(in: 1...10, using: &random)
-        coordinator = TestCoordinator(limits: limits, mutant: mutant, seed: seed)
+        coordinator = TestCoordinator(limits: limits, seed: seed)
     }
 
     /// Chaos, then a quiet time in which all must come together, then silence in which all must be answered and forgotten.

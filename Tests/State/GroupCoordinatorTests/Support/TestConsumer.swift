@@ -147,10 +147,10 @@ final class TestConsumer {
 
 extension TestCoordinator {
     /// A coordinator with the consumer protocol, in a cluster with the topic `t`.
-    static func withTopic(partitions: Int32 = 4, limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, bytesMax: Int = .max)
+    static func withTopic(partitions: Int32 = 4, limits: GroupLimits = GroupLimits(), bytesMax: Int = .max)
         -> TestCoordinator
     {
-        let coordinator = TestCoordinator(limits: limits, mutant: mutant, bytesMax: bytesMax)
+        let coordinator = TestCoordinator(limits: limits, bytesMax: bytesMax)
         coordinator.featureLevel = .consumerProtocol
         coordinator.metadata.create("t", partitions: partitions)
         return coordinator

@@ -27,30 +27,28 @@ final class TestCoordinator {
     private let limits: GroupLimits
     private let bytesMax: Int
     private let budget: CoordinatorBudget
-    private let mutant: Mutant?
     private var random: SeededRandom
 
     init(
-        limits: GroupLimits = GroupLimits(), mutant: Mutant? = nil, seed: UInt64 = 1, bytesMax: Int = .max,
+        limits: GroupLimits = GroupLimits(), seed: UInt64 = 1, bytesMax: Int = .max,
         budget: CoordinatorBudget = CoordinatorBudget()
     ) {
         self.budget = budget
         self.bytesMax = bytesMax
         self.limits = limits
-        self.mutant = mutant
         random = SeededRandom(seed: seed)
-        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
+        logic = Self.makeLogic(limits, &random, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
         logic.lead(committed, at: now, in: TestCluster())
     }
 
     private static func makeLogic(
-        _ limits: GroupLimits, _ random: inout SeededRandom, _ mutant: Mutant?, _ memory: ShardMemory<GroupFootprint>,
+        _ limits: GroupLimits, _ random: inout SeededRandom, _ memory: ShardMemory<GroupFootprint>,
         _ metadata: TestMetadata
     ) -> ConsumerGroups {
         var settings = GroupSettings()
         settings.sessionTimeoutMilliseconds = 1000...1_800_000
         return ConsumerGroups(
-            settings: settings, limits: limits, random: random.fork(), mutant: mutant, memory: memory, catalog: { metadata.catalog })
+            settings: settings, limits: limits, random: random.fork(), memory: memory, catalog: { metadata.catalog })
     }
 
     var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
@@ -65,8 +63,8 @@ final class TestCoordinator {
             committed.replay(record)
             log.append(record)
         }
-        if comparesImages, mutant == nil { GroupInvariants.check(logic, &audit) }
-        if mutant == nil, !audit.violations.isEmpty { Issue.record("\(audit.violations)") }
+        if comparesImages { GroupInvariants.check(logic, &audit) }
+        if !audit.violations.isEmpty { Issue.record("\(audit.violations)") }
         if comparesImages { #expect(committed == logic.image, "the pending image is what the log says") }
         if comparesImages, !decision.records.isEmpty { expectCountedMembers() }
         for case .assign(let job) in decision.immediateEffects { jobs.append(job) }
@@ -103,7 +101,7 @@ final class TestCoordinator {
     /// - Parameter isSilent: the former leader has fallen silent, and its clients have not heard of it.
     func changeLeader(isSilent: Bool = false) {
         logic.resign(.outcomeUnknown)
-        logic = Self.makeLogic(limits, &random, mutant, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
+        logic = Self.makeLogic(limits, &random, ShardMemory(bytesMax: bytesMax, budget: budget), metadata)
         logic.lead(committed, at: now, in: TestCluster(hasSilentPeer: isSilent))
     }
 

@@ -14,7 +14,6 @@ struct Violation: Error, CustomStringConvertible {
 /// against a model. The seed decides everything.
 final class LogRun {
     var random: SeededRandom
-    let mutant: Mutant?
     /// Nil: the disk given, on which only the process dies.
     var simulated: SimulatedDisk?
     var disk: any Disk
@@ -34,9 +33,8 @@ final class LogRun {
     var trace: [String] = []
     static let directory = "logs/4096"
 
-    init(seed: UInt64, disk: (any Disk)? = nil, mutant: Mutant? = nil) throws {
+    init(seed: UInt64, disk: (any Disk)? = nil) throws {
         random = SeededRandom(seed: seed)
-        self.mutant = mutant
         if let disk {
             self.disk = disk
         } else {
@@ -48,17 +46,16 @@ final class LogRun {
         }
         try self.disk.createDirectory("logs")
         try self.disk.syncDirectory("")
-        configuration = Self.drawn(&random, mutant)
+        configuration = Self.drawn(&random)
         log = try PartitionLog.open(self.disk, directory: Self.directory, configuration: configuration).log
     }
 
-    private static func drawn(_ random: inout SeededRandom, _ mutant: Mutant?) -> LogConfiguration {
+    private static func drawn(_ random: inout SeededRandom) -> LogConfiguration {
         var configuration = LogConfiguration()
         configuration.segmentBytes = Int64.random(in: 100...6000, using: &random)
         configuration.segmentTime = .milliseconds(Int64.random(in: 50...5000, using: &random))
         configuration.limits.tailBytesMax = random.chance(0.4) ? 0 : Int.random(in: 0...8000, using: &random)
         configuration.indexIntervalBytes = Int.random(in: 1...2000, using: &random)
-        configuration.mutant = mutant
         return configuration
     }
 
@@ -220,7 +217,7 @@ final class LogRun {
             simulated = next
             disk = next
         }
-        configuration = Self.drawn(&random, mutant)
+        configuration = Self.drawn(&random)
         let opened = try PartitionLog.open(disk, directory: Self.directory, configuration: configuration, replayableFrom: durable + 1)
         log = opened.log
         let index = opened.applied.index

@@ -5,8 +5,8 @@ import Testing
 
 /// Random lives of a log, by seed. `MARTLET_SEEDS=A..B` chooses others than the smoke seeds.
 @Suite struct RandomLogTests {
-    private func run(_ seed: UInt64, steps: Int, disk: (any Disk)? = nil, mutant: Mutant? = nil) throws {
-        let run = try LogRun(seed: seed, disk: disk, mutant: mutant)
+    private func run(_ seed: UInt64, steps: Int, disk: (any Disk)? = nil) throws {
+        let run = try LogRun(seed: seed, disk: disk)
         do {
             try run.run(steps: steps)
         } catch {
@@ -33,18 +33,5 @@ import Testing
                 Issue.record("\(error)\nrepeat: MARTLET_SEEDS=\(seed)..\(seed) swift test --filter \(#function)")
             }
         }
-    }
-
-    @Test(arguments: [Mutant.segmentNotSynced, .segmentTailKept])
-    func aKnownFaultIsFound(_ mutant: Mutant) {
-        let found = (0..<60).contains { seed in
-            do {
-                try run(UInt64(seed), steps: 150, mutant: mutant)
-                return false
-            } catch {
-                return true
-            }
-        }
-        #expect(found, "60 seeds did not find \(mutant)")
     }
 }

@@ -61,11 +61,8 @@ struct FetchSession: Sendable {
     private var conditions: FetchConditions?
     private var lastRank: UInt64 = 0
 
-    private let mutant: Mutant?
-
-    init(id: Int32, targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant, mutant: Mutant? = nil) {
+    init(id: Int32, targets: [FetchTarget], usesTopicIDs: Bool, at now: Instant) {
         self.id = id
-        self.mutant = mutant
         self.usesTopicIDs = usesTopicIDs
         lastUsed = now
         append(targets)
@@ -92,7 +89,7 @@ struct FetchSession: Sendable {
         // The partitions that returned records have moved to the end, and they are usually the ones that change.
         for place in active.indices.reversed() {
             guard let target = unmatched.removeValue(forKey: active[place].target.key) else { continue }
-            if mutant != .sessionChangeForgotten { active[place].target = target }
+            active[place].target = target
             if unmatched.isEmpty { return }
         }
         append(targets.filter { unmatched[$0.key] != nil })
@@ -133,7 +130,7 @@ struct FetchSession: Sendable {
             if let index = isAligned ? place : indices[active[place].target.key] {
                 if exists(index) { active[place].wasKnown = true }
                 hasRecords = (data[index].records?.count ?? 0) > 0
-                changed[index] = active[place].isChanged(by: data[index]) || (hasRecords && mutant != .sessionRecordsKeptBack)
+                changed[index] = active[place].isChanged(by: data[index]) || hasRecords
                 active[place].note(data[index])
             }
             if hasRecords {

@@ -45,16 +45,13 @@ final class FetchSessions: Sendable {
     private let state: Mutex<State>
     private let cancelWatches: @Sendable ([IdlePartitions.Registration]) -> Void
 
-    private let mutant: Mutant?
-
     /// - Parameter cancelWatches: called on any core.
     init(
-        random: SeededRandom, sessionsMax: Int, mutant: Mutant? = nil,
+        random: SeededRandom, sessionsMax: Int,
         cancelWatches: @escaping @Sendable ([IdlePartitions.Registration]) -> Void
     ) {
         self.sessionsMax = sessionsMax
         state = Mutex(State(random: random))
-        self.mutant = mutant
         self.cancelWatches = cancelWatches
     }
 
@@ -70,7 +67,7 @@ final class FetchSessions: Sendable {
             guard state.partitionCount + targets.count <= Self.partitionsMax else { return nil }
             var id: Int32
             repeat { id = Int32.random(in: 1 ... .max, using: &state.random) } while state.sessions[id] != nil
-            state.sessions[id] = FetchSession(id: id, targets: targets, usesTopicIDs: usesTopicIDs, at: now, mutant: mutant)
+            state.sessions[id] = FetchSession(id: id, targets: targets, usesTopicIDs: usesTopicIDs, at: now)
             state.partitionCount += targets.count
             return state.change(id) { $0.select(under: nil) }
         }

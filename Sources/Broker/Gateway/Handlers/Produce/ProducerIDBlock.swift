@@ -26,17 +26,15 @@ package final class ProducerIDBlock {
     private let controllerClient: ControllerClient
     private let clock: any Clock
     private let node: NodeID
-    private let mutant: Mutant?
     private var ids: Range<Int64> = 0..<0
     private var waiting: [(Result<Int64, ErrorCode>) -> Void] = []
     private var isRequesting = false
 
-    init(cluster: ClusterState, controllerClient: ControllerClient, clock: any Clock, node: NodeID, mutant: Mutant?) {
+    init(cluster: ClusterState, controllerClient: ControllerClient, clock: any Clock, node: NodeID) {
         self.cluster = cluster
         self.controllerClient = controllerClient
         self.clock = clock
         self.node = node
-        self.mutant = mutant
     }
 
     package func next(_ done: @escaping (Result<Int64, ErrorCode>) -> Void) {
@@ -62,12 +60,11 @@ package final class ProducerIDBlock {
         guard !isRequesting else { return }
         isRequesting = true
         let node = node
-        let mutant = mutant
-        let lowest = mutant == .producerIDsUnlogged ? 0 : clock.wallTime.milliseconds
+        let lowest = clock.wallTime.milliseconds
         controllerClient.perform { image in
             let first = max(1, Self.base(in: image) + lowest, image.nextProducerID)
             let allocation = MetadataCommand.allocateProducerIDs(node: node, next: first + Self.size)
-            return MetadataDecision(mutant == .producerIDsUnlogged ? [] : [allocation], first)
+            return MetadataDecision([allocation], first)
         } done: { [weak self] result in
             guard let self else { return }
             self.isRequesting = false

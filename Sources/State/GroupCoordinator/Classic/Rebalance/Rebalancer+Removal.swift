@@ -47,7 +47,7 @@ extension Rebalancer {
 
     func logRemoval(of members: [LiveMember], from group: LiveGroup, _ decision: inout GroupDecision) {
         let ids = members.compactMap(\.imageID)
-        guard !ids.isEmpty, state.mutant != .leaveUnlogged else { return }
+        guard !ids.isEmpty else { return }
         state.log(.membersRemoved(ids, at: decision.wallTime), of: group.name, in: &decision)
         group.generation = table.logged(group.name)?.generation ?? 0
     }
@@ -60,7 +60,7 @@ extension Rebalancer {
 
     /// Called when the last member is gone. Logs a generation without members, which records the cause.
     func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
-        if let former = table.logged(group.name), !former.members.isEmpty, state.mutant != .leaveUnlogged {
+        if let former = table.logged(group.name), !former.members.isEmpty {
             let number = Self.next(former.generation)
             var fact = draft.fact(generation: number, members: 0, at: decision)
             // Replay derives `emptySince` from this. Make that the current time, even if the wall clock jumped during the rebalance.

@@ -25,7 +25,7 @@ extension ClassicProtocol {
             decision.respond(reply, HeartbeatResponse(error))
             return
         }
-        guard request.generationId == group.generation || state.mutant == .skipGenerationFence, let member = group.members[request.memberId]
+        guard request.generationId == group.generation, let member = group.members[request.memberId]
         else {
             decision.respond(reply, HeartbeatResponse(.illegalGeneration))
             return

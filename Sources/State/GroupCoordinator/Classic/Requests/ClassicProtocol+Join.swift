@@ -22,12 +22,7 @@ extension ClassicProtocol {
         }
         let group = table.live[request.groupId] ?? LiveGroup(request.groupId)
         let protocols = request.protocols.map { MemberProtocol(name: $0.name, metadata: Bytes($0.metadata.readableBytesView)) }
-        var join = JoinAttempt(request: request, version: version, client: client, protocols: protocols, reply: reply)
-        if state.mutant == .memberDedupedByClientID, request.memberId.isEmpty,
-            let twin = group.inOrder.first(where: { $0.info.clientID == client.clientID })
-        {
-            join.memberID = twin.id
-        }
+        let join = JoinAttempt(request: request, version: version, client: client, protocols: protocols, reply: reply)
         if let error = admission.refusal(of: join, by: group) {
             // As in Kafka, the response has no member id if the group is full.
             let returnsID = error != .groupMaxSizeReached
@@ -97,8 +92,6 @@ extension ClassicProtocol {
             preparing.draft.lastToJoin = member.id
             preparing.gathering?.quietUntil = now + rebalancer.joinQuiet
             group.phase = .preparing(preparing)
-        } else if state.mutant == .lateJoinerOrphaned, case .completing = group.phase {
-            return
         } else {
             rebalancer.beginRebalance(of: group, cause, &decision)
             joinedLast(member, group)

@@ -56,7 +56,7 @@ extension ClassicProtocol {
         if request.groupId.isEmpty { return .invalidGroupId }
         guard let group = table.live[request.groupId] else { return table.refusal(forAbsent: request.groupId) }
         if let error = table.memberRefusal(request.memberId, instance: request.groupInstanceId, in: group) { return error }
-        if request.generationId != group.generation, state.mutant != .skipGenerationFence { return .illegalGeneration }
+        if request.generationId != group.generation { return .illegalGeneration }
         if let type = request.protocolType, Name(type) != group.protocolType.map(Name.init) { return .inconsistentGroupProtocol }
         if let name = request.protocolName, Name(name) != group.protocolName.map(Name.init) { return .inconsistentGroupProtocol }
         let bytes = request.assignments.reduce(0) { $0 + $1.assignment.readableBytes }

@@ -37,17 +37,13 @@ struct MemberReconciler {
         let membership = group.logged
         let epoch = membership.assignmentEpoch
         if membership.hasCurrentTarget, member.progress.hasReached(member.target, epoch: epoch) { return member.progress }
-        if state.mutant == .waitingMemberForgotten, member.progress.epoch == epoch, member.progress.revoking.isEmpty {
-            return member.progress
-        }
         let subscription = member.info.subscription
         func isNamed(_ partition: GroupTopicPartition) -> Bool {
             membership.topics[partition.topic].map { subscription.names.containsSorted(Name($0.name)) } ?? false
         }
         // An outdated target may have topics that the member has unsubscribed from (KAFKA-19431).
         let target = membership.hasCurrentTarget || subscription.pattern != nil ? member.target : member.target.filter(isNamed)
-        let ignoresHolders = state.mutant == .partitionGivenBeforeRevoked
-        var next = member.progress.advanced(to: target, epoch: epoch, owned: owned) { !ignoresHolders && group.heldPartitions.contains($0) }
+        var next = member.progress.advanced(to: target, epoch: epoch, owned: owned) { group.heldPartitions.contains($0) }
         guard !next.revoking.isEmpty else { return next }
         // A member that is revoking loses unsubscribed topics at once. Any topic of the group may match its expression.
         next.alsoRevoke { subscription.pattern == nil ? !isNamed($0) : membership.topics[$0.topic] == nil }

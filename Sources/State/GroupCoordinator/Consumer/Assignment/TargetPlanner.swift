@@ -97,7 +97,6 @@ package final class TargetPlanner {
         if catalog.version < logged.metadataVersion, isCatchingUp(at: now) { return false }
         guard logged.hasCurrentTarget else { return true }
         if let retry = group.planning.growthRetry, retry <= now { return true }
-        if state.mutant == .newTopicUnmatched, !logged.index.expressions.isEmpty { return false }
         return group.planning.checkedVersion != catalog.version
     }
 
@@ -125,9 +124,7 @@ package final class TargetPlanner {
         }
         let epoch = group.logged.epoch
         let assignmentEpoch = group.logged.assignmentEpoch
-        if state.mutant == .staleAssignmentInstalled, epoch != assignmentEpoch {
-            target.epoch = epoch
-        } else if result.epoch != epoch || group.planning.replacements > 0 {
+        if result.epoch != epoch || group.planning.replacements > 0 {
             group.planning.checkedVersion = nil
             group.planning.dropped += 1
             // An outdated result can only be the target of its own epoch, with the current epoch's target still to come.

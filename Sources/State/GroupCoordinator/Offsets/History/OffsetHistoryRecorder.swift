@@ -188,7 +188,7 @@ final class OffsetHistoryRecorder {
 
     /// A client is about to delete the group.
     func noteDeletion(of group: String, by client: GroupClient?, _ decision: inout GroupDecision) {
-        guard isOn(decision), state.mutant != .deletionNotInHistory else { return }
+        guard isOn(decision) else { return }
         let former = history(of: group).entries.map(\.id)
         let isShort = isShortOfMemory
         let moves = removals(of: offsets(of: group).changes.map(\.partition), from: group)

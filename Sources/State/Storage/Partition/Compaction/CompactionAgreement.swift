@@ -53,7 +53,7 @@ package struct CompactionAgreement {
         let offsets = members.map { $0.node == partition.replica.node ? log.durablyCleanedUpTo : leadership.compaction.byMember[$0] ?? 0 }
         var least = offsets.min() ?? 0
         // The archive counts as one more member, and as the only one for records that the disks have dropped.
-        if partition.hasArchive, partition.mutant != .tombstonesGoBeforeArchive {
+        if partition.hasArchive {
             least = min(max(least, log.startOffset), partition.image.archive.cleanedUpTo)
         }
         guard least > max(agreedOffset, leadership.compaction.proposed) else { return }

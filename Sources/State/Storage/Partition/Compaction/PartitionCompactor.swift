@@ -168,7 +168,7 @@ extension CleaningRules {
     ) {
         self.init(
             now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
-            tombstonesGoBelow: partition.mutant == .tombstonesGoAlone ? .max : partition.image.compaction.cleanedUpTo,
+            tombstonesGoBelow: partition.image.compaction.cleanedUpTo,
             segmentBytes: partition.settings.segmentBytes, keyBytesMax: budget.keyBytesMax, freeBytesMin: budget.freeBytesMin)
         self.aborted = AbortedRanges(aborted.lazy.map(\.span))
     }

@@ -63,8 +63,7 @@ struct ReadAdmission {
         }
         // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
         // end.
-        let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
-        guard request.offset >= outcome.logStart, request.offset <= offsetMax || mayBeOnSource(request.offset) else { throw outOfRange }
+        guard request.offset >= outcome.logStart, request.offset <= logEnd || mayBeOnSource(request.offset) else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
         return outcome
     }
@@ -126,11 +125,6 @@ struct ReadAdmission {
         if request.offset >= end, replica.isFetchingSnapshot { throw .notHereYet }
         // If this replica has the records and does not know yet that they are committed, the client waits as if at the end.
         guard request.offset <= end || request.offset <= uncommittedEnd else { throw .notHereYet }
-        if partition.mutant == .followerReadsAhead, request.offset == end, let next = replica.entry(at: replica.applied.next),
-            let end = next.batchHeader?.nextOffset
-        {
-            return ReadOutcome(records: .bytes(next.payload), highWatermark: end, lastStableOffset: end, logStart: partition.logStart)
-        }
         return emptyOutcome
     }
 

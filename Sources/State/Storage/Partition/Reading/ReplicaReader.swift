@@ -47,7 +47,7 @@ struct ReplicaReader {
             var outcome = try admission.admit(request)
             guard wantsRecords(request, outcome) else { return done(.success(outcome)) }
             if let found = try readFromMemory(request) {
-                outcome.take(found, request, partition.image.transactions, [], partition.mutant)
+                outcome.take(found, request, partition.image.transactions, [])
                 return done(.success(outcome))
             }
             readFromFile(request, mayRepeat: true, done)
@@ -88,7 +88,7 @@ struct ReplicaReader {
     }
 
     private func needsAbortIndex(_ request: ReadRequest) -> Bool {
-        request.committedOnly && request.offset < partition.image.transactions.indexedBelow && partition.mutant != .abortIndexIgnored
+        request.committedOnly && request.offset < partition.image.transactions.indexedBelow
     }
 
     // MARK: - Choosing the source
@@ -185,7 +185,7 @@ struct ReplicaReader {
             var outcome = try admission.admit(request)
             switch found {
             case .success(let found):
-                if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed, partition.mutant) }
+                if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed) }
             case .failure where read.mayRepeat: return readFromFile(request, mayRepeat: false, read.done)
             case .failure(let error):
                 let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }
@@ -212,10 +212,10 @@ private struct FoundRecords: Sendable {
 
 extension ReadOutcome {
     fileprivate mutating func take(
-        _ found: FoundRecords, _ request: ReadRequest, _ transactions: PartitionTransactions, _ indexed: [AbortedSpan], _ mutant: Mutant?
+        _ found: FoundRecords, _ request: ReadRequest, _ transactions: PartitionTransactions, _ indexed: [AbortedSpan]
     ) {
         records = found.records
-        guard request.committedOnly, found.nextOffset > request.offset, mutant != .abortedNotTold else { return }
+        guard request.committedOnly, found.nextOffset > request.offset else { return }
         aborted = transactions.aborted(in: request.offset..<found.nextOffset, with: indexed)
     }
 }

@@ -70,10 +70,6 @@ package struct PartitionRetention {
                 return partition.respondIfStillLeading(.failure(.offsetOutOfRange(logStart: start, logEnd: end)), to: done)
             }
             guard target > start else { return partition.respondIfStillLeading(.success(start), to: done) }
-            if partition.mutant == .logStartUnlogged {
-                log.advanceLogStart(to: target)
-                return done(.success(partition.logStart))
-            }
             try partition.propose(RetentionCommand.advanceLogStart(target), done: done)
         } catch {
             done(.failure(error))
@@ -129,7 +125,7 @@ package struct PartitionRetention {
     private func enforceLocalRetention(_ archive: ArchiveSettings, _ retention: PartitionLog.Retention, at now: WallTime, isPressed: Bool) {
         guard let end = partition.image.archive.endOffset else { return }
         var local = retention
-        local.endMax = partition.mutant == .unarchivedDropped ? .max : end
+        local.endMax = end
         local.bytes = isPressed ? 0 : archive.localBytes
         local.time = archive.localMilliseconds.map { .milliseconds($0) }
         if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(start)) }

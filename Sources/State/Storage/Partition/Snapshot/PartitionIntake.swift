@@ -15,7 +15,6 @@ final class PartitionIntake: SnapshotIntake {
     private let snapshotter: PartitionSnapshotter
     private(set) var stage: PartitionLog
     private var isSaving = false
-    private var hasRecords = false
     /// Abort markers in the stage's last segment.
     private var abortMarkers = 0
     /// The other replicas compacted past this one while it was not a member. Its records may include values whose tombstones are gone, and
@@ -67,7 +66,6 @@ final class PartitionIntake: SnapshotIntake {
         else { return nil }
         let mark = SnapshotMark(index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         self.init(mark, snapshot, of: snapshotter, stage: opened.log, stageCleanedUpTo: snapshot.image.compaction.cleanedUpTo)
-        hasRecords = true
     }
 
     private var partition: PartitionState { snapshotter.partition }
@@ -82,7 +80,6 @@ final class PartitionIntake: SnapshotIntake {
         skipDroppedRecords()
         skipArchivedRecords()
         align()
-        if partition.mutant == .snapshotSuffixLost, hasRecords { return nil }
         let next = max(floor, snapshot.startOffset)
         return next < snapshot.endOffset ? next..<snapshot.endOffset : nil
     }
@@ -114,7 +111,6 @@ final class PartitionIntake: SnapshotIntake {
         do throws(RecordLogError) {
             try LogRemoval.remove(stage)
             stage = try snapshotter.openStage().log
-            hasRecords = false
         } catch {
             partition.environment.crash("Raft group \(partition.group): cannot empty \(stage.directory): \(error)")
         }
@@ -126,7 +122,6 @@ final class PartitionIntake: SnapshotIntake {
         do throws(RecordLogError) {
             if mayHaveHoles { stage.beginWithHoles(at: min(needs.lowerBound, batches.first?.baseOffset ?? needs.lowerBound)) }
             if batches.isEmpty { stage.noteHole(upTo: needs.upperBound) } else { try stage.append(batches) }
-            hasRecords = true
             // As on the other replicas, this bounds the size of a segment's index of aborted transactions.
             if abortMarkers >= partition.limits.recordLog.abortedPerSegment {
                 abortMarkers = 0

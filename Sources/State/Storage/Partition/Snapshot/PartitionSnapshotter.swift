@@ -110,8 +110,7 @@ struct PartitionSnapshotter {
 
     /// Whether the other replicas compacted past this one while it was not a member, so that the snapshot replaces all its records.
     func isReplaced(by snapshot: PartitionSnapshot) -> Bool {
-        partition.mutant != .returningReplicaKeepsRecords
-            && snapshot.image.compaction.cleanedUpTo > max(partition.cleanedUpTo, snapshot.startOffset)
+        snapshot.image.compaction.cleanedUpTo > max(partition.cleanedUpTo, snapshot.startOffset)
     }
 
     private func beginIntakeWithEmptyStage(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot) -> PartitionIntake? {

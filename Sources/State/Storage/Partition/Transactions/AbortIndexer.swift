@@ -46,7 +46,7 @@ final class AbortIndexer {
     /// them.
     /// - Parameter done: must propose them at once. Until then, nothing more leaves the image.
     func collect(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
-        guard partition.image.transactions.usesIndexes, partition.mutant != .archivedAbortsForgotten else { return done(.success([])) }
+        guard partition.image.transactions.usesIndexes else { return done(.success([])) }
         holds += 1
         lookup.collect(in: object.baseOffset..<object.endOffset) { [self] found in
             done(found.map { aborted, _ in aborted.filter { $0.lastOffset >= object.endOffset }.map(\.span) })

@@ -76,16 +76,14 @@ struct MarkerWriter {
             if partition.isMirror { return respondWithoutMarker(done) }
             let known = producers.pendingState(of: end.producerID)
             if let known {
-                if end.serial > 0, known.outcomes >= end.serial, partition.mutant != .markerWrittenTwice {
+                if end.serial > 0, known.outcomes >= end.serial {
                     return respondToRetry(of: end, leadership, done)
                 }
                 if end.raisesEpoch, known.transactionStart != nil, known.epoch >= end.producerEpoch {
                     return respondWithoutMarker(done)
                 }
                 if known.epoch > end.producerEpoch { throw .staleProducerEpoch(current: known.epoch, got: end.producerEpoch) }
-                if end.commits, end.serial > 0, known.transactionNumber > 0, known.transactionNumber != end.serial,
-                    partition.mutant != .markerWrittenTwice
-                {
+                if end.commits, end.serial > 0, known.transactionNumber > 0, known.transactionNumber != end.serial {
                     guard known.transactionNumber < end.serial else { return respondWithoutMarker(done) }
                     // An unclean election has lost the marker of the open transaction, and all records of the one that commits.
                     end.commits = false
