@@ -19,6 +19,18 @@ package protocol ImportFiles: AnyObject {
     func commit(at path: String, done: @escaping ImportDone<ImportCommit?>)
 }
 
+/// Presents ``ImportFiles`` to the node's links as a Kafka cluster. Confined to the thread of the files.
+package protocol ImportServer: AnyObject, SendableMetatype {
+    init(_ files: any ImportFiles)
+    func connect(to address: SourceAddress, closed: @escaping (SourceFailure) -> Void) -> any ImportSession
+}
+
+/// Like a ``SourceConnection``, but confined to the thread of its ``ImportServer``.
+package protocol ImportSession: AnyObject {
+    func send(_ frame: ByteBuffer, response: @escaping (ByteBuffer) -> Void)
+    func close()
+}
+
 /// An entry of a directory.
 package struct ImportFile: Sendable {
     /// What a broker has written in one flush. It never changes.

@@ -134,3 +134,20 @@ public enum PublishingEvent: Hashable, Sendable {
     /// The stream failed for this reason. Records that were not stored may be lost, so resend from the last stored offset.
     case broken(String)
 }
+
+/// The typed columns of a topic's values.
+package protocol ValueColumns: Sendable {
+    var columns: [PublishedColumn] { get }
+    /// The fields of a value, without nulls.
+    /// - Parameter header: the record's `__value_schema_id`.
+    func fields(of value: ByteBuffer, header: ByteBuffer?) -> Result<[PublishedField], UndecodableValue>
+}
+
+/// Why a value has no fields.
+package enum UndecodableValue: Error {
+    case noSchemaID
+    /// The subject did not have the value's schema id.
+    case unknownSchema
+    /// The value does not match its schema.
+    case mismatch
+}

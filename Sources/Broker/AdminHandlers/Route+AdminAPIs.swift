@@ -18,7 +18,7 @@ extension Route {
         Route {
             DeleteTopicsHandler(
                 cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient, accessControl: $0.accessControl,
-                registry: $0.shared.registry)
+                servesRegistry: $0.shared.servesRegistry)
         },
         Route {
             DescribeTopicPartitionsHandler(

@@ -11,7 +11,9 @@ import TieredStorage
 package struct ArchiveFeature: NodeFeature {
     package static var archiver: (any PartitionArchiving.Type)? { PartitionArchiver.self }
 
-    package init(_ localNode: LocalNode) {}
+    package let archiveMonitor: (any ArchiveMonitor)?
+
+    package init(_ localNode: LocalNode) { archiveMonitor = ArchiveStanding(localNode.environment, limits: localNode.limits.archive) }
 
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage

@@ -1,4 +1,5 @@
 package import ClusterMetadata
+package import Environment
 package import Gateway
 package import Node
 import Raft
@@ -8,6 +9,7 @@ package import Storage
 package struct MirrorFeature: NodeFeature {
     package static var partitionSection: (any FeatureSection.Type)? { MirrorSection.self }
     package static var metrics: (any FeatureMetrics.Type)? { MirrorMetrics.self }
+    package static var importer: (any ImportServer.Type)? { ImportSource.self }
 
     private let rates = MirrorRates()
 

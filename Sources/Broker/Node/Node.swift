@@ -110,11 +110,11 @@ package final class Node: Sendable {
         let localNode = LocalNode(
             id: configuration.id, environment: environment, limits: configuration.limits, staticConfigs: configuration.settings,
             logins: configuration.logins, authorization: configuration.authorization, security: configuration.security)
+        self.features = features.map { $0.init(localNode) }
         gateway = GatewayShared(
-            localNode, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
+            localNode, features: self.features, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
-        self.features = features.map { $0.init(localNode) }
         router = Router(features: features)
         budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))

@@ -3,7 +3,6 @@ import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import Node
-import SchemaRegistry
 import Storage
 
 /// The records of one read that a `read_committed` consumer would see.

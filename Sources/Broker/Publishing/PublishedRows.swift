@@ -2,7 +2,6 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordFormats
-import SchemaRegistry
 
 /// Converts the records of a partition to rows, in the formats `envelope` and `columns`.
 struct PublishedRows: Sendable {
@@ -19,12 +18,12 @@ struct PublishedRows: Sendable {
 
     let partition: Int32
     /// nil in the format `envelope`.
-    var typed: TopicColumns?
+    var typed: (any ValueColumns)?
 
     var columns: [PublishedColumn] { Self.envelope + (typed?.columns ?? []) }
 
     /// - Returns: the fields, and the reason if the value cannot be decoded. The row then has only the envelope.
-    func row(of record: Record) -> (fields: [PublishedField], failure: TopicColumns.Undecodable?) {
+    func row(of record: Record) -> (fields: [PublishedField], failure: UndecodableValue?) {
         let values: [PublishedField.Value?] = [
             .long(Int64(partition)), .long(record.offset), .long(record.timestamp), record.key.map { .bytes($0) },
             record.value.map { .bytes($0) }, record.headers.isEmpty ? nil : .string(Self.json(record.headers)),

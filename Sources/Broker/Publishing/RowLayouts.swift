@@ -1,7 +1,6 @@
 import Environment
 import Gateway
 import Node
-import SchemaRegistry
 import Storage
 
 /// Derives the columns of published partitions from their format and from the schema registry. Confined to one core.
@@ -14,19 +13,18 @@ struct RowLayouts {
 
     let context: CoreContext
 
-    private var registry: RegistryGate { context.gateway.shared.registry }
+    private static let firstTypedLayout: Int64 = 2
+    private static let unavailable = PublishingFailure(cause: "the schema registry is unavailable")
+
+    private var registry: (any SchemaService)? { context.gateway.shared.schemas }
 
     /// A number that changes when the partition's columns do.
     func layout(of partition: Partition) -> Int64 {
         switch partition.settings.publishingFormat {
         case .raw: 0
         case .envelope: 1
-        case .columns: Self.layout(ofTopic: partition.settings.topicName, in: registry.image)
+        case .columns: (registry?.columns(ofTopic: partition.settings.topicName, reserved: []).fingerprint ?? 0) &+ Self.firstTypedLayout
         }
-    }
-
-    private static func layout(ofTopic topic: String, in image: RegistryImage) -> Int64 {
-        TopicColumns.fingerprint(ofTopic: topic, in: image) &+ 2
     }
 
     /// - Parameter done: called on this core, possibly before the function returns.
@@ -38,13 +36,12 @@ struct RowLayouts {
             return done(.success(Prepared(layout: layout(of: partition), rows: format == .raw ? nil : PublishedRows(partition: index))))
         }
         awaitRegistry { failure in
-            if let failure { return done(.failure(failure)) }
-            let image = registry.image
-            let parser = registry.parser
-            let layout = Self.layout(ofTopic: topic, in: image)
+            guard failure == nil, let registry else { return done(.failure(Self.unavailable)) }
+            let (fingerprint, parse) = registry.columns(ofTopic: topic, reserved: PublishedRows.reservedNames)
+            let layout = fingerprint &+ Self.firstTypedLayout
             context.gateway.runtime.runOnLane(
                 work: { _ in
-                    Result { try TopicColumns(topic: topic, reserved: PublishedRows.reservedNames, image: image, parser: parser) }
+                    Result { try parse() }
                         .map { Prepared(layout: layout, rows: PublishedRows(partition: index, typed: $0)) }
                         .mapError { PublishingFailure(cause: "a schema of its values cannot be parsed: \($0)") }
                 }, done: done)
@@ -53,11 +50,12 @@ struct RowLayouts {
 
     /// Waits until this node has every schema that was registered before the call.
     func awaitRegistry(done: @escaping (PublishingFailure?) -> Void) {
+        guard let registry else { return done(Self.unavailable) }
         _ = context.gateway.runtime.ask { respond in
             registry.catchUp(done: respond)
             return {}
         } done: { (isCurrent: Bool) in
-            done(isCurrent ? nil : PublishingFailure(cause: "the schema registry is unavailable"))
+            done(isCurrent ? nil : Self.unavailable)
         }
     }
 }

@@ -1,13 +1,18 @@
-import ClusterMetadata
+package import ClusterMetadata
 package import Gateway
 package import Node
 package import PeerCalls
+import RecordFormats
 import Replication
 import SchemaRegistry
 
 /// The built-in schema registry.
 package struct RegistryFeature: NodeFeature {
     package init(_ localNode: LocalNode) {}
+
+    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? {
+        RegistryGate(localNode, metadata: metadata, refusals: refusals)
+    }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         guard context.isHome else { return [] }
@@ -43,7 +48,7 @@ private final class RegistryStarter: FeatureObserver {
 
     /// Loads the schemas before a client asks, because the registry's leader may be unavailable by then.
     private func loadSchemas(of image: MetadataImage) {
-        if context.gateway.shared.registry.isEnabled, image.topics[RegistryTopic.name] != nil { _ = start() }
+        if context.gateway.shared.servesRegistry, image.topics[RegistryTopic.name] != nil { _ = start() }
     }
 }
 

@@ -4,6 +4,7 @@ import Gateway
 import KafkaProtocol
 import Node
 import PeerCalls
+import RecordFormats
 import Replication
 import SchemaRegistry
 

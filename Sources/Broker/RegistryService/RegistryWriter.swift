@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import Node
 import PeerCalls
+import RecordFormats
 import SchemaRegistry
 import Storage
 

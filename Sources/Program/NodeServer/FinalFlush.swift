@@ -6,7 +6,6 @@ import Node
 import PeerCalls
 import Replication
 import Synchronization
-import TieredStorage
 
 /// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
 struct FinalFlush {
@@ -31,7 +30,7 @@ struct FinalFlush {
     mutating func flushNode() async { await flush(with: []) }
 
     private mutating func flush(with peers: [NodeID]) async {
-        guard node.environment.archive != nil, timeLeft > .zero,
+        guard let archive = node.gateway.archiveMonitor, node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
         let id = Int64.random(in: 1 ... .max)
@@ -43,7 +42,7 @@ struct FinalFlush {
             timeLeft -= ContinuousClock.now - began
         }
         while true {
-            let own = node.gateway.archive.flushes.request(id)
+            let own = archive.flush(id)
             let living = node.nodes.living
             let waiting = peers.filter { peer in living.contains(peer) && !responses.finished.withLock { $0.contains(peer) } }
             let isLate = ContinuousClock.now - began >= timeLeft
@@ -59,7 +58,7 @@ struct FinalFlush {
                 }
                 cancels.append(cancel)
             }
-            do { try await Task.sleep(for: ArchiveFlushes.interval) } catch { return }
+            do { try await Task.sleep(for: .milliseconds(50)) } catch { return }
         }
     }
 

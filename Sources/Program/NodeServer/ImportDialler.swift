@@ -1,20 +1,19 @@
 import Environment
-import Mirror
 import NIOCore
 import NIOPosix
 import SeaweedMQ
 
-/// Connects the links that import from SeaweedMQ to the node's ``ImportSource``, and passes all others on.
+/// Connects the links that import from SeaweedMQ to the node's `ImportServer`, and passes all others on.
 final class ImportDialler: SourceConnector {
     private let others: any SourceConnector
     private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     /// Nil if the node has no filer.
-    private let source: NIOLoopBoundBox<ImportSource>?
+    private let source: NIOLoopBoundBox<any ImportServer>?
 
-    init(_ servers: SeaweedServers?, environment: any NodeEnvironment, others: any SourceConnector) {
+    init(_ servers: SeaweedServers?, importer: any ImportServer.Type, environment: any NodeEnvironment, others: any SourceConnector) {
         self.others = others
         source = servers.map { [loop] in
-            NIOLoopBoundBox.makeBoxSendingValue(ImportSource(FilerImportFiles($0, environment: environment, on: loop)), eventLoop: loop)
+            NIOLoopBoundBox.makeBoxSendingValue(importer.init(FilerImportFiles($0, environment: environment, on: loop)), eventLoop: loop)
         }
     }
 
@@ -24,7 +23,7 @@ final class ImportDialler: SourceConnector {
         guard address.importedNamespace != nil else {
             return others.connect(to: address, security: security, responseBytesMax: responseBytesMax, closed: closed)
         }
-        let connection = NIOLoopBoundBox<ImportConnection?>.makeEmptyBox(valueType: ImportConnection.self, eventLoop: loop)
+        let connection = NIOLoopBoundBox<(any ImportSession)?>.makeEmptyBox(valueType: (any ImportSession).self, eventLoop: loop)
         loop.execute { [source] in
             guard let source else {
                 return closed(
@@ -39,9 +38,9 @@ final class ImportDialler: SourceConnector {
 /// Forwards calls from any thread to the event loop.
 private final class ImportConnectionHandle: SourceConnection {
     private let loop: any EventLoop
-    private let connection: NIOLoopBoundBox<ImportConnection?>
+    private let connection: NIOLoopBoundBox<(any ImportSession)?>
 
-    init(_ connection: NIOLoopBoundBox<ImportConnection?>, on loop: any EventLoop) { (self.connection, self.loop) = (connection, loop) }
+    init(_ connection: NIOLoopBoundBox<(any ImportSession)?>, on loop: any EventLoop) { (self.connection, self.loop) = (connection, loop) }
 
     func send(_ frame: ByteBuffer, response: @escaping @Sendable (ByteBuffer) -> Void) {
         loop.execute { [connection] in connection.value?.send(frame, response: response) }

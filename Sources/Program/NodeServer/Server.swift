@@ -101,9 +101,10 @@ package struct Server {
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
-        configuration.sourceConnector = ImportDialler(
-            try options.queue?.servers(environment), environment: environment,
-            others: SourceDialler { try ClientOptions(source: SourceSettings($0)) })
+        let dialler = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
+        configuration.sourceConnector = try allFeatures.compactMap { $0.importer }.first.map {
+            ImportDialler(try options.queue?.servers(environment), importer: $0, environment: environment, others: dialler)
+        }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())

@@ -1,3 +1,4 @@
+package import Coordination
 import Environment
 import KafkaProtocol
 

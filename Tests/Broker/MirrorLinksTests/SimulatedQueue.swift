@@ -30,7 +30,7 @@ final class SimulatedQueue: ImportFiles {
     private var startedAt: Int64 = 1_600_000_000_000
     private var tasks: [(at: Instant, run: () -> Void)] = []
     private var source: ImportSource?
-    private var connections: [(wire: Wires.Wire, connection: ImportConnection)] = []
+    private var connections: [(wire: Wires.Wire, connection: any ImportSession)] = []
 
     // MARK: - The broker
 

@@ -4,6 +4,7 @@ import Gateway
 import NIOCore
 import Node
 import RecordFormats
+import RegistryService
 import SchemaRegistry
 import Synchronization
 import Testing

@@ -1,3 +1,4 @@
+import Coordination
 import Environment
 import KafkaProtocol
 import NIOCore

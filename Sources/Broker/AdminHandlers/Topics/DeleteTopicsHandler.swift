@@ -18,7 +18,7 @@ struct DeleteTopicsHandler: RequestHandler {
     let quotas: QuotaEnforcer
     let controllerClient: ControllerClient
     let accessControl: AccessControl
-    let registry: RegistryGate
+    let servesRegistry: Bool
 
     private typealias TopicResult = DeleteTopicsResponse.DeletableTopicResult
 
@@ -66,7 +66,7 @@ struct DeleteTopicsHandler: RequestHandler {
         let charge = MutationCharge(request, quotas: quotas, strictSince: 5)
         let throttled = charge.reserve(&selectors) { cluster.metadata.topic($0)?.partitions.count ?? 0 }
         refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
-        let mayDeleteRegistry = !registry.isEnabled && accessControl.access(of: request).hasOnCluster(.alter)
+        let mayDeleteRegistry = !servesRegistry && accessControl.access(of: request).hasOnCluster(.alter)
         controllerClient.perform { [selectors] image in
             mayDeleteRegistry && !ClusterWideSettings(image).servesRegistry
                 ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)

@@ -1,9 +1,9 @@
 import ClusterMetadata
+package import Coordination
 import Environment
 package import KafkaProtocol
 import PeerCalls
 import Replication
-package import ShareDelivery
 
 /// Sends operations on the delivery state of share groups to the partitions' leaders, on any node. Confined to its core.
 package final class ShareStateClient {

@@ -1,7 +1,7 @@
 import ClusterMetadata
+import Coordination
 package import GroupCoordinator
 package import KafkaProtocol
-import ShareDelivery
 
 extension ShareStateJob {
     /// Sends the steps to the leaders of their partitions. `done` gets a code for each step, in a later turn.

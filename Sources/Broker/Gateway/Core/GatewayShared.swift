@@ -4,7 +4,6 @@ package import Environment
 package import PeerCalls
 package import Quotas
 package import Replication
-package import TieredStorage
 
 /// Creates what the gateway's cores have in common. Each property is immutable or synchronizes itself.
 ///
@@ -22,14 +21,18 @@ package final class GatewayShared: Sendable {
     package let recovery = RecoveryGate()
     package let forwardingPeers = ForwardingPeers()
     package let pauses: PauseWatch
-    package let archive: ArchiveStanding
+    /// nil if no feature provides it.
+    package let archiveMonitor: (any ArchiveMonitor)?
     package let health: NodeHealth
     /// Enforces the connection limits.
     package let connections: ConnectionRegistry
     let failedLogins = FailedLogins()
     package let refusals: Refusals
     package let quotas: QuotaMeter
-    package let registry: RegistryGate
+    /// nil if no feature provides it.
+    package let schemas: (any SchemaService)?
+    /// Whether this node serves the registry's API. It validates records and leads the registry's topic in any case.
+    package let servesRegistry: Bool
     let fetchSessions: FetchSessions
     package let problems: NodeProblems
     let validationWorkers: FairWorkers
@@ -39,7 +42,7 @@ package final class GatewayShared: Sendable {
 
     /// - Parameter problems: those that the node's services set.
     package init(
-        _ localNode: LocalNode, metadata: MetadataCell, leaders: LeaderTable, nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
+        _ localNode: LocalNode, features: [any GatewayFeature], metadata: MetadataCell, leaders: LeaderTable, nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
         release: String = "", problems: NodeProblems = NodeProblems(), servesRegistry: Bool = false
     ) {
@@ -54,8 +57,9 @@ package final class GatewayShared: Sendable {
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
-        self.registry = RegistryGate(localNode, metadata: metadata, refusals: refusals, isEnabled: servesRegistry)
-        self.archive = ArchiveStanding(environment, limits: limits.archive)
+        self.schemas = features.compactMap { [refusals] in $0.makeSchemaService(localNode, metadata: metadata, refusals: refusals) }.first
+        self.servesRegistry = servesRegistry
+        self.archiveMonitor = features.compactMap { $0.archiveMonitor }.first
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
@@ -65,7 +69,7 @@ package final class GatewayShared: Sendable {
         ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.problems = problems
         self.health = NodeHealth(
-            release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archive,
+            release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archiveMonitor,
             problems: problems, sources: [forwardingPeers, connections, limitRejections])
     }
 

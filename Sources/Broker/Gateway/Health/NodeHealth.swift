@@ -4,7 +4,6 @@ package import Environment
 package import KafkaMessages
 import Replication
 import Synchronization
-import TieredStorage
 
 /// The inputs of the health verdict that this node has without querying others. DescribeCluster returns the same to commands. Any thread.
 package final class NodeHealth: Sendable {
@@ -21,12 +20,12 @@ package final class NodeHealth: Sendable {
     private let localNode: LocalNode
     private let metadata: MetadataCell
     private let liveCluster: LiveCluster
-    private let archive: ArchiveStanding
+    private let archive: (any ArchiveMonitor)?
     private let sources: [any ProblemSource]
     private let metadataHeard = Mutex<Instant?>(nil)
 
     init(
-        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: ArchiveStanding,
+        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: (any ArchiveMonitor)?,
         problems: NodeProblems, sources: [any ProblemSource]
     ) {
         self.release = release
@@ -36,7 +35,7 @@ package final class NodeHealth: Sendable {
         self.archive = archive
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
-        self.sources = [problems, archive, SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
+        self.sources = [problems, ArchiveProblems(archive: archive), SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }
@@ -98,7 +97,7 @@ package final class NodeHealth: Sendable {
         report.metadataAge = metadataAge
         report.certificates = certificates.ends.sorted { $0.key < $1.key }.map { .init(file: $0.key, end: $0.value) }
         report.compactionFailures = compactionFailures(image).map { ("\($0.topic)-\($0.partition)", $0.cause) }
-        let archives = archive.topics
+        let archives = archive?.topics ?? []
         if !archives.isEmpty {
             report.archive = .init(
                 waitingBytes: archives.reduce(0) { $0 + $1.waitingBytes }, diskRoomBytes: diskRoom,

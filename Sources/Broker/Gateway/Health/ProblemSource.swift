@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import TieredStorage
 
 /// Describes the problems in the state that it owns. ``NodeHealth`` queries all sources for each report, on any thread, so a report is
 /// current even while a core is blocked.
@@ -31,13 +30,8 @@ extension NodeProblems: ProblemSource {
     }
 }
 
-extension ArchiveStanding: ProblemSource {
-    func problems(given inputs: HealthInputs) -> [NodeProblem] {
-        troubles.map {
-            .init(
-                .notArchived, $0,
-                remedy:
-                    "check the node's archive settings, and that the store accepts uploads and deletions; then run `martlet archive flush`")
-        }
-    }
+struct ArchiveProblems: ProblemSource {
+    let archive: (any ArchiveMonitor)?
+
+    func problems(given inputs: HealthInputs) -> [NodeProblem] { archive?.problems ?? [] }
 }

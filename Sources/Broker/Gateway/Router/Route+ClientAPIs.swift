@@ -25,7 +25,7 @@ extension Route {
                 runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster,
                 accessControl: $0.accessControl, workers: $0.workers,
                 allowances: $0.allowances, partitions: $0.partitions, appendQueues: $0.appendQueues,
-                transactionalAppends: $0.transactionalAppends, registry: $0.shared.registry, starter: $0)
+                transactionalAppends: $0.transactionalAppends, registry: $0.shared.schemas, starter: $0)
         },
 
         // Fetch

@@ -6,7 +6,7 @@ package import NIOCore
 
 /// Presents each namespace of SeaweedMQ to this node's mirrors as a Kafka cluster with one broker, which can only be read.
 /// Confined to the thread of its ``ImportFiles``.
-package final class ImportSource {
+package final class ImportSource: ImportServer {
     /// A catalog lasts as long as its connections, so a deleted link leaves nothing in memory.
     private struct Shared { weak var catalog: ImportCatalog? }
 
@@ -18,7 +18,7 @@ package final class ImportSource {
     /// - Parameters:
     ///   - address: it has a ``SourceAddress/importedNamespace``.
     ///   - closed: called at most once, if a request fails as a whole.
-    package func connect(to address: SourceAddress, closed: @escaping (SourceFailure) -> Void) -> ImportConnection {
+    package func connect(to address: SourceAddress, closed: @escaping (SourceFailure) -> Void) -> any ImportSession {
         let namespace = address.importedNamespace ?? ""
         let catalog = catalogs[namespace]?.catalog ?? ImportCatalog(namespace: namespace, files: files)
         catalogs = catalogs.filter { $0.value.catalog != nil }
@@ -28,7 +28,7 @@ package final class ImportSource {
 }
 
 /// Works on its requests concurrently, and responds in their order. Its methods are those of a `SourceConnection`.
-package final class ImportConnection {
+package final class ImportConnection: ImportSession {
     private final class Pending {
         let respond: (ByteBuffer) -> Void
         var response: ByteBuffer?

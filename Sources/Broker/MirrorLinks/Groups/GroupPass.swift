@@ -1,11 +1,11 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import GroupCoordinator
 import KafkaMessages
 import Mirror
 import PeerCalls
-import ShareDelivery
 
 /// Compares some groups with the source once, and carries out their plans.
 struct GroupPass {

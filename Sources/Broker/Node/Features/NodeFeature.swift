@@ -1,4 +1,5 @@
 package import ClusterMetadata
+package import Environment
 package import Gateway
 package import PeerCalls
 package import Storage
@@ -10,6 +11,8 @@ package protocol NodeFeature: GatewayFeature {
     static var partitionSection: (any FeatureSection.Type)? { get }
     /// What moves records off the nodes' disks. At most one feature has it.
     static var archiver: (any PartitionArchiving.Type)? { get }
+    /// What serves the files of SeaweedMQ to links. Without it, the server connects to no source.
+    static var importer: (any ImportServer.Type)? { get }
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
@@ -27,6 +30,7 @@ extension NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
     package static var archiver: (any PartitionArchiving.Type)? { nil }
+    package static var importer: (any ImportServer.Type)? { nil }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
 

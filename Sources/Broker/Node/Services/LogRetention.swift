@@ -4,7 +4,6 @@ import Gateway
 import RecordLog
 import Replication
 import Storage
-import TieredStorage
 
 /// Applies retention to the partitions of a core, expires their idle producers, and has their obsolete files removed. Its rounds also show
 /// the partitions to the ``HangingTransactionAborter``.
@@ -16,7 +15,7 @@ final class LogRetention: CoreService {
     private static let firstRetention: Duration = .seconds(30)
 
     private let context: CoreContext
-    private let archive: ArchiveStanding
+    private let archive: (any ArchiveMonitor)?
     private let health: NodeHealth
     private let features: PartitionFeatures
     private let featureServices: FeatureServices
@@ -34,7 +33,7 @@ final class LogRetention: CoreService {
         var slices: SlicedPass
     }
 
-    init(_ context: CoreContext, archive: ArchiveStanding, health: NodeHealth, featureServices: FeatureServices, at now: Instant) {
+    init(_ context: CoreContext, archive: (any ArchiveMonitor)?, health: NodeHealth, featureServices: FeatureServices, at now: Instant) {
         self.context = context
         self.archive = archive
         self.health = health
@@ -88,7 +87,7 @@ final class LogRetention: CoreService {
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.limits.journal.freeBytesReserve
         let isNearlyFull = isPressed || isRound && features.usesArchive && health.diskRoomBytes ?? .max < reserve / 2
-        let trustsArchive = archive.store?.standing.isBarred != true
+        let trustsArchive = archive?.isBarred != true
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         for group in groups {

@@ -4,7 +4,6 @@ package import Coordination
 package import Environment
 package import KafkaProtocol
 package import NIOCore
-package import ShareDelivery
 
 /// Runs operations on partitions that the node leads. The response has a result for each; NOT_LEADER_OR_FOLLOWER asks for a retry.
 package struct ShareStateCall: PeerCall {

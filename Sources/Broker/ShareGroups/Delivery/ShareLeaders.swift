@@ -1,4 +1,5 @@
 import ClusterMetadata
+package import Coordination
 package import Environment
 package import Gateway
 import KafkaProtocol

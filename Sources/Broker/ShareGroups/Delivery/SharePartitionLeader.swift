@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Coordination
 import DequeModule
 import Environment
 import Gateway

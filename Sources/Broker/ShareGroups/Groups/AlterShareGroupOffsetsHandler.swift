@@ -7,7 +7,6 @@ import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
-import ShareDelivery
 
 /// AlterShareGroupOffsets, v0: sets the start offsets of a share group without members, and creates the group if there is none.
 ///

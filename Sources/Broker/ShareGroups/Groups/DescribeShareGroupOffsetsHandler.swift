@@ -5,7 +5,6 @@ import Gateway
 import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
-import ShareDelivery
 
 /// DescribeShareGroupOffsets, v0-v1. The coordinator knows a group's topics, and the partitions' leaders know the offsets.
 ///

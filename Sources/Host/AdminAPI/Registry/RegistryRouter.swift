@@ -6,9 +6,9 @@ import Metrics
 import NIOCore
 import NIOHTTP1
 import PrometheusText
-import SchemaRegistry
+import RecordFormats
 
-/// Authenticates the HTTP requests of the schema registry, and passes them to the node's `RegistryGate`.
+/// Authenticates the HTTP requests of the schema registry, and passes them to the node's `SchemaService`.
 final class RegistryRouter: HTTPRouter {
     private static let mediaType = "application/vnd.schemaregistry.v1+json"
 
@@ -89,7 +89,8 @@ final class RegistryRouter: HTTPRouter {
     private func serve(_ request: AdminRequest, as principal: Principal, _ served: EventLoopPromise<RegistryResponse>) {
         let target = request.query.map { "\(request.path)?\($0)" } ?? request.path
         let caller = RegistryCaller(principal, at: request.address)
-        gateway.registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
+        guard let registry = gateway.schemas else { return served.succeed(RegistryResponse(.unavailable, "This node has no schema registry")) }
+        registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
     }
 
     private func encode(_ response: RegistryResponse, as type: String) -> AdminResponse {

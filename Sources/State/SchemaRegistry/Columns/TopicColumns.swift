@@ -6,16 +6,7 @@ import RecordFormats
 ///
 /// Every version of the subject adds its top-level fields. A column never changes its type, because rows with the old type are stored
 /// already. A field whose name is taken by another type gets the name `NAME_TYPE`.
-package struct TopicColumns: Sendable {
-    /// Why a value has no fields.
-    package enum Undecodable: Error {
-        case noSchemaID
-        /// The subject did not have the value's schema id.
-        case unknownSchema
-        /// The value does not match its schema.
-        case mismatch
-    }
-
+package struct TopicColumns: ValueColumns {
     private struct Decoder: Sendable {
         var schema: ParsedSchema
         /// By the name of the schema's field.
@@ -69,9 +60,7 @@ package struct TopicColumns: Sendable {
         }
     }
 
-    /// The fields of a value, without nulls.
-    /// - Parameter header: the record's `__value_schema_id`.
-    package func fields(of value: ByteBuffer, header: ByteBuffer?) -> Result<[PublishedField], Undecodable> {
+    package func fields(of value: ByteBuffer, header: ByteBuffer?) -> Result<[PublishedField], UndecodableValue> {
         let framed = Array(buffer: header ?? value)
         guard let id = framed.withUnsafeBytes({ FramedSchemaID($0) }) else { return .failure(.noSchemaID) }
         guard let decoder = decoders[id] else { return .failure(.unknownSchema) }

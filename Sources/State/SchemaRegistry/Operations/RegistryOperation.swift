@@ -2,7 +2,7 @@ import Authorization
 package import Environment
 import HashTreeCollections
 import KafkaProtocol
-import RecordFormats
+package import RecordFormats
 
 /// One request, decided on one image. Except for ``immediateResponse()``, that may take long, and belongs on a worker thread.
 package struct RegistryOperation: Sendable {

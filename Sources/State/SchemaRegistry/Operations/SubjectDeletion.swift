@@ -41,7 +41,7 @@ struct SubjectDeletion {
 
     private func key(_ version: SubjectVersion) -> VersionKey { VersionKey(subject: subject, number: version.number) }
 
-    private func requireOrder(isSoftDeleted: Bool, _ name: String, _ again: RegistryError.Code, _ early: RegistryError.Code) throws {
+    private func requireOrder(isSoftDeleted: Bool, _ name: String, _ again: RegistryResponse.Code, _ early: RegistryResponse.Code) throws {
         guard isSoftDeleted != isPermanent else { return }
         if isPermanent { throw RegistryError(early, "\(name) was not deleted first before being permanently deleted") }
         throw RegistryError(again, "\(name) was soft deleted. Set permanent=true to delete permanently")

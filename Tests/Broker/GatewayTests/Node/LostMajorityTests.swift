@@ -1,5 +1,6 @@
 import ClusterHealth
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import KafkaMessages
@@ -7,7 +8,6 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
-import ShareDelivery
 import Testing
 
 @Suite struct LostMajorityTests {

@@ -5,6 +5,8 @@ import KafkaProtocol
 import NIOCore
 import Node
 import Raft
+import RecordFormats
+import RegistryService
 import Replication
 import SchemaRegistry
 import Synchronization

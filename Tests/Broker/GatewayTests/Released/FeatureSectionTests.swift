@@ -70,7 +70,7 @@ import Testing
             switch type.slot {
             case .publishing: image.features[.publishing] = PublishingProgress(position)
             case .deliveries:
-                let creation = DeliveryCommand(group: Name("g"), epoch: 1, action: .create(5))
+                let creation = DeliveryCommand(group: Name("g"), epoch: 1, action: .create(startOffset: 5))
                 image.features.update(DeliverySection.self) { $0.table.replay(creation) }
             case .mirroring: image.features.update(MirrorSection.self) { $0.replace(MirrorProgress(.copying, version: 1)) }
             }

@@ -8,7 +8,6 @@ import PeerCalls
 import Raft
 import RecordLog
 import Replication
-import ShareDelivery
 import Storage
 import Testing
 import TransactionCoordinator

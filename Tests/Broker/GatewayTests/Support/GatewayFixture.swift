@@ -40,11 +40,11 @@ final class GatewayFixture {
         metadata.publish(image)
         let localNode = LocalNode(
             id: NodeID(1), environment: environment, limits: limits, staticConfigs: [:], logins: logins, authorization: authorization)
-        let shared = GatewayShared(localNode, metadata: metadata, leaders: LeaderTable(cores: environment.cores), peerClient: peerClient)
+        let features = allFeatures.map { $0.init(localNode) }
+        let shared = GatewayShared(localNode, features: features, metadata: metadata, leaders: LeaderTable(cores: environment.cores), peerClient: peerClient)
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines
-        let features = allFeatures.map { $0.init(localNode) }
         cores = engines.indices.map {
             GatewayCore(index: $0, shared: shared, engine: engines[$0], budget: budget, router: .allAPIs, features: features)
         }

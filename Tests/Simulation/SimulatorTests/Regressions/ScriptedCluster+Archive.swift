@@ -1,4 +1,5 @@
 import ArchiveFormat
+import ArchiveService
 import ClusterMetadata
 import Environment
 import Gateway

@@ -1,11 +1,13 @@
 import ArchiveFormat
 import ArchiveRestore
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import KafkaProtocol
 import NIOCore
 import Node
+import RegistryService
 import SchemaRegistry
 import ShareDelivery
 import Storage

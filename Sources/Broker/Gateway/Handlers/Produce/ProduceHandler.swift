@@ -34,14 +34,14 @@ final class ProduceHandler: RequestHandler {
     let partitions: PartitionClient
     let appendQueues: AppendQueues
     let transactionalAppends: TransactionalAppends
-    let registry: RegistryGate
+    let registry: (any SchemaService)?
     unowned let starter: any RequestStarter
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState, accessControl: AccessControl,
         workers: RequestWorkers,
         allowances: TurnAllowances, partitions: PartitionClient, appendQueues: AppendQueues, transactionalAppends: TransactionalAppends,
-        registry: RegistryGate, starter: any RequestStarter
+        registry: (any SchemaService)?, starter: any RequestStarter
     ) {
         self.runtime = runtime
         self.localNode = localNode

@@ -106,7 +106,7 @@ final class WorkerValidation {
 
     private func awaitRegistry() {
         _ = handler.runtime.ask { respond in
-            handler.registry.catchUp(done: respond)
+            if let registry = handler.registry { registry.catchUp(done: respond) } else { respond(false) }
             return {}
         } done: { [self] (isCurrent: Bool) in
             isRegistryCurrent = isCurrent

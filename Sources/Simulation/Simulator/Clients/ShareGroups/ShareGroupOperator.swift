@@ -1,11 +1,11 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import KafkaProtocol
 import Node
 import PeerCalls
 import Replication
-import ShareDelivery
 import ShareGroups
 import Synchronization
 

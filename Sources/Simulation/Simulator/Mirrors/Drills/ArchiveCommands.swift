@@ -1,5 +1,6 @@
 import ArchiveFormat
 import ArchiveRestore
+import ArchiveService
 import ClusterMetadata
 import Environment
 import Gateway

@@ -1,3 +1,4 @@
+package import ClusterMetadata
 package import Environment
 
 /// What a feature adds to the gateway. A node has one value of each feature, which holds the state that all cores share.
@@ -9,12 +10,19 @@ package protocol GatewayFeature: Sendable {
 
     /// Creates the state that the feature's handlers share on one core. Its routes find it with ``GatewayCore/part(_:)``.
     func makePart(of core: GatewayCore) -> (any FeaturePart)?
+
+    // What the rest of the node asks of a feature. At most one feature provides each.
+    var archiveMonitor: (any ArchiveMonitor)? { get }
+    func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)?
 }
 
 extension GatewayFeature {
     package static var routes: [Route] { [] }
 
     package func makePart(of core: GatewayCore) -> (any FeaturePart)? { nil }
+
+    package var archiveMonitor: (any ArchiveMonitor)? { nil }
+    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? { nil }
 }
 
 /// A feature's part of a ``GatewayCore``. Confined to its core.

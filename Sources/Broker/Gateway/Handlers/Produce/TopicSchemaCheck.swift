@@ -1,14 +1,13 @@
 import ClusterMetadata
-import KafkaRecords
-import SchemaRegistry
+package import KafkaRecords
 
 /// Checks the batches that one Produce request has for a topic with schema validation. Any thread.
 final class TopicSchemaCheck: Sendable {
     let rules: SchemaValidation
     private let topic: String
-    private let registry: RegistryGate
+    private let registry: (any SchemaService)?
 
-    init(_ rules: SchemaValidation, topic: String, registry: RegistryGate) {
+    init(_ rules: SchemaValidation, topic: String, registry: (any SchemaService)?) {
         self.rules = rules
         self.topic = topic
         self.registry = registry
@@ -16,14 +15,12 @@ final class TopicSchemaCheck: Sendable {
 
     /// - Parameter isCurrent: whether the node has caught up with the registry since the request arrived.
     func check(_ batch: RecordBatch, limit: Int, isCurrent: Bool) throws(RecordsError) -> BatchVerdict {
-        var validator = RecordValidator(rules, topic: topic, image: registry.image, parser: registry.parser)
-        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
-        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+        try registry?.check(batch, of: topic, by: rules, limit: limit, isCurrent: isCurrent) ?? .schemaUnknown(batch)
     }
 }
 
 /// The result of validating a produced batch.
-enum BatchVerdict: Sendable {
+package enum BatchVerdict: Sendable {
     case accepted(RecordBatch)
     case rejected(RecordsError)
     /// A record has a schema that this node does not know, but that the registry's leader may have.

@@ -1,20 +1,13 @@
 import Authorization
-import ClusterMetadata
-import Environment
+package import ClusterMetadata
+package import Environment
+package import Gateway
 import KafkaProtocol
+package import KafkaRecords
 package import NIOCore
+package import RecordFormats
 package import SchemaRegistry
 import Synchronization
-
-/// The authenticated sender of a request to the schema registry.
-package struct RegistryCaller: Hashable, Sendable {
-    package var principal: Principal
-    package var address: String
-
-    package init(_ principal: Principal, at address: String) { (self.principal, self.address) = (principal, address) }
-
-    package init(of request: Request) { self.init(request.context.principal, at: request.connection.address) }
-}
 
 /// The part of the schema registry that talks to its leader. Any thread may call it, and any thread calls `done`, exactly once.
 package protocol RegistryBackend: Sendable {
@@ -24,7 +17,7 @@ package protocol RegistryBackend: Sendable {
 }
 
 /// A node's entry to the schema registry, for its HTTP port, for Martlet's own clients, and for the validation of records. Any thread.
-package final class RegistryGate: Sendable {
+package final class RegistryGate: SchemaService {
     private struct Load {
         var byCaller: [RegistryCaller: Int] = [:]
         var total = 0
@@ -35,8 +28,6 @@ package final class RegistryGate: Sendable {
     /// What a request counts beside its body.
     private static let requestBytes = 16 << 10
 
-    /// Whether this node serves the API. It validates records and leads the topic in any case.
-    package let isEnabled: Bool
     package let parser: ParsedSchemas
     private let localNode: LocalNode
     private let metadata: MetadataCell
@@ -46,11 +37,10 @@ package final class RegistryGate: Sendable {
     private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
     private let load = Mutex(Load())
 
-    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals, isEnabled: Bool) {
+    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) {
         self.localNode = localNode
         self.metadata = metadata
         self.refusals = refusals
-        self.isEnabled = isEnabled
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
 
@@ -66,7 +56,7 @@ package final class RegistryGate: Sendable {
         published.withLock { swap(&$0, &image) }
     }
 
-    /// Serves a request of the REST API. It never blocks. For most look-ups by id, it calls `done` before it returns.
+    /// For most look-ups by id, it calls `done` before it returns.
     package func serve(
         _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
         done: @escaping @Sendable (RegistryResponse) -> Void
@@ -98,6 +88,18 @@ package final class RegistryGate: Sendable {
         backend.catchUp(done: done)
     }
 
+    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError) -> BatchVerdict {
+        var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
+        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
+        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+    }
+
+    package func columns(ofTopic topic: String, reserved: Set<String>) -> (fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns) {
+        let image = image
+        let fingerprint = TopicColumns.fingerprint(ofTopic: topic, in: image)
+        return (fingerprint, { [parser] in try TopicColumns(topic: topic, reserved: reserved, image: image, parser: parser) })
+    }
+
     package func operation(_ request: RegistryRequest, of caller: RegistryCaller) -> RegistryOperation {
         RegistryOperation(request, access: access(of: caller), image: image, parser: parser, clock: localNode.environment.clock)
     }
@@ -126,5 +128,12 @@ package final class RegistryGate: Sendable {
             (load.byCaller[caller], load.total) = (own == 0 ? nil : own, load.total + bytes)
             return true
         }
+    }
+}
+
+extension GatewayShared {
+    package var registry: RegistryGate {
+        guard let gate = schemas as? RegistryGate else { violated("a node with the registry must have its gate") }
+        return gate
     }
 }

@@ -26,7 +26,7 @@ package enum ShareStateOperation: Equatable, Sendable {
     case describe(from: Int64, rangesMax: Int32)
     /// Makes failed records available again, with a delivery count of 0. `isForced` includes records that are not known to have failed.
     case redrive(offsets: [Int64], isDryRun: Bool, isForced: Bool)
-    /// Adds ``SavedDeliveries`` to a state that a restore has just reset. Since `FeatureLevel.archivedDeliveries`.
+    /// Adds `SavedDeliveries` to a state that a restore has just reset. Since `FeatureLevel.archivedDeliveries`.
     case restore(deliveries: ByteBuffer)
 }
 
