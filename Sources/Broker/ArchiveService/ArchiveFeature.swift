@@ -9,6 +9,9 @@ import TieredStorage
 
 /// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
 package struct ArchiveFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
+    ]
     package static var archiver: (any PartitionArchiving.Type)? { PartitionArchiver.self }
 
     package let archiveMonitor: (any ArchiveMonitor)?

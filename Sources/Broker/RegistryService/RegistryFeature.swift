@@ -8,6 +8,10 @@ import SchemaRegistry
 
 /// The built-in schema registry.
 package struct RegistryFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute { $0.shared.servesRegistry ? CallRegistryHandler(runtime: $0.runtime, registry: $0.shared.registry) : nil }
+    ]
+
     package init(_ localNode: LocalNode) {}
 
     package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? {
