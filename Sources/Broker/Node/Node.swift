@@ -112,7 +112,8 @@ package final class Node: Sendable {
             logins: configuration.logins, authorization: configuration.authorization, security: configuration.security)
         self.features = features.map { $0.init(localNode) }
         gateway = GatewayShared(
-            localNode, features: self.features, metadata: MetadataCell(), leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
+            localNode, features: self.features, metadata: MetadataCell(),
+            leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
         router = Router(features: features)

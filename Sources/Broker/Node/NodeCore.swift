@@ -107,7 +107,8 @@ package final class NodeCore: CoreBody {
                 [
                     leftovers,
                     LogRetention(
-                        context, archive: node.gateway.archiveMonitor, health: node.gateway.health, featureServices: featureServices, at: now),
+                        context, archive: node.gateway.archiveMonitor, health: node.gateway.health, featureServices: featureServices,
+                        at: now),
                     LogCompactor(context, troubles: node.gateway.health.compaction, features: features, at: now),
                     selfRepair,
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),

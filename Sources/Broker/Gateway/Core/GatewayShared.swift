@@ -42,7 +42,8 @@ package final class GatewayShared: Sendable {
 
     /// - Parameter problems: those that the node's services set.
     package init(
-        _ localNode: LocalNode, features: [any GatewayFeature], metadata: MetadataCell, leaders: LeaderTable, nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
+        _ localNode: LocalNode, features: [any GatewayFeature], metadata: MetadataCell, leaders: LeaderTable,
+        nodes: PeerTable = PeerTable(), sync: SyncTable = SyncTable(),
         voters: PeerVoters = PeerVoters(), peerClient: any PeerClient = DetachedPeerClient(), peers: any PeerLinks = NoPeers(),
         release: String = "", problems: NodeProblems = NodeProblems(), servesRegistry: Bool = false
     ) {

@@ -8,13 +8,16 @@ package import RecordFormats
 /// A schema registry, as Produce requests, the HTTP port and other features use it. Any thread.
 package protocol SchemaService: AnyObject, Sendable {
     /// Serves a request of the REST API. It never blocks, and may call `done` before it returns.
-    func serve(_ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller, done: @escaping @Sendable (RegistryResponse) -> Void)
+    func serve(
+        _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
+        done: @escaping @Sendable (RegistryResponse) -> Void)
 
     /// - Parameter done: gets whether this node now has everything that was acknowledged before the call.
     func catchUp(done: @escaping @Sendable (Bool) -> Void)
 
     /// - Parameter isCurrent: whether the node has caught up with the registry since the request arrived.
-    func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError) -> BatchVerdict
+    func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
+        -> BatchVerdict
 
     /// The columns that the current schemas give a topic's values. None has a `reserved` name.
     /// - Returns: a number that changes when the schemas do, and the work of parsing them, which belongs on a worker thread.

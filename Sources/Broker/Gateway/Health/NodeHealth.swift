@@ -35,7 +35,8 @@ package final class NodeHealth: Sendable {
         self.archive = archive
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
-        self.sources = [problems, ArchiveProblems(archive: archive), SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
+        self.sources =
+            [problems, ArchiveProblems(archive: archive), SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }

@@ -89,7 +89,9 @@ final class RegistryRouter: HTTPRouter {
     private func serve(_ request: AdminRequest, as principal: Principal, _ served: EventLoopPromise<RegistryResponse>) {
         let target = request.query.map { "\(request.path)?\($0)" } ?? request.path
         let caller = RegistryCaller(principal, at: request.address)
-        guard let registry = gateway.schemas else { return served.succeed(RegistryResponse(.unavailable, "This node has no schema registry")) }
+        guard let registry = gateway.schemas else {
+            return served.succeed(RegistryResponse(.unavailable, "This node has no schema registry"))
+        }
         registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
     }
 

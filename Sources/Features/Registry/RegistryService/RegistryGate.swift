@@ -88,13 +88,17 @@ package final class RegistryGate: SchemaService {
         backend.catchUp(done: done)
     }
 
-    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError) -> BatchVerdict {
+    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
+        -> BatchVerdict
+    {
         var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
         guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
         return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
     }
 
-    package func columns(ofTopic topic: String, reserved: Set<String>) -> (fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns) {
+    package func columns(ofTopic topic: String, reserved: Set<String>) -> (
+        fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns
+    ) {
         let image = image
         let fingerprint = TopicColumns.fingerprint(ofTopic: topic, in: image)
         return (fingerprint, { [parser] in try TopicColumns(topic: topic, reserved: reserved, image: image, parser: parser) })
