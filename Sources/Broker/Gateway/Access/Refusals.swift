@@ -10,6 +10,14 @@ package struct Refusal: Hashable, Sendable {
     package var operation: AccessOperation
     package var type: ResourceType
     package var name: Name
+
+    package init(principal: Name, address: String, operation: AccessOperation, type: ResourceType, name: Name) {
+        self.principal = principal
+        self.address = address
+        self.operation = operation
+        self.type = type
+        self.name = name
+    }
 }
 
 /// The recent denials of a node, so that an operator sees who lacks an ACL. Any thread.
@@ -49,7 +57,7 @@ package final class Refusals: Sendable {
     init(isTrial: Bool) { self.isTrial = isTrial }
 
     /// Records a denial, and returns whether it is enforced.
-    func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
+    package func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
         var refusal = refusal
         (refusal.principal, refusal.name) = (Self.shortened(refusal.principal), Self.shortened(refusal.name))
         let isNew = state.withLock { state in

@@ -1,6 +1,7 @@
 package import Environment
 import KafkaRecords
 package import NIOCore
+package import RecordFormats
 
 /// The writes that a leader commits together. Each is decided on the image as the earlier ones have left it.
 package struct RegistryBatch: Sendable {

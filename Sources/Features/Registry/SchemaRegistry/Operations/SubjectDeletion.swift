@@ -1,4 +1,5 @@
 import HashTreeCollections
+import RecordFormats
 
 /// Decides soft and permanent deletions.
 struct SubjectDeletion {

@@ -1,12 +1,12 @@
 import ClusterMetadata
-import Coordination
+package import Coordination
 import Environment
 import Gateway
 package import KafkaProtocol
 import KafkaRecords
 import NIOCore
 package import PeerCalls
-package import ShareDelivery
+import ShareDelivery
 import Storage
 
 /// Serves the calls of other nodes about the share groups in the partitions that this node leads.
