@@ -9,7 +9,7 @@ import Quotas
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
 struct DescribeNodeHandler: AdminHandler {
-    static let access = AdminAccess.checkedByHandler
+    static let access = OperationAccess.checkedByHandler
 
     let localNode: LocalNode
     let liveCluster: LiveCluster

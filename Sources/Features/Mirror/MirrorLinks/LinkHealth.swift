@@ -44,7 +44,7 @@ final class LinkHealth {
     private func publish(_ reports: [PartitionProgress]) {
         let context = source.context
         let troubled = reports.filter {
-            $0.stage == .stopped || $0.lateRecords > 0 || $0.trouble?.hasPrefix(MirroredPartitionReport.writeBackStop) == true
+            $0.stage == .stopped || $0.lateRecords > 0 || $0.stopCause?.endsWriteBack == true
                 || ($0.trouble != nil && $0.troubleMilliseconds >= context.limits.stallMax.milliseconds)
         }
         let findings = LinkFindings(link: source.name, topics: troubled.isEmpty ? [] : source.topics, progress: LinkProgress(troubled))
@@ -52,7 +52,7 @@ final class LinkHealth {
         let outage = topics.outage.flatMap { context.isController && context.now - $0.since >= context.limits.stallMax ? $0.reason : nil }
         set(.mirrorSourceDown, outage.map { [findings.unreachable($0)] } ?? [])
         set(.mirrorStalled, findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures)
-        let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
+        let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
         set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
     }

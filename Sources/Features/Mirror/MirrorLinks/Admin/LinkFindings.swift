@@ -14,6 +14,7 @@ struct LinkFindings {
     var progress = LinkProgress()
     /// The remedies for groups need them.
     var settings = LinkSettings()
+    var inexactQueues: [String] = []
 
     private var advice: LinkUpdateAdvice { LinkUpdateAdvice(link: link, settings: settings) }
     private var following: [LinkedTopic] { topics.filter(\.state.phase.followsSource) }
@@ -44,11 +45,12 @@ struct LinkFindings {
         let causes = troubled.filter { $0.report.trouble != nil && !$0.report.hasGoneBack }
         return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
             let names = Phrase.list(partitions.map(\.name))
+            let cause = partitions[0].report.stopCause
             if partitions[0].report.stage == .stopped {
-                let remedy = topicRemedy(partitions.map(\.name)).forStop(because: reason)
+                let remedy = topicRemedy(partitions.map(\.name)).forStop(because: cause)
                 return MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy)
             }
-            if reason.hasPrefix(MirroredPartitionReport.writeBackStop) {
+            if cause?.endsWriteBack == true {
                 let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
                 let remedy = "Stop the producers here, and start that copy at these offsets"
                 return MirrorFinding(.partitionStalled, "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
@@ -121,6 +123,9 @@ struct LinkFindings {
             let members = group.sourceMembers.isEmpty ? "" : "; on the source: \(Phrase.list(group.sourceMembers))"
             let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
             return MirrorFinding(.groupOnBothSides, text, remedy: "Stop its consumers in one cluster")
+        case _ where inexactQueues.contains(group.name):
+            let remedy = "Let its consumers finish all records on the source. To accept that instead, run \(override)"
+            return MirrorFinding(.queueUnfinished, "share group \(group.name) cannot start here: \(group.detail)", remedy: remedy)
         case .waiting:
             var remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
             if !group.unmirroredTopics.isEmpty { remedy = remedyForMissingTopics(of: group) }
@@ -186,7 +191,7 @@ struct LinkFindings {
                 guard var found = finding(about: group) else { continue }
                 // A group that cannot be read may still run on the source, and so may one that waits here.
                 let isInDoubt = group.state == .waiting || (group.hasFailed && group.state != .moved)
-                if isInDoubt, clients == .blocker { found.severity = .blocker }
+                if isInDoubt || inexactQueues.contains(group.name), clients == .blocker { found.severity = .blocker }
                 findings.append(found)
                 continue
             }
@@ -239,6 +244,19 @@ struct LinkFindings {
             findings.append(MirrorFinding(.producerWasOnSource, text, remedy: "Check that they have moved or stopped"))
         }
         return findings
+    }
+
+    /// Between two checkpoints, a running Flink job has no members, and may have neither a group nor an open transaction.
+    func recentTransactions(_ severity: MirrorFinding.Severity, quiet: Duration) -> [MirrorFinding] {
+        let patience = (quiet * CommitWatch.checkpointQuietPeriods).milliseconds
+        let places = progress.named(following).compactMap { partition -> String? in
+            let producer = partition.report.lastCommits.last?.producerID
+            guard let write = partition.report.directWrites.first(where: { $0.producerID == producer }) else { return nil }
+            return write.ageMilliseconds < patience ? "\(partition.name) (\(write.ageMilliseconds / 1000) s ago)" : nil
+        }
+        let text = "a transactional application may still run on the source, where it has committed in \(Phrase.list(places))"
+        let remedy = "Stop it. Then wait until it has committed nothing for \(patience / 1000) s, or add --ignore-clients"
+        return places.isEmpty ? [] : [MirrorFinding(.recentTransaction, text, remedy: remedy, as: severity)]
     }
 
     /// What a forced promotion of the topics loses, or has lost.
