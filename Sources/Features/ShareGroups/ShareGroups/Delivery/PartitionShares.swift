@@ -127,7 +127,7 @@ struct DeliverySection: FeatureSection {
         if level >= FeatureLevel.shareGroups { table.encode(into: &buffer) }
     }
 
-    var formatLevel: FeatureLevel? { table.isEmpty ? nil : .shareGroups }
+    var formatLevel: FeatureLevel? { table.hasStoredBacklogs ? .storedBacklogs : table.isEmpty ? nil : .shareGroups }
     var byteCount: Int { table.byteCount }
 
     func followsRole(settings: PartitionSettings) -> Bool { !table.isEmpty }
