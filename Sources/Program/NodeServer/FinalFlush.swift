@@ -9,6 +9,8 @@ import Synchronization
 
 /// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
 struct FinalFlush {
+    private static let pollInterval: Duration = .milliseconds(50)
+
     private let node: Node
     private let logger: Logger
     private var timeLeft: Duration
@@ -58,7 +60,7 @@ struct FinalFlush {
                 }
                 cancels.append(cancel)
             }
-            do { try await Task.sleep(for: .milliseconds(50)) } catch { return }
+            do { try await Task.sleep(for: Self.pollInterval) } catch { return }
         }
     }
 

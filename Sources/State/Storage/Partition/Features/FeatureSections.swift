@@ -40,7 +40,7 @@ struct FeatureSections: Hashable, Sendable {
         }
     }
 
-    subscript<Section: FeatureSection>(_: Section.Type) -> Section { self[Section.slot] as? Section ?? Section() }
+    subscript<Section: FeatureSection>(_: Section.Type) -> Section { self[Section.slot]?.cast(to: Section.self) ?? Section() }
 
     var formatLevel: FeatureLevel? { stored.lazy.compactMap { $0?.formatLevel }.max() }
     var byteCount: Int { stored.reduce(0) { $0 + ($1?.byteCount ?? 0) } }
@@ -95,6 +95,12 @@ struct FeatureSections: Hashable, Sendable {
 }
 
 extension FeatureSection {
+    /// A share fetch reads its section many times. Comparing the types is cheaper than a dynamic cast.
+    fileprivate func cast<Section: FeatureSection>(to type: Section.Type) -> Section {
+        invariant(Self.self == type, "a slot must belong to one feature")
+        return unsafeBitCast(self, to: type)
+    }
+
     /// A section that has become empty again equals one that was never used.
     fileprivate var content: AnyHashable? { self == Self() ? nil : AnyHashable(self) }
 }
