@@ -103,7 +103,7 @@ package struct GroupsBench: Sendable {
         let start = NIODeadline.now()
         let fleets = try await Fleets.connect(
             groups, settings: settings, bootstrap: bootstrap, options: options.client, loops: Array(group.makeIterator()))
-        report.connectSeconds = rounded(Double((NIODeadline.now() - start).nanoseconds) / 1e9, 3)
+        report.connectSeconds = rounded(start.elapsedSeconds, 3)
         return fleets
     }
 
@@ -178,6 +178,6 @@ package struct GroupsBench: Sendable {
     private func seconds(_ body: () async throws -> Void) async throws -> Double {
         let start = NIODeadline.now()
         try await body()
-        return rounded(Double((NIODeadline.now() - start).nanoseconds) / 1e9, 3)
+        return rounded(start.elapsedSeconds, 3)
     }
 }

@@ -16,7 +16,7 @@ struct UseMeter {
     }
 
     /// The time since the meter was created.
-    var seconds: Double { Double((NIODeadline.now() - start).nanoseconds) / 1e9 }
+    var seconds: Double { start.elapsedSeconds }
 
     /// The CPU time of this process since the meter was created.
     func ownCPUSeconds() throws(ProcessMeter.Unreadable) -> Double { try ProcessMeter.own.sample().cpuSeconds - ownBefore.cpuSeconds }
@@ -32,4 +32,8 @@ struct UseMeter {
         guard let server, let serverBefore else { return nil }
         return ServerUse(pid: server.pid, before: serverBefore, after: try server.sample(), records: records)
     }
+}
+
+extension NIODeadline {
+    var elapsedSeconds: Double { Double((NIODeadline.now() - self).nanoseconds) / 1e9 }
 }
