@@ -114,7 +114,8 @@ package struct GroupCensus: Sendable {
         self.ages = measured
         for index in groups.indices where groups[index].type != "share" {
             guard let (age, isPartial) = measured.oldest(of: backlogs[index]) else { continue }
-            (groups[index].ageMs, groups[index].ageIsPartial) = (age, isPartial ? true : nil)
+            groups[index].ageMs = age
+            groups[index].ageIsPartial = isPartial ? true : nil
         }
     }
 
@@ -179,7 +180,8 @@ package struct GroupCensus: Sendable {
                 groups[index].topics = Set(all.map(\.topic)).sorted()
                 if let outage = counted.outage { throw .invalid(outage) }
                 groups[index].topicLags = Dictionary(grouping: counted, by: \.topic).compactMapValues(\.lag)
-                (groups[index].lag, groups[index].ageMs) = (counted.lag, counted.ageMs)
+                groups[index].lag = counted.lag
+                groups[index].ageMs = counted.ageMs
             } catch {
                 problems.insert("the lag of some share groups is unknown: \(error)")
                 if error.isRetriable { unresponsive.insert(groups[index].coordinator) }
@@ -196,7 +198,8 @@ package struct GroupCensus: Sendable {
             while let batch = batches.popLast() {
                 do throws(KafkaClientError) {
                     for (index, described) in zip(batch, try await client.describeGroups(batch.map { groups[$0].name })) {
-                        (groups[index].state, groups[index].type) = (described.state, described.type)
+                        groups[index].state = described.state
+                        groups[index].type = described.type
                         groups[index].members = described.members.count
                         assigned[index] = described.assignedPartitions
                     }

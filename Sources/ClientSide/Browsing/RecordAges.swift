@@ -112,7 +112,8 @@ package actor RecordAges {
                 for (probe, result) in await Self.fetch(Array(wave), waitMs: budget.waitMs, client) {
                     let outcome = try result.get()
                     if outcome.time == nil, budget.waitMs > 0 { measurement.isOverBudget = true }
-                    (left.bytes, isThrottled) = (left.bytes - outcome.cost, isThrottled || outcome.isThrottled)
+                    left.bytes -= outcome.cost
+                    isThrottled = isThrottled || outcome.isThrottled
                     if times.count >= Self.cachedMax { times = [:] }
                     found[probe.position] = outcome.time
                     times[probe] = outcome.time

@@ -304,7 +304,8 @@ package struct Server {
             for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
             if left == 0 { return hadSome }
             if left < fewest { deadline = min(latest, max(deadline, ContinuousClock.now + .seconds(1))) }
-            (hadSome, fewest) = (true, min(fewest, left))
+            hadSome = true
+            fewest = min(fewest, left)
             await pause(.milliseconds(20))
         }
         logger.warning("timed out before all leadership was transferred to other nodes")

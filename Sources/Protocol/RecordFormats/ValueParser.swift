@@ -41,7 +41,8 @@ enum ValueParser {
             clock.removeLast()
         } else if hasZone {
             guard let sign = clock.suffix(6).first, "+-".contains(sign), let distance = time(clock.suffix(5) + ":00") else { return nil }
-            (clock, offset) = (clock.dropLast(6), sign == "-" ? -distance : distance)
+            clock = clock.dropLast(6)
+            offset = sign == "-" ? -distance : distance
         }
         guard ["T", " "].contains(text.dropFirst(10).first), let days = days(text.prefix(10)), let time = time(clock) else { return nil }
         return Int128(days) * 86_400_000_000_000 + time - offset

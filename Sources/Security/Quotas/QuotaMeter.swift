@@ -70,7 +70,8 @@ public final class QuotaMeter: Sendable {
                 if paid > now { paid = now + limit.time(for: (paid - now) / .seconds(1) * perSecond) }
                 resumesAt = min(resumesAt, max(paid, now))
             }
-            (source, perSecond) = (limit.source, limit.perSecond)
+            source = limit.source
+            perSecond = limit.perSecond
         }
 
         mutating func rests(until end: Instant, from now: Instant) {

@@ -145,8 +145,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         let responses = decision.emitted.isEmpty ? decision.answers : responsesAndEffects(of: decision)
         guard !responses.isEmpty else { return }
         guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(responses, until: seen) }
-        let (seen, term) = (seen, leadership?.term)
-        replica.confirmLeadership { [weak self] confirmed in
+        replica.confirmLeadership { [weak self, seen, term = leadership?.term] confirmed in
             guard confirmed, let self, let leadership, leadership.term == term else {
                 return responses.forEach { $0(.outcomeUnknown) }
             }
@@ -312,8 +311,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
-        let (image, level, disk, group) = (image, replica.featureLevel, environment.disk, group)
-        return Checkpoint(work: {
+        Checkpoint(work: { [image, level = replica.featureLevel, disk = environment.disk, group] in
             var writer = EntryWriter(featureLevel: level)
             image.encode(into: &writer)
             let checkpoint = ImageCheckpoint(mark: mark, image: writer.buffer)
@@ -344,7 +342,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
             var reader = EntryReader(head)
             let next = try Logic.Image(from: &reader)
             let checkpoint = ImageCheckpoint(mark: mark, image: head)
-            let (disk, directory, magic) = (environment.disk, Self.directory(of: group), Self.magic)
+            let disk = environment.disk
+            let directory = Self.directory(of: group)
+            let magic = Self.magic
             return ImageIntake(
                 mark,
                 write: { () throws(DiskError) in

@@ -63,7 +63,8 @@ struct MessageEmitter {
             case message.versions.lowerBound?: "flexible"
             case let first?: "flexible from v\(first) on"
             }
-        let (low, high) = (message.versions.lowerBound, message.versions.upperBound)
+        let low = message.versions.lowerBound
+        let high = message.versions.upperBound
         return "\(kind), \(low == high ? "v\(low)" : "v\(low) to v\(high)"), \(flexible)."
     }
 

@@ -106,7 +106,8 @@ struct SchemaCompiler {
                 continue
             }
             if old == Data(source.utf8) { continue }
-            let (was, new) = (lines(String(decoding: old, as: UTF8.self)), lines(source))
+            let was = lines(String(decoding: old, as: UTF8.self))
+            let new = lines(source)
             let first = zip(was, new).enumerated().first { $0.element.0 != $0.element.1 }?.offset ?? min(was.count, new.count)
             differences.append("differs: \(path), from line \(first + 1) on (has \(was.count) lines, should have \(new.count))")
         }

@@ -162,7 +162,8 @@ package final class AccessControl {
 
     private func rights(of principal: Name, at address: String, in metadata: MetadataImage) -> Rights {
         if authorizerVersion != metadata.aclsVersion {
-            (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.aclsVersion)
+            authorizer = localNode.authorization(in: metadata).map { Authorizer($0) }
+            authorizerVersion = metadata.aclsVersion
         }
         // The authorizer is mutated in place, because it caches its results.
         return authorizer?.rights(of: principal, at: address, by: metadata.acls, version: metadata.aclsVersion) ?? .all

@@ -59,7 +59,8 @@ package final class Refusals: Sendable {
     /// Records a denial, and returns whether it is enforced.
     package func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
         var refusal = refusal
-        (refusal.principal, refusal.name) = (Self.shortened(refusal.principal), Self.shortened(refusal.name))
+        refusal.principal = Self.shortened(refusal.principal)
+        refusal.name = Self.shortened(refusal.name)
         let isNew = state.withLock { state in
             if state.counts.count >= Self.countMax, state.counts[refusal] == nil { Self.makeRoom(in: &state) }
             state.serial += 1

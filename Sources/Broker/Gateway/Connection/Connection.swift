@@ -65,7 +65,8 @@ package final class Connection {
         self.isForwarded = isForwarded
         self.coreConnections = coreConnections
         self.output = BufferedOutput(output)
-        (openedAt, establishedAt) = (now, now + (.zero - output.timeSinceLastSend))
+        openedAt = now
+        establishedAt = now + (.zero - output.timeSinceLastSend)
         lastReceived = now
         memory = ConnectionMemory(coreConnections.budget, id: id, client: .unauthenticated, isAdmitted: isForwarded)
     }
@@ -80,7 +81,8 @@ package final class Connection {
 
     /// Determines which client is charged for memory, and forgets the permissions and quotas of the previous principal.
     func identifyClient() {
-        (authentication.cachedRights, quotas.cached) = (nil, nil)
+        authentication.cachedRights = nil
+        quotas.cached = nil
         guard isOpen else { return }
         if principal != .anonymous {
             memory.assign(to: .principal(Name("\(principal)")))

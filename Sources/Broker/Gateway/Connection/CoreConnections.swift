@@ -249,7 +249,8 @@ extension CoreConnections {
     private func serveUnauthenticated(at now: Instant) {
         guard !unauthenticated.isEmpty else { return }
         if now >= unauthenticatedIntervalEnd {
-            (unauthenticatedServed, unauthenticatedIntervalEnd) = (0, now + Self.unauthenticatedInterval)
+            unauthenticatedServed = 0
+            unauthenticatedIntervalEnd = now + Self.unauthenticatedInterval
         }
         while unauthenticatedServed < Self.unauthenticatedMax, let connection = unauthenticated.popFirst() {
             unauthenticatedServed += 1

@@ -130,10 +130,12 @@ struct Login: Sendable {
         case .scram(var server):
             let mechanism = server.mechanism
             let step = try server.take(token) { user in
-                (self.token, claimed) = (nil, user)
+                self.token = nil
+                claimed = user
                 return credential(user, mechanism) ?? unknown(user, mechanism)
             } token: { id in
-                (self.token, claimed) = (delegation(id), id)
+                self.token = delegation(id)
+                claimed = id
                 return self.token?.credentials[mechanism] ?? unknown(id, mechanism)
             }
             phase = .proving(.scram(server), isBare: isBare)

@@ -49,7 +49,8 @@ struct JavaPattern: Sendable {
         while start <= text.count, let groups = try search(text, from: start, with: anywhere), let match = groups[0] {
             result += text[copied..<match.lowerBound]
             result += replacement(groups)
-            (copied, start) = (match.upperBound, match.upperBound)
+            copied = match.upperBound
+            start = match.upperBound
             guard match.isEmpty else { continue }
             repeat { start += 1 } while start < text.count && UTF8.isContinuation(text[start])
         }

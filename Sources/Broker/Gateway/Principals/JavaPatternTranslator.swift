@@ -91,7 +91,8 @@ struct JavaPatternTranslator {
         while digits < count.upperBound, let digit = rest.first.flatMap({ Int(String($0), radix: radix) }),
             digits == 0 || value * radix + digit <= limit
         {
-            (value, digits) = (value * radix + digit, digits + 1)
+            value = value * radix + digit
+            digits += 1
             rest.removeFirst()
         }
         guard digits >= count.lowerBound else { throw Problem("a number is missing or incomplete") }
@@ -151,7 +152,8 @@ struct JavaPatternTranslator {
             most = !take(",") ? least : rest.first == "}" ? nil : try number(radix: 10, count: 1...9)
             guard take("}"), least <= most ?? least else { throw Problem("a repetition is not of the form {N}, {N,} or {N,M}") }
         } else {
-            (least, most) = (next == "+" ? 1 : 0, next == "?" ? 1 : nil)
+            least = next == "+" ? 1 : 0
+            most = next == "?" ? 1 : nil
         }
         let mode = peek() == nil ? "" : take("?") ? "?" : take("+") ? "+" : ""
         let text = "(?:\(atom.text)){\(least),\(most.map { String($0) } ?? "")}\(mode)"
@@ -189,7 +191,8 @@ struct JavaPatternTranslator {
         try descend()
         let inner = try alternatives()
         guard take(")") else { throw Problem("a group is not closed") }
-        (flags, depth) = (outerFlags, depth - 1)
+        flags = outerFlags
+        depth -= 1
         let body = opening.hasPrefix("(?<") ? inner.variants?.joined(separator: "|") ?? inner.text : inner.text
         let text = "\(opening)\(body))"
         // Variants repeat their parts, which would renumber capturing groups.

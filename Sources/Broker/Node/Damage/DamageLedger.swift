@@ -111,7 +111,8 @@ final class DamageLedger: CoreService {
             guard let self else { return }
             if let failure, !hasLoggedFailure { context.environment.log(.error, "cannot record the damage, and will retry: \(failure)") }
             if failure == nil { stored = wanted }
-            (hasLoggedFailure, next) = (failure != nil, context.environment.clock.now + Self.interval)
+            hasLoggedFailure = failure != nil
+            next = context.environment.clock.now + Self.interval
         }
     }
 }

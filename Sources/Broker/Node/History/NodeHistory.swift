@@ -34,7 +34,8 @@ package final class NodeHistory: Sendable {
             found = try HistoryLedger.read(from: environment.disk) ?? found
         } catch {
             guard error.isDamage else { throw .checkpoint(error) }
-            (found.isWitnessed, damage) = (hasPeers, error.description)
+            found.isWitnessed = hasPeers
+            damage = error.description
         }
         guard !found.retired.contains(own) || configuration.acceptsDataLoss else { throw .retiredDirectory }
         self.own = own

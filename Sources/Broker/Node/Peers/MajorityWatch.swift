@@ -27,7 +27,8 @@ struct MajorityWatch {
     /// - Returns: what to log now.
     mutating func look(_ image: MetadataImage, _ presence: Presence, at now: Instant) -> [String] {
         if presence != self.presence || image.version != version {
-            (self.presence, version) = (presence, image.version)
+            self.presence = presence
+            version = image.version
             let lines = Self.describe(image, presence)
             if lines != self.lines {
                 if self.lines.isEmpty { since = now }

@@ -49,7 +49,8 @@ final class FileShortageWatch {
             }
         } done: { [weak self] isExhausted in
             guard let self else { return }
-            (self.isExhausted, nextProbe) = (isExhausted, context.environment.clock.now + Self.probeInterval)
+            self.isExhausted = isExhausted
+            nextProbe = context.environment.clock.now + Self.probeInterval
         }
     }
 

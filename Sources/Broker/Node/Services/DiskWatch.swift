@@ -90,7 +90,9 @@ final class DiskWatch: CoreService {
             let state = current.slow.contains(peer) ? "has a slow disk, and gets no leaderships" : "no longer reports a slow disk"
             node.environment.log(.info, "node \(peer) \(state)")
         }
-        (disks, unwritable, nextRetry) = (current, short, now + Self.retryInterval)
+        disks = current
+        unwritable = short
+        nextRetry = now + Self.retryInterval
         updates += 1
         for inbox in node.replicationInboxes {
             inbox.post { [updates] in LeaderChoice($0).adopt(current, unwritable: short, number: updates) }

@@ -67,7 +67,8 @@ final class MetadataHost: CoreService {
     private func controllerChanged(_ role: GroupRole) {
         guard case .leader = role, let controller = context.gateway.controller else { return }
         for observer in featureServices.observers { observer.becameController(controller.image) }
-        let (node, configuration) = (node, node.configuration)
+        let node = node
+        let configuration = node.configuration
         let record = node.record
         var random = context.environment.random(for: "cluster id")
         let newCluster = KafkaUUID.random(using: &random)

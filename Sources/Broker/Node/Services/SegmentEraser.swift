@@ -58,7 +58,9 @@ final class SegmentEraser: CoreService {
             return current.slices.next
         }
         endCheck(at: now)
-        (isFirstLook, lookedAt, next) = (false, current.began, current.began + times.interval)
+        isFirstLook = false
+        lookedAt = current.began
+        next = current.began + times.interval
         return next
     }
 

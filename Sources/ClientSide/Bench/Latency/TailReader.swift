@@ -83,7 +83,9 @@ final class TailReader {
 
     private func take(_ response: FetchResponse, in session: Session) throws {
         guard response.errorCode.isNone else { throw KafkaClientError.refused(response.errorCode, about: "a fetch", detail: nil) }
-        (session.isBusy, session.id, session.changed) = (false, response.sessionId, [])
+        session.isBusy = false
+        session.id = response.sessionId
+        session.changed = []
         for partition in response.responses.flatMap(\.partitions) {
             let index = partition.partitionIndex
             guard partition.errorCode.isNone else {

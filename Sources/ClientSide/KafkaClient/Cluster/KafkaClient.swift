@@ -62,7 +62,8 @@ public actor KafkaClient {
     /// A client of the same cluster with its own connections. A node responds in order, so a waiting request blocks later ones.
     nonisolated func sibling(retryTimeout: Duration, requestTimeout: Duration? = nil) -> KafkaClient {
         var options = options
-        (options.retryTimeout, options.requestTimeout) = (retryTimeout, requestTimeout ?? options.requestTimeout)
+        options.retryTimeout = retryTimeout
+        options.requestTimeout = requestTimeout ?? options.requestTimeout
         let sibling = KafkaClient(bootstrap: bootstrap, options: options, group: group)
         let known = suspects.withLock { $0 }
         sibling.suspects.withLock { $0 = known }

@@ -118,11 +118,13 @@ actor GroupMember {
         let patience = options.pollIntervalMax + client.options.requestTimeout
         var joined = try await client.sendUntilCancelled(request, to: coordinator, timeout: patience)
         if joined.errorCode == .memberIdRequired {
-            (membership.id, request.memberId) = (joined.memberId, joined.memberId)
+            membership.id = joined.memberId
+            request.memberId = joined.memberId
             joined = try await client.sendUntilCancelled(request, to: coordinator, timeout: patience)
         }
         try KafkaClient.check(joined.errorCode, about, nil)
-        (membership.id, membership.generation) = (joined.memberId, joined.generationId)
+        membership.id = joined.memberId
+        membership.generation = joined.generationId
         var sync = SyncGroupRequest()
         sync.groupId = membership.group
         sync.memberId = membership.id

@@ -290,7 +290,8 @@ public actor KafkaShareConsumer {
                 let acquired = AcquiredBatches(data, of: partition(place), at: place, session: session.number)
                 if ready.isEmpty { ready = acquired.records } else { ready += acquired.records }
                 if !acquired.skipped.isEmpty { session.unsent[place, default: []] += acquired.skipped }
-                (failure, hasRecords) = (failure ?? acquired.failure, hasRecords || !acquired.records.isEmpty)
+                failure = failure ?? acquired.failure
+                hasRecords = hasRecords || !acquired.records.isEmpty
             }
         }
         let isProgress = problem == nil || hasRecords

@@ -43,9 +43,14 @@ package struct QueuePartition: Sendable, Encodable {
 
     fileprivate init(_ data: DescribeShareGroupOffsetsResponse.Partition, of topic: String, now: Int64) {
         func known(_ value: Int64) -> Int64? { value >= 0 ? value : nil }
-        (self.topic, partition) = (topic, data.partitionIndex)
-        (acquired, waiting, archiving, failed) = (data.acquiredCount, data.waitingCount, data.archivingCount, data.failedCount)
-        (startOffset, lag) = (known(data.startOffset), known(data.lag))
+        self.topic = topic
+        partition = data.partitionIndex
+        acquired = data.acquiredCount
+        waiting = data.waitingCount
+        archiving = data.archivingCount
+        failed = data.failedCount
+        startOffset = known(data.startOffset)
+        lag = known(data.lag)
         ageMs = data.lag == 0 ? 0 : known(data.oldestTimestamp).map { max(0, now - $0) }
         deadLetterError = data.deadLetterError.isEmpty ? nil : data.deadLetterError
         error = data.errorCode.isNone ? nil : data.errorMessage ?? data.errorCode.message

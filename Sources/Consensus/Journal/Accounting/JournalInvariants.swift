@@ -33,7 +33,8 @@ package enum JournalInvariants {
                 audit.check(place.first == last.next, "a group's journaled entries must follow its released ones without a gap")
                 audit.check(place.segment >= segment, "a group's later entries must not be in older journal segments")
                 count(place.length, in: place.segment)
-                (last, segment) = (place.last, place.segment)
+                last = place.last
+                segment = place.segment
             }
             entries += group.entryCount
             bytes += group.entryBytes

@@ -147,7 +147,10 @@ struct JournalWriter: Sendable {
                 durableEnd: durable.end, oldestSegment: index.oldestLiving ?? segment)
             let growth = growth(for: length)
             var grown = growth
-            let (disk, file, end, spares) = (disk, file, end, spares)
+            let disk = disk
+            let file = file
+            let end = end
+            let spares = spares
             var reserve = reserve
             let placed = try flush.write(header, segment: segment, position: end, scratch: &scratch) { pieces throws(DiskError) in
                 do throws(DiskError) {

@@ -38,7 +38,8 @@ struct SpaceReserve: Sendable {
             try file.sync()
             // The reserve is needed most after a restart, so its directory entry must be durable.
             try disk.syncDirectory(directory)
-            (isHeld, left) = (true, bytes)
+            isHeld = true
+            left = bytes
         } catch {
             guard error.isShortage else { throw error }
             if try disk.exists(path) { try disk.remove(path) }

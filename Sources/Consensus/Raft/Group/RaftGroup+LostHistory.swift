@@ -6,7 +6,9 @@ extension RaftGroup {
     public mutating func abstain(in term: Term) {
         if case .commitBeyondLog = violation { violation = nil }
         becomeFollower(max(term, self.term), leader: nil)
-        (abstains, vote, hardStateDirty) = (true, vote ?? id, true)
+        abstains = true
+        vote = vote ?? id
+        hardStateDirty = true
     }
 
     /// Whether the term, the vote and a log that is at least as up to date as `position` are durable.

@@ -20,9 +20,12 @@ package struct SpaceFreeingSnapshot {
         replica.fetch?.seeksSpace = true
         guard var fetch = replica.fetch, fetch.isComing, !fetch.isActive, !fetch.isSaving else { return }
         if case .records(let intake) = fetch.phase, !mayUseReserve {
-            (fetch.previous, fetch.phase, fetch.wanted) = (intake, .head(nil), max(fetch.wanted, intake.mark.index.next))
+            fetch.previous = intake
+            fetch.phase = .head(nil)
+            fetch.wanted = max(fetch.wanted, intake.mark.index.next)
         }
-        (fetch.source, fetch.wanted) = (leader, max(fetch.wanted, replica.raft.applied.next))
+        fetch.source = leader
+        fetch.wanted = max(fetch.wanted, replica.raft.applied.next)
         replica.fetch = fetch
         core.wantsFetchRound = true
     }

@@ -126,7 +126,9 @@ final class LinkSession {
 
     init(_ link: MirrorLink, _ context: LinkContext, problems: NodeProblems) {
         source = LinkSource(name: link.name, context: context, client: context.connect(link.settings, clusterID: link.sourceClusterID))
-        (topics, access, groups) = (TopicFollower(source), AccessFollower(source), GroupFollower(source))
+        topics = TopicFollower(source)
+        access = AccessFollower(source)
+        groups = GroupFollower(source)
         topicJob = RecurringJob(context, round: topics.round)
         accessJob = RecurringJob(context, round: access.round)
         groupJob = RecurringJob(context, round: groups.round)

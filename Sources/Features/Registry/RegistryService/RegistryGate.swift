@@ -129,7 +129,8 @@ package final class RegistryGate: SchemaService {
         load.withLock { load in
             let own = load.byCaller[caller, default: 0] + bytes
             guard bytes < 0 || FairShare.allows(own: own, total: load.total + bytes, limit: Self.pendingBytesMax) else { return false }
-            (load.byCaller[caller], load.total) = (own == 0 ? nil : own, load.total + bytes)
+            load.byCaller[caller] = own == 0 ? nil : own
+            load.total += bytes
             return true
         }
     }

@@ -122,14 +122,18 @@ final class RecoveryPointTaker: CoreService {
             guard let self, let duty, let attempt = duty.attempt.take() else { return }
             if let point {
                 if point != duty.published { status.noteClusterWrite() }
-                (duty.published, duty.currentAt, duty.due) = (point, began, began + interval)
-                (duty.failure, duty.flushes.served) = (nil, duty.flushes.begun)
+                duty.published = point
+                duty.currentAt = began
+                duty.due = began + interval
+                duty.failure = nil
+                duty.flushes.served = duty.flushes.begun
                 duty.pause.reset()
                 report(loss: nil)
             } else {
                 context.environment.log(.debug, "no recovery point was taken: \(attempt.status)")
                 let pause = min(duty.pause.failed(), interval)
-                (duty.failure, duty.due) = (attempt.status, context.environment.clock.now + pause)
+                duty.failure = attempt.status
+                duty.due = context.environment.clock.now + pause
             }
             context.wake()
         }

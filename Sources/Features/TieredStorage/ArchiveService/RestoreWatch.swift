@@ -22,7 +22,8 @@ final class RestoreWatch: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         if hasMetadataChanged, case let current = PendingRestore(in: context.gateway.metadata), current != restore {
-            (restore, due) = (current, current == nil ? nil : now)
+            restore = current
+            due = current == nil ? nil : now
             report(isPending: false, obstacle: nil)
         }
         hasMetadataChanged = false

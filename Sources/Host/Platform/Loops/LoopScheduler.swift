@@ -86,7 +86,8 @@ final class LoopScheduler: Sendable {
             let now = NIODeadline.now()
             change { schedule in
                 schedule.replaceLongRuns(at: now)
-                (rests, isStopping) = (schedule.rests, schedule.isStopping)
+                rests = schedule.rests
+                isStopping = schedule.isStopping
                 if schedule.hasLongRun { hadLongRun = true }
             }
             // A stalled disk blocks one core after another, and uses no CPU time.

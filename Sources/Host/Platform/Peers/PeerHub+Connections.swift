@@ -72,7 +72,9 @@ extension PeerHub {
     // MARK: Connecting
 
     private func dial(_ dialled: PeerSocket.Dialled) {
-        let (limits, loop, hub) = (limits, loop, NIOLoopBound(self, eventLoop: loop))
+        let limits = limits
+        let loop = loop
+        let hub = NIOLoopBound(self, eventLoop: loop)
         let bootstrap = { @Sendable [connector] in
             ClientBootstrap(group: connector)
                 .connectTimeout(.nanoseconds(limits.connectMax.nanosecondsSaturating))

@@ -47,7 +47,8 @@ private actor ClientCredentialsGrant {
         ]
         request.body = ByteBuffer(string: "grant_type=client_credentials" + (scope.map { "&scope=\($0)" } ?? ""))
         request.bytesMax = 1 << 20
-        (self.request, provider) = (request, "the token endpoint at \(host):\(port)")
+        self.request = request
+        provider = "the token endpoint at \(host):\(port)"
     }
 
     func token() async throws -> String {

@@ -50,7 +50,8 @@ extension ReadBounds {
             guard self.from == nil || window.from == nil, self.until == nil || window.until == nil else {
                 throw InvalidArgument("--offset \(text): another option has already set that end of the range")
             }
-            (self.from, self.until) = (self.from ?? window.from, self.until ?? window.until)
+            self.from = self.from ?? window.from
+            self.until = self.until ?? window.until
         }
         switch (self.from, self.until) {
         case (.point(.offset(let first))?, .point(.offset(let end))?), (.point(.timestamp(let first))?, .point(.timestamp(let end))?):

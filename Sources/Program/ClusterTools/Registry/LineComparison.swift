@@ -16,10 +16,12 @@ package enum LineComparison {
         for match in matches(old, new) + [(old.count, new.count)] {
             while left < match.old || right < match.new {
                 rows.append(Row(old: left < match.old ? old[left] : nil, new: right < match.new ? new[right] : nil))
-                (left, right) = (left + 1, right + 1)
+                left += 1
+                right += 1
             }
             if match.old < old.count { rows.append(Row(old: old[match.old], new: new[match.new])) }
-            (left, right) = (match.old + 1, match.new + 1)
+            left = match.old + 1
+            right = match.new + 1
         }
         return rows
     }

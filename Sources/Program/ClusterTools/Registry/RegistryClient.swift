@@ -55,7 +55,8 @@ package struct RegistryClient: Sendable {
     }
 
     @discardableResult package func send(_ method: String, _ target: String, _ body: JSONValue? = nil) async throws -> JSONValue {
-        let (deadline, bytes) = (ContinuousClock.now + patience, Array((body?.compactText ?? "").utf8))
+        let deadline = ContinuousClock.now + patience
+        let bytes = Array((body?.compactText ?? "").utf8)
         var reply = try await exchange(method, target, bytes)
         // A deletion that has timed out may still have happened.
         while reply.status >= 500 && method != "DELETE" || reply.status == 429, .now < deadline {

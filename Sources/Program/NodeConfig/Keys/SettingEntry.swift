@@ -51,7 +51,9 @@ extension SettingEntry {
 
     init(topic definition: TopicConfigs.Definition) {
         self.init(definition.config)
-        (changes, environment, flag) = (.ofTopic, "", "--config \(name)=")
+        changes = .ofTopic
+        environment = ""
+        flag = "--config \(name)="
         if definition.config.effect == .stored { meaning += " Accepted, but has no effect." }
         if let node = definition.brokerName { meaning += " The node setting \(node) sets the default." }
     }

@@ -21,7 +21,8 @@ enum CommandWords {
         var path = [root._commandName]
         while !command.configuration.subcommands.isEmpty, let word = rest.first {
             if let next = command.configuration.subcommands.first(where: { names(of: $0).contains(word) }) {
-                (command, path) = (next, path + [next._commandName])
+                command = next
+                path = path + [next._commandName]
                 words.append(rest.removeFirst())
             } else if word == "help", words.isEmpty {
                 words.append(rest.removeFirst())

@@ -25,7 +25,8 @@ extension RecordBatch {
             flags.append(stays)
             if stays {
                 if kept == 0 { first = record.timestamp }
-                (oldest, newest) = (min(oldest, record.timestamp), max(newest, record.timestamp))
+                oldest = min(oldest, record.timestamp)
+                newest = max(newest, record.timestamp)
                 kept += 1
                 if record.value == nil || header.isControl { hasTombstones = true }
             }

@@ -22,7 +22,8 @@ struct AvroParser {
         for (index, text) in texts.enumerated() {
             let isLast = index == texts.count - 1
             let earlier = parser.named
-            (parser.isStrict, parser.firstOwnType) = (strict && isLast, parser.schema.types.count)
+            parser.isStrict = strict && isLast
+            parser.firstOwnType = parser.schema.types.count
             let json = try JSONValue.parseSchema(text, allowingComments: true).rewritten(numbers: JSONNumber.javaDoubleText)
             let root = try parser.add(json, in: "", depth: 0)
             parser.schema.root = root

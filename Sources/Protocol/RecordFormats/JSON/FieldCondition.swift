@@ -105,10 +105,12 @@ private struct FieldComparison: Sendable {
         var isLess = text < operand
         var isEqual = text == operand
         if !isQuoted, let one = Int128(text), let other = Int128(operand) {
-            (isLess, isEqual) = (one < other, one == other)
+            isLess = one < other
+            isEqual = one == other
         } else if !isQuoted, let other = Self.number(operand) {
             guard let one = Self.number(text) else { return sign == "!=" }
-            (isLess, isEqual) = (one < other, one == other)
+            isLess = one < other
+            isEqual = one == other
         }
         switch sign {
         case "!=": return !isEqual

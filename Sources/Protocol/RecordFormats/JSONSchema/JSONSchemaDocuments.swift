@@ -31,7 +31,8 @@ struct JSONSchemaDocuments {
         try add(root, url: "", draft: Self.defaultDraft)
         for file in imports {
             let url = try resolve(file.name, against: places[0].base.url)
-            (named[file.name], named[url]) = (places.count, places.count)
+            named[file.name] = places.count
+            named[url] = places.count
             try add(JSONValue.parseSchema(file.text), url: url, draft: places[0].draft)
         }
     }

@@ -69,7 +69,8 @@ final class SchemaPattern: Equatable, Sendable {
         for byte in text.utf8 {
             if followsClass, byte == UInt8(ascii: "-") { bytes.append(UInt8(ascii: "\\")) }
             bytes.append(byte)
-            (followsClass, isEscaped) = (isEscaped && "dswDSW".utf8.contains(byte), !isEscaped && byte == UInt8(ascii: "\\"))
+            followsClass = isEscaped && "dswDSW".utf8.contains(byte)
+            isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
         }
         let source = String(decoding: bytes, as: UTF8.self)
         guard source.contains("\\p{") else { return source }

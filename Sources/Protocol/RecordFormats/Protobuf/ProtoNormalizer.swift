@@ -36,7 +36,8 @@ struct ProtoNormalizer {
             func rank(_ number: Int) -> Int { number == 0 && !isProto2 ? .min : number }
             type.values = type.values.map { ($0.name, $0.number, Self.sorted($0.options)) }
             type.values.sort { (rank($0.number), $0.name) < (rank($1.number), $1.name) }
-            (type.options, type.reserved) = (Self.sorted(type.options), Self.split(type.reserved))
+            type.options = Self.sorted(type.options)
+            type.reserved = Self.split(type.reserved)
             return type
         }
     }
@@ -47,9 +48,9 @@ struct ProtoNormalizer {
         for ranges in message.reserved + message.extensions where !ranges.options.isEmpty {
             try budget.charge(ranges.numbers.count * ranges.options.count)
         }
-        (message.options, message.reserved, message.extensions) = (
-            Self.sorted(message.options), Self.split(message.reserved), Self.split(message.extensions)
-        )
+        message.options = Self.sorted(message.options)
+        message.reserved = Self.split(message.reserved)
+        message.extensions = Self.split(message.extensions)
         message.fields = try normalized(message.fields, in: scope, isProto2: isProto2)
         message.oneofs = try message.oneofs.map {
             ProtoFile.Oneof(
@@ -77,7 +78,8 @@ struct ProtoNormalizer {
     private func normalized(_ fields: [ProtoFile.Field], in scope: String, isProto2: Bool) throws -> [ProtoFile.Field] {
         try fields.sorted { $0.number < $1.number }.map { original in
             var field = original
-            (field.type, field.options) = (try qualified(field.type, in: scope), Self.sorted(field.options))
+            field.type = try qualified(field.type, in: scope)
+            field.options = Self.sorted(field.options)
             field.group = try field.group.map { try normalized($0, in: scope, isProto2: isProto2) }
             return field
         }

@@ -227,7 +227,8 @@ struct ProtoOutline {
         if tokens.first == "[" { try skip(past: "]") }
         if type == "group", tokens.first == "{" {
             message.nestedType.append(try self.message(field.name, depth: depth + 1))
-            (field.typeName, field.name) = (field.name, field.name.lowercased())
+            field.typeName = field.name
+            field.name = field.name.lowercased()
         } else {
             try expect(";")
         }

@@ -105,7 +105,8 @@ struct ProtoParser {
         field.options = try bracketedOptions()
         if field.type == "group", field.mapKey == nil, tokens.peek() == "{" {
             field.group = try message(field.name, depth: depth + 1)
-            (field.type, field.name) = (field.name, field.name.lowercased())
+            field.type = field.name
+            field.name = field.name.lowercased()
         } else {
             try tokens.expect(";")
         }

@@ -80,7 +80,8 @@ final class RestoreCheck {
     private func restore(
         _ archive: SimulatedStore, isLatest: Bool, after world: SimulatedWorld, verify: (SimulatedWorld) throws(SimulationFailure) -> Void
     ) throws(SimulationFailure) {
-        (source, plan) = (archive, try Self.plan(archive.bucket, isLatest: isLatest, of: world))
+        source = archive
+        plan = try Self.plan(archive.bucket, isLatest: isLatest, of: world)
         world.trace.note("\(world.queue.now) a new cluster begins with the archive")
         // Another seed gives the cluster another id.
         let next = SimulatedWorld(seed: ~world.seed, mutant: world.mutant, trace: world.trace, after: world) {

@@ -92,7 +92,9 @@ package final class ArchiveCleaning: Sendable {
         state.toLearn.removeFirst()
         for batch in batches {
             guard let end = try state.cleaner.learn(batch) else { continue }
-            (state.end, state.toLearn, state.toClean) = (end, [], state.toClean.prefix { $0.baseOffset < end })
+            state.end = end
+            state.toLearn = []
+            state.toClean = state.toClean.prefix { $0.baseOffset < end }
             return
         }
     }

@@ -47,7 +47,8 @@ package struct ClusterManifestWriter: Sendable {
         var (next, abandoned) = try continuing(previous, isTakeover: previous.ownerEpoch != ownerEpoch) { topic in
             try Self.hasOwnManifests(topic, ownerEpoch: ownerEpoch, in: store)
         }
-        (next.ownerEpoch, next.writtenAt) = (ownerEpoch, previous.writtenAt)
+        next.ownerEpoch = ownerEpoch
+        next.writtenAt = previous.writtenAt
         let hasChanged = next != stored
         // Before it deletes objects, a controller writes the manifest itself, so that its predecessor's late requests lose against it.
         if hasChanged || !copies.isWhole || !next.deletedTopics.isEmpty && copies.newest?.stamp.rank != stamp.rank {

@@ -37,7 +37,9 @@ struct UniformAssignor {
         topicDistances = Array(repeating: Self.none, count: group.cohortsOfTopic.count)
         cohortDistances = Array(repeating: Self.none, count: group.membersOfCohort.count)
         memberDistances = Array(repeating: Self.none, count: group.memberCount)
-        (nextCohorts, nextMembers, nextPartitions) = (topicDistances, cohortDistances, memberDistances)
+        nextCohorts = topicDistances
+        nextMembers = cohortDistances
+        nextPartitions = memberDistances
 
         // A member gives up first what it got last: partitions that are new to it, then those from other racks.
         var remote: [Int] = []
@@ -126,14 +128,16 @@ struct UniformAssignor {
 
     private mutating func reach(_ topic: Int, at distance: Int, _ queue: inout [Int], of memberCount: Int) {
         let cohorts = group.cohortsOfTopic.positions(of: topic)
-        (topicDistances[topic], nextCohorts[topic]) = (distance, cohorts.lowerBound)
+        topicDistances[topic] = distance
+        nextCohorts[topic] = cohorts.lowerBound
         reachedTopics.append(topic)
         guard queue.count < memberCount else { return }
         for position in cohorts {
             let cohort = group.cohortsOfTopic.item(at: position)
             guard cohortDistances[cohort] == Self.none else { continue }
             let members = group.membersOfCohort.positions(of: cohort)
-            (cohortDistances[cohort], nextMembers[cohort]) = (distance, members.lowerBound)
+            cohortDistances[cohort] = distance
+            nextMembers[cohort] = members.lowerBound
             for position in members {
                 let member = group.membersOfCohort.item(at: position)
                 guard memberDistances[member] == Self.none else { continue }

@@ -47,7 +47,9 @@ struct ExpressionCompiler {
         } else if scanner.take(")") {
             guard let outer = enclosing.popLast() else { throw scanner.invalid("no parenthesis is open") }
             resolveExits()
-            (operandStart, scanner.ignoresCase, group) = (group.start, group.ignoredCaseBefore, outer)
+            operandStart = group.start
+            scanner.ignoresCase = group.ignoredCaseBefore
+            group = outer
         } else if scanner.take("|") {
             try reserve(2)
             program.instructions.insert(.fork(Int32(end - group.alternativeStart + 2)), at: group.alternativeStart)

@@ -27,7 +27,8 @@ struct ShareAssignments {
         guard let plan = plan(membersMin: settings.partitionMembersMin) ?? plan(membersMin: 1) else {
             return group.noAssignmentBefore = decision.now + Self.memoryRetryPause
         }
-        (group.needsAssignment, group.partitionMembersMin) = (false, settings.partitionMembersMin)
+        group.needsAssignment = false
+        group.partitionMembersMin = settings.partitionMembersMin
         let pause = plan.entries > Self.unpacedEntriesMax ? min(Self.pausePerEntry * plan.entries, Self.pauseMax) : .zero
         group.noAssignmentBefore = decision.now + max(pause, plan.changes.isEmpty ? .zero : settings.timing.assignmentInterval)
         guard hasNewEpoch || !plan.changes.isEmpty else { return }

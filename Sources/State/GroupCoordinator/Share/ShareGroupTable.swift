@@ -160,7 +160,9 @@ final class ShareGroupTable {
 
     func renew(_ member: LiveShareMember, in group: LiveShareGroup, session: Duration, interval: Duration, at now: Instant) {
         if member.unresponsiveAt == nil { group.needsAssignment = true }
-        (member.lastSeen, member.unresponsiveAt, member.expiresAt) = (now, now + interval * 2 + Self.lateness, now + session)
+        member.lastSeen = now
+        member.unresponsiveAt = now + interval * 2 + Self.lateness
+        member.expiresAt = now + session
         arm(member, in: group)
     }
 

@@ -35,7 +35,8 @@ package struct AbortIndexBuild: Sendable {
             }
             if batches == nil { batches = try BatchStream(&segment) }
             guard let batch = try batches?.next() else {
-                (batches, segments) = (nil, segments.dropFirst())
+                batches = nil
+                segments = segments.dropFirst()
                 continue
             }
             bytes += batch.header.sizeInBytes

@@ -106,7 +106,8 @@ package struct ComparedLog {
             guard segment.damage.isEmpty else { continue }
             let cause = "\(log.path(SegmentFiles.log(segment.id))): \(BatchVerifier.outvotedReason)"
             let damage = SegmentDamage(segment: segment.id, offsets: offsets.lowerBound..<segment.endOffset, cause: cause)
-            (segment.isClosed, segment.damage) = (true, [damage])
+            segment.isClosed = true
+            segment.damage = [damage]
             log.damageFound?(damage)
         }
     }

@@ -57,7 +57,8 @@ struct BatchVerifier {
             throw damaged("the batch has leader epoch \(header.partitionLeaderEpoch) instead of \(epoch.epoch)")
         }
         if let outvoted, outvoted.contains(header.baseOffset) { throw damaged(Self.outvotedReason) }
-        (position, offset) = (frame.end, header.nextOffset)
+        position = frame.end
+        offset = header.nextOffset
         return header
     }
 

@@ -39,7 +39,8 @@ package struct ScrubStep: Sendable {
             // The scrubber must not push the records that consumers read out of the page cache.
             if !wasCached { file.dropFromMemory(from: position, count: Int(verifier.position - position)) }
             if verifier.position < reader.size {
-                (place.offset, place.resume) = (verifier.offset, (reader.id, verifier.position))
+                place.offset = verifier.offset
+                place.resume = (reader.id, verifier.position)
                 return
             }
         } catch {

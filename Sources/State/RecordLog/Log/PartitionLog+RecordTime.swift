@@ -45,7 +45,8 @@ extension TailCache {
         while let header = header(ofBatchAt: offset) {
             guard header.isControl, skipped < RecordTime.skippedMarkersMax else { return header.time(at: offset) }
             guard header.nextOffset < logEnd else { return .onlyMarkers }
-            (offset, skipped) = (header.nextOffset, skipped + 1)
+            offset = header.nextOffset
+            skipped += 1
         }
         return nil
     }

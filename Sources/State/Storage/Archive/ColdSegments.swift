@@ -54,7 +54,8 @@ package final class ColdSegments {
     }
 
     package func limit(to limits: ArchiveLimits, sharedBy cores: Int) {
-        (cache.bytesMax, cache.countMax) = (limits.copiesBytesMax / Int64(cores), limits.copiesMax)
+        cache.bytesMax = limits.copiesBytesMax / Int64(cores)
+        cache.countMax = limits.copiesMax
     }
 
     // MARK: - Reads

@@ -54,7 +54,8 @@ final class PartitionRepair {
         let candidates = partition.log.newestDamage
         guard !candidates.isEmpty else { return }
         let damage = candidates[probes % candidates.count]
-        (isProbing, probes) = (true, probes + 1)
+        isProbing = true
+        probes += 1
         nextProbe = now + Self.probeIntervalMax
         let first = max(damage.offsets.lowerBound, partition.log.startOffset)
         guard first < damage.offsets.upperBound else { return finishProbe(damage, isRepairable: true) }

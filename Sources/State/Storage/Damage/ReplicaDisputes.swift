@@ -126,7 +126,9 @@ package final class ReplicaDisputes {
     /// - Parameter next: where the round continues; nil ends it.
     private func finishStep(of dispute: Dispute, next: Int64?) {
         let now = environment.clock.now
-        (dispute.position, dispute.due, nextStep) = (next, next == nil ? now + Self.roundPause : now, now + Self.stepPause)
+        dispute.position = next
+        dispute.due = next == nil ? now + Self.roundPause : now
+        nextStep = now + Self.stepPause
         if next == nil {
             if let first = dispute.firstOpen.take() {
                 dispute.offsets = first..<max(first + 1, dispute.offsets.upperBound)

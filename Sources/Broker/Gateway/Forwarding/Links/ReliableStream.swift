@@ -66,7 +66,10 @@ struct ReliableStream {
     mutating func receive(_ segment: Segment) -> [ForwardingMessage] {
         while base < segment.acknowledged, sentCount > 0 {
             let bytes = queue.removeFirst().byteEstimate
-            (base, sentCount, sentBytes, bytesQueued) = (base + 1, sentCount - 1, sentBytes - bytes, bytesQueued - bytes)
+            base += 1
+            sentCount -= 1
+            sentBytes -= bytes
+            bytesQueued -= bytes
         }
         if segment.signal == .gap, segment.acknowledged == base { mustResend = true }
 
@@ -83,7 +86,8 @@ struct ReliableStream {
             }
         }
         if segment.first > expected, segment.signal == .probe || gapReportedAt != expected {
-            (reply, gapReportedAt) = (.gap, expected)
+            reply = .gap
+            gapReportedAt = expected
         } else if segment.signal == .probe || bytesToAcknowledge > windowBytes / 4 {
             reply = reply ?? .plain
         }
@@ -104,7 +108,9 @@ struct ReliableStream {
                 packetBytes = 0
             }
             segments[segments.count - 1].messages.append(message)
-            (sentCount, sentBytes, packetBytes) = (sentCount + 1, sentBytes + bytes, packetBytes + bytes)
+            sentCount += 1
+            sentBytes += bytes
+            packetBytes += bytes
         }
         if mustProbe { segments.append(emptySegment(.probe)) }
         if let reply, reply == .gap || segments.isEmpty { segments.append(emptySegment(reply)) }

@@ -31,7 +31,8 @@ struct EndTxnHandler: RequestHandler {
                     case .success(.failure(let code)): response.errorCode = code.known(to: request)
                     case .success(.success(let next)):
                         guard raisesEpoch else { return }
-                        (response.producerId, response.producerEpoch) = (next.id, next.epoch)
+                        response.producerId = next.id
+                        response.producerEpoch = next.epoch
                     }
                 })
         }

@@ -40,8 +40,10 @@ final class ImportChunkReader {
         func scan(from start: Cursor) {
             read(chunk, from: start, bytes: Self.scanBytes, failed: { done(.failure($0)) }) { piece, next in
                 for entry in piece.entries {
-                    (lowest, highest) = (min(lowest, entry.offset), max(highest, entry.offset))
-                    (earliest, latest) = (min(earliest, entry.nanoseconds), max(latest, entry.nanoseconds))
+                    lowest = min(lowest, entry.offset)
+                    highest = max(highest, entry.offset)
+                    earliest = min(earliest, entry.nanoseconds)
+                    latest = max(latest, entry.nanoseconds)
                     hasher.combine(entry)
                 }
                 guard next.position == chunk.size else { return scan(from: next) }

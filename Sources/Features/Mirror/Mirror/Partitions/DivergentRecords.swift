@@ -55,7 +55,9 @@ final class DivergentRecords {
         case .success(let next): (offset, size, failure) = (next.offset, next.size, nil)
         case .failure(let error):
             // After a failed sync, any part of the file may be lost.
-            (offset, size, failure) = (firstOffset, 0, "they cannot be saved: \(error)")
+            offset = firstOffset
+            size = 0
+            failure = "they cannot be saved: \(error)"
             retryAt = partition.now + partition.host.pacing.metadataInterval
         }
         partition.wake()

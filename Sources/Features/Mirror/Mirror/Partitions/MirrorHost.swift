@@ -80,7 +80,8 @@ package final class MirrorHost {
 
     private func update(_ group: RaftGroupID, _ image: MetadataImage) {
         if let former = leaders[group], !former.partition.log.isLeading {
-            (leaders[group], campaigns[group]) = (nil, former.nextEpoch == nil ? nil : former)
+            leaders[group] = nil
+            campaigns[group] = former.nextEpoch == nil ? nil : former
             former.addTraffic(to: &formerTraffic[former.partition.key.topic, default: MirrorTraffic()])
             former.end()
         }

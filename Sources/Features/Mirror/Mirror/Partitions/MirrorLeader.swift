@@ -326,14 +326,16 @@ final class MirrorLeader: PartitionSource {
         }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
-        (report.divergedAt, report.savedFile) = (progress.divergedAt, progress.savedFile)
+        report.divergedAt = progress.divergedAt
+        report.savedFile = progress.savedFile
         guard report.lag > 0 || !copier.isFollowing && report.trouble != nil else { return }
         report.lagTime = .milliseconds(max(0, partition.wallTime - max(progress.begunAt, copier.completeAt)))
     }
 
     private func describePromotion(_ progress: MirrorProgress, in report: inout MirroredPartitionReport) {
         report.promotionOffset = progress.promotionOffset
-        (report.aborted, report.lastCommits) = (progress.aborted.map { .init($0) }, log.lastCommits.map { .init($0) })
+        report.aborted = progress.aborted.map { .init($0) }
+        report.lastCommits = log.lastCommits.map { .init($0) }
         if progress.isForced {
             report.lag = max(0, progress.sourceEnd - progress.promotionOffset)
             report.lagTime = .milliseconds(max(0, progress.begunAt - progress.completeAt))

@@ -69,7 +69,8 @@ final class PartitionCopier {
     func advance() {
         if case .stopped(let reason, let offset) = state {
             guard var progress else { return }
-            (progress.stop, progress.divergedAt) = (reason, offset)
+            progress.stop = reason
+            progress.divergedAt = offset
             progress.sourceEnd = partition.sourceEnd ?? progress.sourceEnd
             return partition.save(progress)
         }
@@ -128,11 +129,13 @@ final class PartitionCopier {
         var first = MirrorProgress(.copying, version: partition.order.version)
         first.begunAt = partition.wallTime
         if log.nextOffset > 0 {
-            (first.firstOffset, first.isDemoted) = (log.nextOffset, true)
+            first.firstOffset = log.nextOffset
+            first.isDemoted = true
         } else {
             guard let (start, end) = sourceOffsets, !pending.isEmpty || end <= cursor.offset else { return }
             first.firstOffset = max(0, min(start, cursor.offset, pending.firstOffset ?? .max))
-            (first.completeAt, first.sourceEnd) = (first.begunAt, end)
+            first.completeAt = first.begunAt
+            first.sourceEnd = end
         }
         partition.save(first)
     }
@@ -286,7 +289,8 @@ final class PartitionCopier {
         guard data.errorCode.isNone else { return fail(SourceFailure(data.errorCode, to: .fetch).description) }
         partition.noteSourceEnd(data.highWatermark)
         run.sourceStableEnd = data.lastStableOffset >= 0 ? data.lastStableOffset : data.highWatermark
-        let (records, offsets) = (data.records?.buffer ?? ByteBuffer(), (data.logStartOffset, data.highWatermark))
+        let records = data.records?.buffer ?? ByteBuffer()
+        let offsets = (data.logStartOffset, data.highWatermark)
         guard MirroredBatches.isMessageSet(records) else { return accept(.success(records), offsets, in: run, sentAt: sentAt) }
         join(nil)
         state.wait()

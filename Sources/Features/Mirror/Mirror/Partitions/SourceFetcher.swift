@@ -183,6 +183,7 @@ final class SourceFetcher {
 
     private func failAll(_ reason: String) {
         for (_, member) in members.sorted(by: { $0.key < $1.key }) { member.copier.fail(reason) }
-        (session.epoch, disconnects) = (0, channel.disconnects)
+        session.epoch = 0
+        disconnects = channel.disconnects
     }
 }

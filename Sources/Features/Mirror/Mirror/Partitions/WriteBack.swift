@@ -69,7 +69,8 @@ final class WriteBack {
         isWaiting = true
         partition.query(.end) { [weak self, localEnd = partition.log.endOffset] found in
             guard let self else { return }
-            (isWaiting, sourceEnd) = (false, found.endOffset)
+            isWaiting = false
+            sourceEnd = found.endOffset
             guard sourceEnd >= progress.promotionOffset else { return end("the source has lost the records from offset \(sourceEnd) on") }
             guard sourceEnd <= localEnd else { return endForOtherProducer() }
             cursor = progress.hasWrittenBack ? sourceEnd : progress.promotionOffset
@@ -113,7 +114,8 @@ final class WriteBack {
         }
         let sequence = Int32((offset - progress.promotionOffset) & Int64(Int32.max))
         let bytes = MirroredBatches.reissued(batch, producerID: Self.producerIDMin + progress.promotionOffset, sequence: sequence)
-        (cursor, flights) = (header.nextOffset, flights + 1)
+        cursor = header.nextOffset
+        flights += 1
         host.countBuffered(header.sizeInBytes)
         producer.add(bytes, to: partition.key, from: .writeBack) { [weak self, unowned host] outcome in
             host.countBuffered(-header.sizeInBytes)

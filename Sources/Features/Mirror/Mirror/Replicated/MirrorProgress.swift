@@ -65,14 +65,17 @@ package struct MirrorProgress: Hashable, Sendable {
             first >= 0, let stop = readText(), let file = readText(), let aborted = CopiedTransaction.read(&bytes)
         else { return nil }
         self.init(phase, version: version)
-        (isDemoted, isForced, hasWrittenBack) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
+        isDemoted = flags & 1 != 0
+        isForced = flags & 2 != 0
+        hasWrittenBack = flags & 4 != 0
         firstOffset = first
         begunAt = begun
         completeAt = complete
         sourceEnd = end
         promotionOffset = promotion
         epochMin = epoch
-        (self.stop, savedFile) = (stop.isEmpty ? nil : stop, file.isEmpty ? nil : file)
+        self.stop = stop.isEmpty ? nil : stop
+        savedFile = file.isEmpty ? nil : file
         divergedAt = diverged < 0 ? nil : diverged
         self.aborted = aborted
     }

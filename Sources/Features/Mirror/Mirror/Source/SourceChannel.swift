@@ -167,7 +167,8 @@ package final class SourceChannel {
                 guard served.errorCode == .none else {
                     throw SourceFailure(.unreachable, "\(address) rejected ApiVersions: \(served.errorCode)")
                 }
-                (apiVersions, state) = (served, .ready(connection))
+                apiVersions = served
+                state = .ready(connection)
                 for index in requests.indices { transmit(index, on: connection) }
             } catch {
                 fail(error)
@@ -189,7 +190,8 @@ package final class SourceChannel {
     }
 
     private func fail(_ failure: SourceFailure) {
-        (lastFailure, reconnectAt) = (failure, runtime.now + pause.failed())
+        lastFailure = failure
+        reconnectAt = runtime.now + pause.failed()
         drop(failure, next: .idle)
     }
 

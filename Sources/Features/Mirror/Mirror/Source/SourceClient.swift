@@ -200,7 +200,8 @@ package final class SourceClient {
             channel.disconnect()
             return .failure(SourceFailure(.wrongCluster, "\(channel.address) belongs to cluster \(found), not to \(expected)"))
         }
-        (clusterID, controller) = (response.clusterId, response.controllerId >= 0 ? response.controllerId : nil)
+        clusterID = response.clusterId
+        controller = response.controllerId >= 0 ? response.controllerId : nil
         brokerIDs = Set(response.brokers.map(\.nodeId)).sorted()
         for broker in response.brokers { learn(broker: broker.nodeId, host: broker.host, port: broker.port) }
         return .success(response)

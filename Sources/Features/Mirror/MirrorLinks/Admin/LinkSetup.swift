@@ -147,7 +147,8 @@ struct LinkSetup {
                 guard var current = image.mirrors.link(link.name), current.settings == link.settings else {
                     throw MirrorReply(.requestTimedOut, "the link was changed meanwhile")
                 }
-                (current.settings, current.addsTopics) = (settings, current.addsTopics || changes.topics != nil)
+                current.settings = settings
+                current.addsTopics = current.addsTopics || changes.topics != nil
                 return [.mirror(.setLink(current))]
             } then: {
                 context.log(.info, link: link.name, "\(admin.principal) has updated the link")

@@ -132,7 +132,8 @@ extension PartitionProgress {
         func trace(_ item: MirroredPartitionReport.Transaction) -> TransactionTrace {
             TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
-        (aborted, lastCommits) = (report.aborted.map(trace), report.lastCommits.map(trace))
+        aborted = report.aborted.map(trace)
+        lastCommits = report.lastCommits.map(trace)
         for (id, age) in report.directProducers.sorted(by: { $0.key < $1.key }) {
             var write = DirectWrite()
             write.producerID = id

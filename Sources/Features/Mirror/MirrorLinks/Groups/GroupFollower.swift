@@ -144,7 +144,8 @@ final class GroupFollower {
 
     private func round(isComplete: Bool, done: @escaping (Duration) -> Void) {
         let finish = { [self] (covered: [RaftGroupID], reason: String?) in
-            (shards, failure) = (isStopped ? [] : covered, reason.map { ($0, failure?.since ?? context.now) })
+            shards = isStopped ? [] : covered
+            failure = reason.map { ($0, failure?.since ?? context.now) }
             done(context.limits.offsetInterval / (source.link?.isReverting == true ? 3 : 1))
         }
         guard hasWork else {

@@ -128,7 +128,8 @@ struct SubmittedSchema {
         let countMax = SchemaLimits().importsMax
         guard listed.count <= countMax else { throw RegistryError(.tooLarge, "A schema may have \(countMax) references") }
         return try listed.map { reference in
-            var (reference, wanted) = (reference, reference.target.number)
+            var reference = reference
+            var wanted = reference.target.number
             try operation.access.require(.read, on: reference.target.subject)
             let versions = operation.image.versions(of: reference.target.subject, withDeleted: withDeleted)
             if wanted == -1 { wanted = versions.last { !$0.isDeleted }?.number ?? wanted }

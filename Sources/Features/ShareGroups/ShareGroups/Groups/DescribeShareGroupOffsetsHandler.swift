@@ -127,10 +127,16 @@ extension DescribeShareGroupOffsetsResponse.Partition {
         switch result {
         case .failure(let code): errorCode = code == .coordinatorNotAvailable ? .leaderNotAvailable : code
         case .success(let state):
-            (startOffset, leaderEpoch, lag) = (state.startOffset, state.leaderEpoch, state.lag)
+            startOffset = state.startOffset
+            leaderEpoch = state.leaderEpoch
+            lag = state.lag
             guard includesDelivery else { return }
-            (oldestTimestamp, deadLetterError) = (state.oldestTimestamp, state.deadLetterError ?? "")
-            (acquiredCount, waitingCount, archivingCount, failedCount) = (state.acquired, state.waiting, state.archiving, state.failed)
+            oldestTimestamp = state.oldestTimestamp
+            deadLetterError = state.deadLetterError ?? ""
+            acquiredCount = state.acquired
+            waitingCount = state.waiting
+            archivingCount = state.archiving
+            failedCount = state.failed
             unfinished = state.unfinished.map { range in
                 .with {
                     $0.firstOffset = range.firstOffset

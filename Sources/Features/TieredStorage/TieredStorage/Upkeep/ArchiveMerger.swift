@@ -32,7 +32,8 @@ final class ArchiveMerger {
                 let base = segments[first].baseOffset
                 let run = segments[first...].prefix(least * Self.countFactor).prefix { segment in
                     bytes += segment.size
-                    (oldest, newest) = (min(oldest, max(0, segment.maxTimestamp)), max(newest, max(0, segment.maxTimestamp)))
+                    oldest = min(oldest, max(0, segment.maxTimestamp))
+                    newest = max(newest, max(0, segment.maxTimestamp))
                     // An object's index stores relative offsets in 32 bits.
                     return bytes <= bytesMax && newest - oldest <= millisecondsMax && (segment.maxTimestamp >= 0 || !needsTimestamps)
                         && segment.endOffset - base <= Int64(UInt32.max)

@@ -42,7 +42,10 @@ final class ArchiveRefiller {
     func forget() { (gaps, lost, hasSurveyed, waitingBytes, backoff) = ([], [], false, 0, StoreBackoff()) }
 
     func begin(_ found: [Gap]) {
-        (gaps, lost, hasSurveyed, waitingBytes) = (Deque(found), [], true, found.reduce(0) { $0 + $1.absent.size })
+        gaps = Deque(found)
+        lost = []
+        hasSurveyed = true
+        waitingBytes = found.reduce(0) { $0 + $1.absent.size }
         partition.environment.log(
             .warning,
             "\(partition.name): the archive lacks \(found.count) of its objects; uploading those whose records this node still has")

@@ -127,7 +127,8 @@ final class ArchiveUploads {
     }
 
     private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, overwrites: Bool, _ epoch: Int32) {
-        (upload.phase, upload.segment) = (.sending, object.segment)
+        upload.phase = .sending
+        upload.segment = object.segment
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> StorageError? in
             do throws(ObjectStoreError) {
                 try Self.create(object, in: store, overwrites: overwrites)

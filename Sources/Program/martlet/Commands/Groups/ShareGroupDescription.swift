@@ -22,7 +22,8 @@ struct ShareGroupDescription: Encodable {
         coordinator = described.coordinator
         members = withMembers ? described.members.map(DescribeGroups.Member.init) : nil
         partitions = withOffsets ? try await ShareGroupAdmin(client, group: described.id).partitions() : nil
-        (lag, ageMs) = (partitions?.lag, partitions?.ageMs)
+        lag = partitions?.lag
+        ageMs = partitions?.ageMs
     }
 
     func show() {

@@ -124,7 +124,8 @@ struct MirrorLinkOptions: ParsableArguments {
         }
         if let address = from.flatMap(SourceAddress.init(importing:)) {
             guard commandConfig == nil else { throw ValidationError("--command-config is for Kafka: the nodes have SeaweedMQ's settings") }
-            (changes.bootstrap, changes.forwardsWrites) = ([address], changes.forwardsWrites ?? false)
+            changes.bootstrap = [address]
+            changes.forwardsWrites = changes.forwardsWrites ?? false
             return changes
         }
         guard from != nil || commandConfig != nil else { return changes }

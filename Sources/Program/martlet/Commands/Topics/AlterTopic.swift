@@ -131,7 +131,8 @@ struct AlterTopic: AsyncParsableCommand {
             request.validateOnly = true
             request.resources = [
                 .with { resource in
-                    (resource.resourceType, resource.resourceName) = (2, name)
+                    resource.resourceType = 2
+                    resource.resourceName = name
                     resource.configs = changes.map { change in
                         .with { ($0.name, $0.value, $0.configOperation) = (change.key, change.value, change.value == nil ? 1 : 0) }
                     }

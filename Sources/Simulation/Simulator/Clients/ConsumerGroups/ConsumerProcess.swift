@@ -134,7 +134,9 @@ final class ConsumerProcess: SimulatedClient {
 
     /// Ends this incarnation. The next one starts a little later.
     func exit(_ world: SimulatedWorld) {
-        (member, history.views[index], mayHavePredecessor) = (nil, nil, instance != nil)
+        member = nil
+        history.views[index] = nil
+        mayHavePredecessor = instance != nil
         pause(for: .random(in: 200_000_000...1_000_000_000, using: &random), world)
     }
 

@@ -172,7 +172,8 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         process.backOff(world)
         let count = timedOut?.count ?? 0
         if !isJava, open.isAbandoned, count < Self.retriesMax {
-            (timedOut, nextBeat) = ((open.request, count + 1), world.queue.now)
+            timedOut = (open.request, count + 1)
+            nextBeat = world.queue.now
         } else {
             timedOut = nil
             findCoordinator(world)
@@ -203,7 +204,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
             revoked = nil
             owesAcknowledgement = false
             hasLostAssignment = false
-            (sendsAll, nextBeat, lastCoordinator) = (true, world.queue.now, nil)
+            sendsAll = true
+            nextBeat = world.queue.now
+            lastCoordinator = nil
         // The consumer dies, and its supervisor starts it again.
         case .unreleasedInstanceId where process.mayHavePredecessor: process.exit(world)
         default: throw process.history.failure("a fatal error: the heartbeat of \(view.name) returns \(response.errorCode)")
@@ -223,7 +226,9 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         if process.mayHavePredecessor, !assigned.isEmpty { world.saw(.staticMemberReturned) }
         if hasLostAssignment { world.saw(.assignmentResponseLost) }
         if let lastCoordinator, lastCoordinator != open.node { world.saw(.memberOutlivedCoordinator) }
-        (process.mayHavePredecessor, hasLostAssignment, lastCoordinator) = (false, false, open.node)
+        process.mayHavePredecessor = false
+        hasLostAssignment = false
+        lastCoordinator = open.node
         if open.request.subscribedTopicNames != nil { sendsSubscription = false }
 
         if let reported = open.request.topicPartitions {

@@ -167,7 +167,8 @@ final class KeyedTransactor: SimulatedClient {
             // Late enough that a restarted timeout would show.
             notBefore += Int64.random(in: 0...1_500_000_000, using: &random)
         } else if random.chance(0.2) {
-            (step, freezesNext) = (.inspect, random.chance(0.2))
+            step = .inspect
+            freezesNext = random.chance(0.2)
         } else {
             step = .end(commits: random.chance(0.7))
         }
@@ -222,7 +223,8 @@ final class KeyedTransactor: SimulatedClient {
         guard raisesEpoch, random.chance(0.3) else { return step = .confirm(isCommitted: true) }
         // It aborts an empty transaction while the markers of this one are being written.
         world.saw(.abortAfterCommit)
-        (step, notBefore) = (.end(commits: false), world.queue.now)
+        step = .end(commits: false)
+        notBefore = world.queue.now
     }
 
     private func recoverFromTimeout() { step = raisesEpoch && random.chance(0.5) ? .end(commits: false) : .initialize }

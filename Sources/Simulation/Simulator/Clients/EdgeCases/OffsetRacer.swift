@@ -161,7 +161,8 @@ final class OffsetRacer: SimulatedClient {
     private func fetch(_ world: SimulatedWorld) {
         let request = OffsetFetchRequest.with {
             $0.requireStable = true
-            ($0.groupId, $0.topics) = (group.group, [.with { ($0.name, $0.partitionIndexes) = (topic, [0]) }])
+            $0.groupId = group.group
+            $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic, [0]) }]
         }
         ask(request, 7, of: group, world) {
             $0.errorCode.isNone ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode

@@ -55,7 +55,9 @@ final class TopicRecreator: SimulatedClient {
         let committed = world.committed(.metadata).metadata
         guard committed.featureLevel >= .offsetTopicIDs else { return }
         if let id = committed.topics[Self.topic]?.id, id != topicID {
-            (topicID, round, next) = (id, round + 1, .fetch(expected: -1))
+            topicID = id
+            round += 1
+            next = .fetch(expected: -1)
             return
         }
         let name = Self.topic

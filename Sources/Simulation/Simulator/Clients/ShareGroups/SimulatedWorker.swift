@@ -58,7 +58,10 @@ final class SimulatedWorker: SimulatedClient {
     private func crash(_ world: SimulatedWorld) {
         coordinator.hangUp(world)
         leaders.hangUp(world)
-        (incarnation, memberEpoch, assigned, sessions) = (incarnation + 1, 0, [], sessions.map { _ in Session() })
+        incarnation += 1
+        memberEpoch = 0
+        assigned = []
+        sessions = sessions.map { _ in Session() }
     }
 
     func step(_ world: SimulatedWorld) {
@@ -100,7 +103,8 @@ final class SimulatedWorker: SimulatedClient {
             guard let response, !response.errorCode.isOfCoordinator else { return coordinator.forgetCoordinator() }
             switch response.errorCode {
             case .none:
-                (memberEpoch, assigned) = (response.memberEpoch, response.assignment?.topicPartitions.flatMap(\.partitions) ?? assigned)
+                memberEpoch = response.memberEpoch
+                assigned = response.assignment?.topicPartitions.flatMap(\.partitions) ?? assigned
             case .unknownMemberId, .fencedMemberEpoch: (memberEpoch, assigned) = (0, [])
             default: throw failure("gets \(response.errorCode) for its heartbeat")
             }

@@ -157,7 +157,8 @@ final class Transformer: SimulatedClient {
                     .with { ($0.groupId, $0.topics) = (loop.name, [.with { ($0.name, $0.partitionIndexes) = (topic.name, [0]) }]) }
                 ]
             } else {
-                ($0.groupId, $0.topics) = (loop.name, [.with { ($0.name, $0.partitionIndexes) = (topic.name, [0]) }])
+                $0.groupId = loop.name
+                $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic.name, [0]) }]
             }
         }
         let before = loop.end
@@ -242,7 +243,8 @@ final class Transformer: SimulatedClient {
                 request.timeoutMs = 3000
                 request.topicData = [
                     .with { data in
-                        (data.name, data.partitionData) = (topic.name, [.with { ($0.index, $0.records) = (partition, .bytes(batch)) }])
+                        data.name = topic.name
+                        data.partitionData = [.with { ($0.index, $0.records) = (partition, .bytes(batch)) }]
                     }
                 ]
             }

@@ -134,7 +134,9 @@ final class MovingMember: MovingApplication {
             send(request, version: 2, code: \.errorCode) { finish($0?.errorCode) }
         } else {
             let request = ConsumerGroupHeartbeatRequest.with {
-                ($0.groupId, $0.memberId, $0.memberEpoch) = (group.name, session.memberID, -1)
+                $0.groupId = group.name
+                $0.memberId = session.memberID
+                $0.memberEpoch = -1
             }
             send(request, version: 1, code: \.errorCode) { finish($0?.errorCode) }
         }

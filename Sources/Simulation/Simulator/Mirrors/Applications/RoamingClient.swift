@@ -38,7 +38,9 @@ final class RoamingClient {
     func move(to next: LinkedCluster, restarts: Bool) {
         pair.note("\(name) \(restarts ? "restarts on" : "follows its bootstrap name to") the \(next)")
         close()
-        (cluster, kafka, leaders) = (next, Self.connect(name, to: next, pair), [:])
+        cluster = next
+        kafka = Self.connect(name, to: next, pair)
+        leaders = [:]
         if restarts { epochs = [:] }
     }
 
@@ -79,7 +81,8 @@ final class RoamingClient {
                 return done(nil)
             }
             cluster.advertisedEpochs[partition] = max(found.leaderEpoch, cluster.advertisedEpochs[partition] ?? 0)
-            (leaders[partition], epochs[partition]) = ((found.leaderId, found.leaderEpoch), found.leaderEpoch)
+            leaders[partition] = (found.leaderId, found.leaderEpoch)
+            epochs[partition] = found.leaderEpoch
             done(leaders[partition])
         }
     }

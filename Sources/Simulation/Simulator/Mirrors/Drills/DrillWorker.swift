@@ -86,7 +86,9 @@ final class DrillWorker: MovingApplication {
     private func acknowledge(_ offsets: [Int64], in id: KafkaUUID, at broker: Int32, _ done: @escaping () -> Void) {
         var request = ShareAcknowledgeRequest()
         var partition = ShareAcknowledgeRequest.Partition()
-        (request.groupId, request.memberId, request.shareSessionEpoch) = (group, client.name, -1)
+        request.groupId = group
+        request.memberId = client.name
+        request.shareSessionEpoch = -1
         partition.acknowledgementBatches = offsets.map { offset in
             let verdict: DeliveryHistory.Verdict = offset.isMultiple(of: 4) ? .reject : .accept
             return .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (offset, offset, [verdict.rawValue]) }

@@ -99,7 +99,9 @@ final class LinkNetwork {
         for cluster in pair.clusters where dialer == nil || cuts == 0 {
             guard let node = cluster.addresses.firstIndex(of: address) else { continue }
             let stream = Stream(to: node, of: cluster, from: dialer.map { ($0.isSource ? pair.source : pair.target, $0.key) })
-            (stream.closed, stream.number, streams[id]) = (closed, cluster.world.connect(0, to: node), stream)
+            stream.closed = closed
+            stream.number = cluster.world.connect(0, to: node)
+            streams[id] = stream
             return
         }
         pair.after(.milliseconds(1)) { closed(SourceFailure(.unreachable, "there is no route to \(address)")) }

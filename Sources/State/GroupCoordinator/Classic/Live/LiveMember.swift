@@ -91,7 +91,9 @@ final class LiveMember {
         isProven = client.isProven
         hearsAtOnce = isProven && holdTolerance.allowsHold
         self.purpose = purpose
-        (connection, connectedAt, loss) = (client.connection, client.connectedAt, nil)
+        connection = client.connection
+        connectedAt = client.connectedAt
+        loss = nil
         absence = nil
         lastSeen = now
         sessionDeadline = now + sessionTimeout

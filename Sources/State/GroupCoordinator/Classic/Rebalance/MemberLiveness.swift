@@ -36,7 +36,8 @@ package final class MemberLiveness {
         }
         if member.absence != nil {
             if absencePassed(of: member, in: group, &decision) { return }
-            (member.absence, member.sessionDeadline) = (nil, member.lastSeen + member.sessionTimeout)
+            member.absence = nil
+            member.sessionDeadline = member.lastSeen + member.sessionTimeout
             return sessionPassed(of: member, in: group, &decision)
         }
         // A member with a parked request cannot send heartbeats, because that request blocks its connection. A new member still expires

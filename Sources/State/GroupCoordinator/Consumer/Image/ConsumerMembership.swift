@@ -63,7 +63,8 @@ package struct ConsumerMembership: Equatable, Sendable {
         case .target(let target): install(target)
         case .settled(let milliseconds, let member):
             guard let last = history.indices.last else { return }
-            (history[last].syncMilliseconds, history[last].lastToJoin) = (milliseconds, member.isEmpty ? nil : member)
+            history[last].syncMilliseconds = milliseconds
+            history[last].lastToJoin = member.isEmpty ? nil : member
         }
     }
 
@@ -96,7 +97,9 @@ package struct ConsumerMembership: Equatable, Sendable {
 
     private mutating func install(_ target: ConsumerChange.Target) {
         for change in target.members { update(change.member) { $0.with(target: change.partitions) } }
-        (assignmentEpoch, assignor, metadataVersion) = (target.epoch, target.assignor, target.metadataVersion)
+        assignmentEpoch = target.epoch
+        assignor = target.assignor
+        metadataVersion = target.metadataVersion
         index.unsettled = members.unordered.count { !$0.isSettled(at: target.epoch) }
         if let list = target.topics { topics = Dictionary(list.map { ($0.id, $0) }, uniquingKeysWith: { $1 }) }
         guard let fact = target.fact else { return }

@@ -15,7 +15,8 @@ struct RecentAppends {
     /// The log ends at `offset`, and is about to grow.
     mutating func note(_ offset: Int64, at now: Instant) {
         if let newer, now - newer.time < Self.markInterval { return }
-        (older, newer) = (newer, (offset, now))
+        older = newer
+        newer = (offset, now)
     }
 
     /// The first recent offset; `Int64.max` if there is none.

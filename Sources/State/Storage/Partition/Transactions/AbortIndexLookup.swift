@@ -62,7 +62,8 @@ final class AbortIndexLookup {
     func collect(
         in offsets: Range<Int64>, countMax: Int = .max, done: @escaping (Result<([AbortedTransaction], end: Int64), RecordLogError>) -> Void
     ) {
-        let (partition, listed) = (partition, partition.image.transactions)
+        let partition = partition
+        let listed = partition.image.transactions
         var spans: [AbortedSpan] = []
         func search(from offset: Int64) {
             guard offset < min(offsets.upperBound, listed.indexedBelow), let file = partition.log.abortIndexFile(at: offset) else {
