@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import KafkaMessages
