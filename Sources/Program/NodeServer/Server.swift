@@ -101,9 +101,10 @@ package struct Server {
         configuration.limits.recordLog.descriptorsMax = unreserved
         configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
-        configuration.sourceConnector = ImportDialler(
-            try options.queue?.servers(environment), environment: environment,
-            others: SourceDialler { try ClientOptions(source: SourceSettings($0)) })
+        let dialler = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
+        configuration.sourceConnector = try allFeatures.compactMap { $0.importer }.first.map {
+            ImportDialler(try options.queue?.servers(environment), importer: $0, environment: environment, others: dialler)
+        }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
@@ -303,7 +304,8 @@ package struct Server {
             for core in 0..<cores.coreCount { left += await onCore(core, of: cores) { $0.resign() } }
             if left == 0 { return hadSome }
             if left < fewest { deadline = min(latest, max(deadline, ContinuousClock.now + .seconds(1))) }
-            (hadSome, fewest) = (true, min(fewest, left))
+            hadSome = true
+            fewest = min(fewest, left)
             await pause(.milliseconds(20))
         }
         logger.warning("timed out before all leadership was transferred to other nodes")

@@ -6,7 +6,6 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Quotas
-import TieredStorage
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
 struct DescribeNodeHandler: AdminHandler {
@@ -16,7 +15,7 @@ struct DescribeNodeHandler: AdminHandler {
     let liveCluster: LiveCluster
     let meter: QuotaMeter
     let refusals: Refusals
-    let archive: ArchiveStanding
+    let archive: (any ArchiveMonitor)?
     let health: NodeHealth
     let cluster: ClusterState
     let accessControl: AccessControl
@@ -47,7 +46,7 @@ struct DescribeNodeHandler: AdminHandler {
             }
         }
         response.compactionTroubles = health.compactionFailures(image)
-        response.archives = archive.topics
+        response.archives = archive?.topics ?? []
         describeHealth(image, in: &response)
         response.refusals = refusals.all.map { refusal, count in
             .with {

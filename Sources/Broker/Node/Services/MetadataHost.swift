@@ -33,7 +33,6 @@ final class MetadataHost: CoreService {
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
         let machine = MetadataMachine(
             image: checkpoint?.image ?? MetadataImage(), cell: node.gateway.metadata, environment: context.environment,
-            mutant: node.configuration.mutant,
             changed: { [unowned self] delta, image in distribute(delta, image) },
             roleChange: { [unowned self] role in controllerChanged(role) },
             sendRequest: { [peers = node.peers] node, number, request in
@@ -68,7 +67,8 @@ final class MetadataHost: CoreService {
     private func controllerChanged(_ role: GroupRole) {
         guard case .leader = role, let controller = context.gateway.controller else { return }
         for observer in featureServices.observers { observer.becameController(controller.image) }
-        let (node, configuration) = (node, node.configuration)
+        let node = node
+        let configuration = node.configuration
         let record = node.record
         var random = context.environment.random(for: "cluster id")
         let newCluster = KafkaUUID.random(using: &random)

@@ -56,7 +56,7 @@ final class ClassicGroupTable {
     func memberRefusal(_ id: String, instance: String?, in group: LiveGroup) -> ErrorCode? {
         if let instance {
             guard let owner = group.instances[instance] else { return .unknownMemberId }
-            return owner.hasSameBytes(as: id) || state.mutant == .staticNotFenced
+            return owner.hasSameBytes(as: id)
                 ? (group.members[owner] == nil ? .unknownMemberId : nil) : .fencedInstanceId
         }
         return group.members[id] == nil ? .unknownMemberId : nil
@@ -110,7 +110,7 @@ final class ClassicGroupTable {
             if cause.kind == .coordinatorMoved { member.contact.noteCoordinatorChange() }
             member.holdTolerance = HoldTolerance(hasHungUp: state.image.impatient.contains(info.id, of: name))
             adopted.add(member)
-            if state.mutant != .sessionNotRebuilt { deadlines.watchSession(of: member, in: adopted, at: now) }
+            deadlines.watchSession(of: member, in: adopted, at: now)
         }
         let deadline = now + adopted.rebalanceTimeout
         switch group.phase {

@@ -63,20 +63,19 @@ struct ReadAdmission {
         }
         // A follower can learn before the leader that records are committed. A consumer that has read them there waits here as if at the
         // end.
-        let offsetMax = partition.mutant == .leaderRefusesAhead ? outcome.highWatermark : logEnd
-        guard request.offset >= outcome.logStart, request.offset <= offsetMax || mayBeOnSource(request.offset) else { throw outOfRange }
+        guard request.offset >= outcome.logStart, request.offset <= logEnd || mayBeOnSource(request.offset) else { throw outOfRange }
         outcome.preferredReplica = preferredReplica(for: request)
         return outcome
     }
 
     /// A consumer that has read further on a mirror's source waits too.
     private func mayBeOnSource(_ offset: Int64) -> Bool {
-        partition.isMirror && partition.leadership?.mirror?.isPastSourceEnd(offset) != true
+        partition.rules.hasSource && partition.leadership?.source?.isPastSourceEnd(offset) != true
     }
 
     /// Detects a consumer whose last record is of an epoch that ended earlier in this log (KIP-320 with KIP-595).
     private func divergingEpoch(_ request: ReadRequest, logEnd: Int64) throws(StorageError) -> EpochEnd? {
-        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0, !partition.isMirror else { return nil }
+        guard let lastFetched = request.lastFetchedEpoch, lastFetched >= 0, !partition.rules.hasSource else { return nil }
         guard let (epoch, end) = partition.log.epochs.end(of: lastFetched, logEnd: logEnd) else { throw outOfRange }
         return epoch < lastFetched || end < request.offset ? EpochEnd(epoch: epoch, endOffset: end) : nil
     }
@@ -126,11 +125,6 @@ struct ReadAdmission {
         if request.offset >= end, replica.isFetchingSnapshot { throw .notHereYet }
         // If this replica has the records and does not know yet that they are committed, the client waits as if at the end.
         guard request.offset <= end || request.offset <= uncommittedEnd else { throw .notHereYet }
-        if partition.mutant == .followerReadsAhead, request.offset == end, let next = replica.entry(at: replica.applied.next),
-            let end = next.batchHeader?.nextOffset
-        {
-            return ReadOutcome(records: .bytes(next.payload), highWatermark: end, lastStableOffset: end, logStart: partition.logStart)
-        }
         return emptyOutcome
     }
 
@@ -163,7 +157,7 @@ struct ReadAdmission {
 extension LogEntry {
     /// nil if the entry holds no batch.
     fileprivate var batchHeader: RecordBatchHeader? {
-        guard kind == .normal, let bytes = PartitionEntry(decoding: payload)?.batch else { return nil }
+        guard kind == .normal, let bytes = PartitionEntry(decoding: payload, sections: [])?.batch else { return nil }
         do throws(RecordsError) {
             return try RecordBatchHeader(parsing: bytes)
         } catch {

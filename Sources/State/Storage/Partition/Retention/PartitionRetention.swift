@@ -62,7 +62,7 @@ package struct PartitionRetention {
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-            if partition.isMirror { throw .notReady(.promotion) }
+            if partition.rules.hasSource { throw .notReady(.promotion) }
             let start = partition.logStart
             let end = partition.highWatermark
             let target = offset == -1 ? end : offset
@@ -70,10 +70,6 @@ package struct PartitionRetention {
                 return partition.respondIfStillLeading(.failure(.offsetOutOfRange(logStart: start, logEnd: end)), to: done)
             }
             guard target > start else { return partition.respondIfStillLeading(.success(start), to: done) }
-            if partition.mutant == .logStartUnlogged {
-                log.advanceLogStart(to: target)
-                return done(.success(partition.logStart))
-            }
             try partition.propose(RetentionCommand.advanceLogStart(target), done: done)
         } catch {
             done(.failure(error))
@@ -91,7 +87,7 @@ package struct PartitionRetention {
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
-        if !partition.isMirror, let start = newLogStart(by: retention, at: now) {
+        if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         if let archive = partition.settings.archive {
@@ -129,7 +125,7 @@ package struct PartitionRetention {
     private func enforceLocalRetention(_ archive: ArchiveSettings, _ retention: PartitionLog.Retention, at now: WallTime, isPressed: Bool) {
         guard let end = partition.image.archive.endOffset else { return }
         var local = retention
-        local.endMax = partition.mutant == .unarchivedDropped ? .max : end
+        local.endMax = end
         local.bytes = isPressed ? 0 : archive.localBytes
         local.time = archive.localMilliseconds.map { .milliseconds($0) }
         if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(start)) }

@@ -1,0 +1,144 @@
+import Authorization
+package import ClusterMetadata
+package import Environment
+package import Gateway
+import KafkaProtocol
+package import KafkaRecords
+package import NIOCore
+package import RecordFormats
+package import SchemaRegistry
+import Synchronization
+
+/// The part of the schema registry that talks to its leader. Any thread may call it, and any thread calls `done`, exactly once.
+package protocol RegistryBackend: Sendable {
+    func serve(_ request: RegistryRequest, from caller: RegistryCaller, done: @escaping @Sendable (RegistryResponse) -> Void)
+    /// - Parameter done: gets whether ``RegistryGate/image`` now has everything that was acknowledged before the call.
+    func catchUp(done: @escaping @Sendable (Bool) -> Void)
+}
+
+/// A node's entry to the schema registry, for its HTTP port, for Martlet's own clients, and for the validation of records. Any thread.
+package final class RegistryGate: SchemaService {
+    private struct Load {
+        var byCaller: [RegistryCaller: Int] = [:]
+        var total = 0
+    }
+
+    /// The requests in progress may hold this much, which callers divide by `FairShare`. Further ones get status 429.
+    private static let pendingBytesMax = 64 << 20
+    /// What a request counts beside its body.
+    private static let requestBytes = 16 << 10
+
+    package let parser: ParsedSchemas
+    private let localNode: LocalNode
+    private let metadata: MetadataCell
+    private let refusals: Refusals
+    private let backend = Mutex<(any RegistryBackend)?>(nil)
+    private let published = Mutex(RegistryImage())
+    private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
+    private let load = Mutex(Load())
+
+    init(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) {
+        self.localNode = localNode
+        self.metadata = metadata
+        self.refusals = refusals
+        parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
+    }
+
+    /// Call it before the node serves clients.
+    package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
+
+    /// This node's copy of the registry. It has only committed changes, but may lack the newest.
+    package var image: RegistryImage { published.withLock { $0 } }
+
+    package func publish(_ image: RegistryImage) {
+        // The old image is freed outside the lock.
+        var image = image
+        published.withLock { swap(&$0, &image) }
+    }
+
+    /// For most look-ups by id, it calls `done` before it returns.
+    package func serve(
+        _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
+        done: @escaping @Sendable (RegistryResponse) -> Void
+    ) {
+        let request: RegistryRequest
+        do {
+            guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
+                throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
+            }
+            request = try RegistryRequest(method: method, target: target, body: body)
+            if request.isWrite { try request.authorizeWrite(access(of: caller)) }
+        } catch {
+            return done(RegistryResponse(failure: error))
+        }
+        if let response = operation(request, of: caller).immediateResponse() { return done(response) }
+        guard let backend = backend.withLock({ $0 }) else {
+            return done(RegistryResponse(.unavailable, "This node has no schema registry"))
+        }
+        let bytes = body.readableBytes + Self.requestBytes
+        guard charge(bytes, to: caller) else { return done(RegistryResponse(.busy, "Too many requests are in progress: retry later")) }
+        backend.serve(request, from: caller) { [weak self] response in
+            _ = self?.charge(-bytes, to: caller)
+            done(response)
+        }
+    }
+
+    package func catchUp(done: @escaping @Sendable (Bool) -> Void) {
+        guard let backend = backend.withLock({ $0 }) else { return done(false) }
+        backend.catchUp(done: done)
+    }
+
+    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
+        -> BatchVerdict
+    {
+        var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
+        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
+        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+    }
+
+    package func columns(ofTopic topic: String, reserved: Set<String>) -> (
+        fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns
+    ) {
+        let image = image
+        let fingerprint = TopicColumns.fingerprint(ofTopic: topic, in: image)
+        return (fingerprint, { [parser] in try TopicColumns(topic: topic, reserved: reserved, image: image, parser: parser) })
+    }
+
+    package func operation(_ request: RegistryRequest, of caller: RegistryCaller) -> RegistryOperation {
+        RegistryOperation(request, access: access(of: caller), image: image, parser: parser, clock: localNode.environment.clock)
+    }
+
+    package func access(of caller: RegistryCaller) -> RegistryAccess {
+        guard localNode.authorization != nil else { return .unrestricted }
+        let image = metadata.current
+        let principal = Name("\(caller.principal)")
+        let rights = authorizer.withLock { state in
+            if state.version != image.aclsVersion { state = (image.aclsVersion, localNode.authorization(in: image).map { Authorizer($0) }) }
+            return state.cache?.rights(of: principal, at: caller.address, by: image.acls, version: image.aclsVersion)
+        }
+        guard let rights else { violated("a node with authorizer settings must have an authorizer") }
+        return RegistryAccess(rights, isTrial: refusals.isTrial) { [refusals, localNode] operation, resource in
+            let denial = Refusal(
+                principal: principal, address: caller.address, operation: operation, type: resource.type, name: resource.name)
+            _ = refusals.note(denial, in: localNode.environment)
+        }
+    }
+
+    /// - Parameter bytes: negative to give them back.
+    private func charge(_ bytes: Int, to caller: RegistryCaller) -> Bool {
+        load.withLock { load in
+            let own = load.byCaller[caller, default: 0] + bytes
+            guard bytes < 0 || FairShare.allows(own: own, total: load.total + bytes, limit: Self.pendingBytesMax) else { return false }
+            load.byCaller[caller] = own == 0 ? nil : own
+            load.total += bytes
+            return true
+        }
+    }
+}
+
+extension GatewayShared {
+    package var registry: RegistryGate {
+        guard let gate = schemas as? RegistryGate else { violated("a node with the registry must have its gate") }
+        return gate
+    }
+}
