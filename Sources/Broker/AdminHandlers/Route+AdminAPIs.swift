@@ -18,7 +18,7 @@ extension Route {
         Route {
             DeleteTopicsHandler(
                 cluster: $0.cluster, quotas: $0.quotas, controllerClient: $0.controllerClient, accessControl: $0.accessControl,
-                registry: $0.shared.registry)
+                servesRegistry: $0.shared.servesRegistry)
         },
         Route {
             DescribeTopicPartitionsHandler(
@@ -91,7 +91,7 @@ extension AdminRoute {
     package static let describeNode = AdminRoute {
         DescribeNodeHandler(
             localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
-            archive: $0.shared.archive, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
+            archive: $0.shared.archiveMonitor, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
     }
 }
 

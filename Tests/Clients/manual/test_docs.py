@@ -151,7 +151,7 @@ def test_a_problem_code_needs_an_explanation_a_message_and_a_row(problem_tree: P
     assert complaint in run(ROOT / "scripts/problem-codes", "--check", problem_tree, status=1)
 
 
-@pytest.mark.parametrize("file", [PROBLEM_TABLE, "Sources/Broker/ShareGroups/ProblemTable.swift"])
+@pytest.mark.parametrize("file", [PROBLEM_TABLE, "Sources/Features/ShareGroups/ShareGroups/ProblemTable.swift"])
 def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None:
     with (problem_tree / file).open("a") as table:
         table.write(f"/// It is hot. Remedy: Cool it. Alert: MartletSlowDisk.\n{HOT_DISK}\n")

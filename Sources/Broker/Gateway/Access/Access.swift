@@ -152,7 +152,7 @@ package final class AccessControl {
     private func rights(of connection: Connection) -> Rights {
         guard authorizer != nil else { return .all }
         let metadata = cluster.metadata
-        if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion || localNode.mutant == .rightsKept {
+        if let known = connection.authentication.cachedRights, known.version == metadata.aclsVersion {
             return known.rights
         }
         let rights = rights(of: Name("\(connection.principal)"), at: connection.address, in: metadata)
@@ -162,7 +162,8 @@ package final class AccessControl {
 
     private func rights(of principal: Name, at address: String, in metadata: MetadataImage) -> Rights {
         if authorizerVersion != metadata.aclsVersion {
-            (authorizer, authorizerVersion) = (localNode.authorization(in: metadata).map { Authorizer($0) }, metadata.aclsVersion)
+            authorizer = localNode.authorization(in: metadata).map { Authorizer($0) }
+            authorizerVersion = metadata.aclsVersion
         }
         // The authorizer is mutated in place, because it caches its results.
         return authorizer?.rights(of: principal, at: address, by: metadata.acls, version: metadata.aclsVersion) ?? .all

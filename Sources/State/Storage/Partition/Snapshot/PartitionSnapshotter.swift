@@ -29,7 +29,7 @@ struct PartitionSnapshotter {
         }
     }
 
-    /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:)`` reads it.
+    /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
     func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
         var buffer = ByteBuffer()
         configuration.encode(into: &buffer)
@@ -79,7 +79,7 @@ struct PartitionSnapshotter {
 
     /// See ``StateMachine/receiveSnapshot(_:_:after:)``.
     func beginIntake(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: PartitionIntake?) -> PartitionIntake? {
-        guard let snapshot = PartitionSnapshot(decoding: head) else {
+        guard let snapshot = PartitionSnapshot(decoding: head, sections: partition.sections) else {
             partition.environment.log(
                 .error,
                 "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
@@ -110,8 +110,7 @@ struct PartitionSnapshotter {
 
     /// Whether the other replicas compacted past this one while it was not a member, so that the snapshot replaces all its records.
     func isReplaced(by snapshot: PartitionSnapshot) -> Bool {
-        partition.mutant != .returningReplicaKeepsRecords
-            && snapshot.image.compaction.cleanedUpTo > max(partition.cleanedUpTo, snapshot.startOffset)
+        snapshot.image.compaction.cleanedUpTo > max(partition.cleanedUpTo, snapshot.startOffset)
     }
 
     private func beginIntakeWithEmptyStage(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot) -> PartitionIntake? {

@@ -1,0 +1,94 @@
+import ArchiveFormat
+package import ClusterMetadata
+package import Gateway
+package import Node
+package import PeerCalls
+import Replication
+package import Storage
+import TieredStorage
+
+/// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
+package struct ArchiveFeature: NodeFeature {
+    package static let adminRoutes = [
+        AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
+    ]
+    package static var archiver: (any PartitionArchiving.Type)? { PartitionArchiver.self }
+
+    package let archiveMonitor: (any ArchiveMonitor)?
+
+    package init(_ localNode: LocalNode) { archiveMonitor = ArchiveStanding(localNode.environment, limits: localNode.limits.archive) }
+
+    package static func configure(
+        _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
+    ) {
+        if settings.isArchived {
+            partition.archive = ArchiveSettings(
+                takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
+                localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
+                topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs))
+        }
+        guard let origin = settings.archiveOrigin else { return }
+        partition.place.topicID = origin.topicID
+        if let folder = origin.topicName {
+            partition.place.topic = folder
+            partition.newName = topic.name
+        }
+        partition.objects = origin.isReadOnly ? .borrowed : .adopted
+        partition.archive?.isReadOnly = origin.isReadOnly
+        partition.archive?.skipsGaps = origin.skipsGaps
+        partition.archive?.recoveryEnds = origin.ends
+        partition.archive?.restoredEpoch = origin.epoch
+        partition.archive?.restoredOwnerEpoch = origin.ownerEpoch
+        // The origin can be long, and a later restore sets its own.
+        partition.archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
+        if origin.isReadOnly { partition.archive?.takesRecords = false }
+    }
+
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
+        let status = context.gateway.shared.archive
+        let homeStore = context.isHome ? status.store : nil
+        let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures)
+        return [
+            homeStore.map { ArchiveOwnerWatch(context, status: status, health: context.gateway.shared.health, store: $0) },
+            homeStore.map { ArchiveMarker(context, status: status, store: $0) },
+            homeStore.map { OwnerHeartbeatWriter(context, status: status, store: $0) },
+            context.isHome ? RestoreWatch(context) : nil,
+            homeStore.map { ClusterArchiver(context, status: status, store: $0) },
+            uploader,
+            status.store.map { OffsetExporter(context, status: status, store: $0) },
+        ]
+    }
+
+    package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
+        table.add(ArchiveFlushCall.self) { call, _, respond in
+            cores.home.post { respond(Int32(clamping: $0.gateway.shared.archive.flushes.request(call.id).waiting)) }
+        }
+    }
+}
+
+/// Keeps the archive ready for a restore: takes recovery points, and checks that the objects are still in the store.
+package struct RecoveryPointFeature: NodeFeature {
+    package init(_ localNode: LocalNode) {}
+
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
+        let status = context.gateway.shared.archive
+        return [
+            RecoverySteps(context),
+            context.isHome ? RecoveryPointTaker(context, status: status) : nil,
+            ArchiveAuditor(context, status: status, features: context.partitionFeatures),
+        ]
+    }
+
+    package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
+        table.add(RecoveryStepCall.self) { call, _, respond in
+            cores.gather { core, deliver in
+                core.service(RecoverySteps.self).run(call) { deliver($0) }
+            } done: { (marks: [[RecoveryMark]]) in
+                respond(marks.flatMap { $0 })
+            }
+        }
+        table.add(RecoveryOffsetsCall.self) { call, _, respond in
+            cores.owner(of: call.shard).post { $0.service(RecoverySteps.self).sendOffsets(call, respond: respond) }
+        }
+    }
+}
