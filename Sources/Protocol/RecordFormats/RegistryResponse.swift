@@ -27,6 +27,8 @@ package struct RegistryResponse: Sendable {
 
     package init(_ code: Code, _ message: String) {
         let number = code.rawValue
-        self.init(status: number < 1000 ? number : number / 100, #"{"error_code":\#(number),"message":\#(JSONValue.string(message).compactText)}"#)
+        self.init(
+            status: number < 1000 ? number : number / 100, #"{"error_code":\#(number),"message":\#(JSONValue.string(message).compactText)}"#
+        )
     }
 }
