@@ -124,8 +124,8 @@ struct FindingCode {
     /// A group cannot start here yet. It blocks a planned promotion. Remedy: Stop its members on the source. `martlet mirror move-group`
     /// starts it at once, with the offsets copied so far.
     static let groupWaiting = Self("group-waiting", .warning)
-    /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Let its
-    /// consumers finish all records on the source, or accept that with `martlet mirror move-group`.
+    /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Follow the
+    /// advice in the message, or accept that with `martlet mirror move-group`.
     static let queueUnfinished = Self("queue-unfinished", .warning)
     /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
     /// run `martlet mirror update --exclude-groups`.
@@ -153,7 +153,7 @@ struct FindingCode {
     /// after it.
     static let openTransaction = Self("open-transaction", .blocker)
     /// A transaction was committed on the source within ten times `limits.links.group-quiet-ms`, so a job may be between two checkpoints.
-    /// It is a warning with `--ignore-clients`. Remedy: Stop the application. Then wait, or add `--ignore-clients`.
+    /// It is a warning with `--ignore-clients`. Remedy: Stop the application. Then wait, or add `--ignore-clients` if nothing else blocks.
     static let recentTransaction = Self("recent-transaction", .blocker)
     /// Transactional producers have written to a topic. Remedy: Stop them before the promotion, and start them on this cluster after it.
     static let transactionalProducer = Self("transactional-producer", .warning)

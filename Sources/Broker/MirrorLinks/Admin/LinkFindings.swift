@@ -124,7 +124,7 @@ struct LinkFindings {
             let text = "group \(group.name) runs in both clusters, so it processes records twice\(members)"
             return MirrorFinding(.groupOnBothSides, text, remedy: "Stop its consumers in one cluster")
         case _ where inexactQueues.contains(group.name):
-            let remedy = "Let its consumers finish all records on the source. To accept that instead, run \(override)"
+            let remedy = "Follow that advice. To start it anyway with the offsets copied so far, run \(override)"
             return MirrorFinding(.queueUnfinished, "share group \(group.name) cannot start here: \(group.detail)", remedy: remedy)
         case .waiting:
             var remedy = "It starts by itself once that has ended. To start it now with the offsets copied so far, run \(override)"
@@ -255,7 +255,7 @@ struct LinkFindings {
             return write.ageMilliseconds < patience ? "\(partition.name) (\(write.ageMilliseconds / 1000) s ago)" : nil
         }
         let text = "a transactional application may still run on the source, where it has committed in \(Phrase.list(places))"
-        let remedy = "Stop it. Then wait until it has committed nothing for \(patience / 1000) s, or add --ignore-clients"
+        let remedy = "Stop it. Then wait \(patience / 1000) s, or add --ignore-clients if nothing else blocks the promotion"
         return places.isEmpty ? [] : [MirrorFinding(.recentTransaction, text, remedy: remedy, as: severity)]
     }
 

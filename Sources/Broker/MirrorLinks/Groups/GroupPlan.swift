@@ -133,7 +133,7 @@ struct GroupPlan {
     private(set) var obstacle: String?
     /// Whether the group belongs to the source again once ``exports`` are committed.
     private(set) var returns = false
-    /// Whether ``obstacle`` is a share group's delivery state, which does not change by itself.
+    /// Whether ``obstacle`` is a share group's delivery state.
     private(set) var isQueueInexact = false
     private(set) var status = LinkGroupStatus()
     private let facts: GroupFacts
@@ -158,7 +158,7 @@ struct GroupPlan {
         }
         obstacle = activity ?? obstacle
         if !facts.link.isReverting, let doubt = queueDoubt {
-            obstacle = doubt
+            obstacle = obstacle.map { "\($0), and \(doubt)" } ?? doubt
             isQueueInexact = true
         }
         (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")

@@ -1,4 +1,5 @@
 import KafkaMessages
+import KafkaProtocol
 
 /// Where a share group that has stopped on the source continues in one partition. Only a start offset moves, so the position is exact
 /// only if the group has finished all records before it, and none after it.
@@ -9,12 +10,18 @@ struct QueuePosition: Equatable {
         case notStarted
         /// The source denies the delivery state to the link's user.
         case hidden
+        case unreadable(reason: String)
 
+        /// It ends with the advice, because the controller gets only this text.
         func text(in partition: String) -> String {
-            switch self {
-            case .finishedLaterRecords: "it has finished records of \(partition) past an unfinished one, and would get them again"
-            case .notStarted: "it has acknowledged nothing in \(partition), so it has no start offset there, and could skip records"
-            case .hidden: "it could get records of \(partition) again, because the link's user lacks ClusterAction on the source"
+            let drain = "pause the producers, and let it finish all records on the source"
+            return switch self {
+            case .finishedLaterRecords:
+                "it would repeat records of \(partition) that it has finished out of order. Let it finish the earlier ones on the source"
+            case .notStarted: "it could skip records of \(partition), for which the source reports no start offset. Set one on the source"
+            case .hidden: "it could repeat records of \(partition). Allow the link's user ClusterAction on the source, or \(drain)"
+            case .unreadable(let reason):
+                "it could repeat records of \(partition), whose state cannot be read (\(reason)). Wait, or \(drain)"
             }
         }
     }
@@ -26,6 +33,17 @@ struct QueuePosition: Equatable {
 
 extension QueuePosition {
     init(unstartedWithEnd end: Int64) { self = end == 0 ? Self(start: 0) : Self(doubt: .notStarted) }
+
+    /// The share coordinator has refused the state. The reported start offset is still copied.
+    /// - Parameter leaderEpoch: as stored with the state.
+    init(refusal code: ErrorCode, leaderEpoch: Int32) {
+        switch code {
+        // A reset stores epoch 0 and no acknowledgements, but the coordinator remembers the earlier epoch.
+        case .fencedLeaderEpoch where leaderEpoch == 0: self.init()
+        case .clusterAuthorizationFailed: self.init(doubt: .hidden)
+        default: self.init(doubt: .unreadable(reason: "\(code)"))
+        }
+    }
 
     /// Kafka stores an acknowledgement with the start offset from before it, so its start offset is always one acknowledgement old.
     init(_ state: ReadShareGroupStateResponse) {

@@ -78,28 +78,29 @@ struct SourceQueue {
         request.topicID = topic
         request.partition = state.partitionIndex
         request.leaderEpoch = state.leaderEpoch
-        send(request, done: done)
+        send(request) { done(.success($0)) }
     }
 
-    private func send(_ request: ReadShareGroupStateRequest, done: @escaping SourceGroups.Done<QueuePosition>) {
+    private func send(_ request: ReadShareGroupStateRequest, done: @escaping (QueuePosition) -> Void) {
+        func fail(_ failure: SourceFailure) { done(QueuePosition(doubt: .unreadable(reason: "\(failure)"))) }
+        func refuse(_ code: ErrorCode) { done(QueuePosition(refusal: code, leaderEpoch: request.leaderEpoch)) }
         var search = FindCoordinatorRequest()
         search.keyType = Self.shareKeyType
         search.coordinatorKeys = ["\(group):\(request.topicID):\(request.partition)"]
         client.sendToAny(search, versions: 6...6) { result in
             switch result {
-            case .failure(let failure): done(.failure(failure))
+            case .failure(let failure): fail(failure)
             case .success(let found):
                 let code = found.coordinators.first?.errorCode ?? .unknownServerError
-                guard code.isNone else { return done(Self.outcome(of: code)) }
+                guard code.isNone else { return refuse(code) }
                 client.send(request, to: found.coordinators[0].nodeId) { result in
-                    done(result.flatMap { $0.errorCode.isNone ? .success(QueuePosition($0)) : Self.outcome(of: $0.errorCode) })
+                    switch result {
+                    case .failure(let failure): fail(failure)
+                    case .success(let state): if state.errorCode.isNone { done(QueuePosition(state)) } else { refuse(state.errorCode) }
+                    }
                 }
             }
         }
-    }
-
-    private static func outcome(of code: ErrorCode) -> Result<QueuePosition, SourceFailure> {
-        code == .clusterAuthorizationFailed ? .success(QueuePosition(doubt: .hidden)) : .failure(failure(code))
     }
 
     private static func failure(_ code: ErrorCode) -> SourceFailure {
