@@ -14,9 +14,9 @@ replicas: 3
 rebalance: true
 # Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
 # It also refuses an upgrade while `martlet cluster status --may-stop any` forbids a stop, for example because a disk is failing.
-# A rollback ignores this value.
+# It counts for one upgrade: if the last one had true, set it to `again`. A rollback ignores this value.
 allowOutage: false
-# Lets an upgrade turn off authentication or ACLs. A rollback needs no such consent.
+# Lets one upgrade turn off authentication or ACLs, in the same way. A rollback needs no such consent.
 allowSecurityDowngrade: false
 # Serves the schema registry on port 8081 of the bootstrap Service, with the TLS and the users of the clients.
 schemaRegistry: true

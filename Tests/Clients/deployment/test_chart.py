@@ -51,6 +51,7 @@ def test_every_alert_is_limited_to_the_job_of_the_release() -> None:
     [
         ({"replica": 5}, "replica"),
         (dict.fromkeys(["allowSecurityDowngrade", "commonLabels", "podTemplate", "jobTemplate"]), "--reset-then-reuse-values"),
+        ({"commonLabels": {"team": "two words"}}, "commonLabels"),
         ({"replicas": 2}, "replicas"),
         ({"config": {"peers": "1@a:1"}}, "remove peers"),
         ({"config": {"expected-nodes": 3}}, "remove expected-nodes"),
@@ -90,6 +91,11 @@ def test_labels_annotations_and_templates_reach_every_pod() -> None:
         assert main["image"] and main["env"][-1] == {"name": "KIND", "value": kind} and added == {"name": "agent"}
         assert main["securityContext"] == {"readOnlyRootFilesystem": False, "allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
     assert "team" not in resources["StatefulSet/martlet"]["spec"]["selector"]["matchLabels"], "a selector cannot change"
+
+
+def test_a_template_cannot_change_the_labels_of_the_selector() -> None:
+    spec = render(podTemplate={"metadata": {"labels": {"app.kubernetes.io/name": "other"}}})["StatefulSet/martlet"]["spec"]
+    assert spec["template"]["metadata"]["labels"] == spec["selector"]["matchLabels"]
 
 
 def test_a_single_node_with_another_name_is_its_own_only_peer() -> None:

@@ -127,6 +127,29 @@ def test_a_rollback_restarts_no_pod_while_an_earlier_one_is_down(hooks: Hooks, u
     assert ("name=martlet,status=pending-rollback" in refusal) == is_refused
 
 
+@pytest.mark.usefixtures("served")
+def test_a_consent_counts_until_its_upgrade_has_finished(hooks: Hooks) -> None:
+    running = hooks.release()
+    hooks.set_running(running, [running] * 3, down=(0,))
+    for consent, remedy in [(True, "allowOutage=again"), ("again", "allowOutage=true")]:
+        wanted = hooks.release(allowOutage=consent, config={"num.partitions": 2})
+        assert not hooks.refusal(wanted) + hooks.refusal(wanted) + hooks.refusal(wanted, "configure")
+        assert remedy in hooks.refusal(wanted)
+
+
+def test_only_the_services_of_other_revisions_are_deleted(hooks: Hooks) -> None:
+    external = {"mode": "perNode", "host": "kafka-{id}", "allowAnonymous": True}
+    names = {name.removeprefix("Service/") for name in render(replicas=4, external=external) if name.startswith("Service/")}
+    services = [{"metadata": {"name": name, "annotations": {"meta.helm.sh/release-name": "martlet"}}} for name in names]
+    services.append({"metadata": {"name": "martlet-ext-9"}})
+    hooks.api.resources["services"] = {"items": services}
+    hooks.api.resources |= {f"services/{service['metadata']['name']}": service for service in services}
+    for wanted in (render(external=external), render()):
+        assert not hooks.refusal(wanted, "configure")
+        kept = {path.replace("services/", "Service/") for path in hooks.api.resources if path.startswith("services/")}
+        assert kept == {name for name in wanted if name.startswith("Service/")} | {"Service/martlet-ext-9"}
+
+
 def test_a_pod_that_never_joined_can_be_removed_and_its_job_is_stopped(hooks: Hooks, new_cluster: Callable[..., Cluster]) -> None:
     hooks.port = new_cluster(3, {"limits.groups.shards": 2}, hooks.certificates).nodes[0].tls_port
     grown = hooks.release(replicas=6)
@@ -165,6 +188,21 @@ def test_turning_authentication_off_deletes_no_user_and_prepares_the_cluster(hoo
     assert "billing" in secured.martlet("users", "list")
     assert not hooks.refusal(running, "configure")
     assert "security.downgrade.enable" not in secured.martlet("cluster", "configure"), "the downgrade was abandoned"
+
+
+def test_an_upgrade_denies_nothing_before_helm_has_applied_it(hooks: Hooks, secured: Node) -> None:
+    running = hooks.release(auth=auth())
+    denying = auth("billing")
+    denying["users"][0]["acls"] = [{"topic": "orders", "allow": ["read"]}, {"topic": "salaries", "deny": ["read"]}]
+    wanted = hooks.release(auth=denying)
+    for path in ("passwords/billing", "required/billing/password"):
+        hooks.mount(path, "secret")
+    hooks.set_running(running, [running] * 3)
+    assert not hooks.refusal(wanted)
+    prepared = secured.martlet("acls", "list")
+    assert "orders" in prepared and "salaries" not in prepared
+    assert not hooks.refusal(wanted, "configure")
+    assert "salaries" in secured.martlet("acls", "list")
 
 
 def test_an_unfinished_upgrade_leaves_no_user_behind_and_does_not_lock_the_hooks_out(hooks: Hooks, secured: Node) -> None:

@@ -4,19 +4,21 @@ observe
 load_ledger
 record_password
 record replicas "$REPLICAS"
-if ! has_access_work && [ -z "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then exit 0; fi
+if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then
+    # Without --wait, the nodes may still be restarting.
+    await_rollout
+    gather_authorities
+    connect
+    require_connection "configure the cluster"
+    end_downgrade
+    configure_access
 
-# Without --wait, the nodes may still be restarting.
-await_rollout
-gather_authorities
-connect
-require_connection "configure the cluster"
-end_downgrade
-configure_access
-
-# A pod may have joined just before Kubernetes removed it.
-each "$(surplus_nodes)" decommission
-record joining ""
-record leaving ""
-each "$TOPICS" reconcile_topic apply
-each "$(added_nodes)" martlet cluster add-node --timeout 240
+    # A pod may have joined just before Kubernetes removed it.
+    each "$(surplus_nodes)" decommission
+    record joining ""
+    record leaving ""
+    each "$TOPICS" reconcile_topic apply
+    each "$(added_nodes)" martlet cluster add-node --timeout 240
+fi
+delete_surplus_services
+use_up_consents

@@ -9,13 +9,13 @@ check_secrets
 stop_other_hooks
 load_ledger
 check_kept_volumes
-if [ "$ALLOW_OUTAGE" = false ]; then
+if ! has_consent allowOutage; then
     await_standstill
     check_pods
 fi
 gather_authorities
 connect
-if [ "$ALLOW_OUTAGE" = false ]; then
+if ! has_consent allowOutage; then
     check_certificates
     check_login
 fi
@@ -30,8 +30,8 @@ if is_connected; then
     check_archive
     if changes_template; then check_feature_level; fi
     # A rollback, a change of the nodes or the replacement of a broken pod may be the remedy for what the verdict reports.
-    if [[ $HOOK == prepare && $ALLOW_OUTAGE == false && $REPLICAS != 1 && -n $(pods will_restart) && -z ${surplus[*]}$returning$(pods is_down) ]]; then
-        check_health
+    if [[ $HOOK == prepare && $REPLICAS != 1 && -n $(pods will_restart) && -z ${surplus[*]}$returning$(pods is_down) ]]; then
+        has_consent allowOutage || check_health
     fi
 fi
 
@@ -41,5 +41,5 @@ each "$returning" admit
 if is_connected; then decommission "${surplus[@]}"; fi
 # That may have taken hours.
 observe
-[ "$ALLOW_OUTAGE" = true ] || check_pods
+has_consent allowOutage || check_pods
 begin_downgrade

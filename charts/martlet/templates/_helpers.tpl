@@ -46,6 +46,26 @@ labels: {{- include "martlet.labels" $root | nindent 2 }}
 {{ and (eq .Values.external.mode "perNode") (eq .Values.external.type "NodePort") | ternary 1 0 }}
 {{- end }}
 
+{{/* The names of the Services that depend on the values, one on each line. */}}
+{{- define "martlet.variableServices" -}}
+{{- $name := include "martlet.name" . }}
+{{- if ne .Values.external.mode "none" }}{{ printf "%s-ext-bootstrap\n" $name }}{{ end }}
+{{- range until (int .Values.replicas) }}
+  {{- printf "%s-%d\n" $name . }}
+  {{- if eq $.Values.external.mode "perNode" }}{{ printf "%s-ext-%d\n" $name . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The last revision before the upgrade from chart 0.4.0, or 0 if the release began with a later chart. */}}
+{{- define "martlet.formerChartRevision" -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "martlet.name" .) }}
+{{- if and $running (not (dig "spec" "template" "metadata" "annotations" "martlet/template" "" $running)) }}
+  {{- sub .Release.Revision 1 }}
+{{- else }}
+  {{- dig "metadata" "annotations" "martlet/former-chart-revision" "0" $running }}
+{{- end }}
+{{- end }}
+
 {{/* What all pods share. */}}
 {{- define "martlet.pod" -}}
 automountServiceAccountToken: false

@@ -17,6 +17,7 @@ kind: Role
 metadata: {{- include "martlet.hookAccount" . | nindent 2 }}
 rules:
   - { apiGroups: [""], resources: [pods], verbs: [list] }
+  - { apiGroups: [""], resources: [services], verbs: [list, delete] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get] }
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-tls], verbs: [get] }
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ledger], verbs: [get, create, patch] }

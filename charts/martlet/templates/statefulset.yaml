@@ -6,7 +6,9 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "martlet.metadata" (list . "") | nindent 2 }}
-  annotations: { martlet/storage: {{ toJson .Values.storage | quote }} }
+  annotations:
+    martlet/storage: {{ toJson .Values.storage | quote }}
+    martlet/former-chart-revision: {{ include "martlet.formerChartRevision" . | quote }}
 spec:
   serviceName: {{ $name }}-pods
   replicas: {{ .Values.replicas }}

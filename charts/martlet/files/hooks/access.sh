@@ -5,8 +5,9 @@ lost_protections() { without "$(each "$(pods exists)" protections)" "$PROTECTION
 
 check_downgrade() {
     [ -n "$(lost_protections)" ] || return 0
-    if [ "$ALLOW_DOWNGRADE" != true ]; then
-        refuse "These values remove protection from the cluster ($(lost_protections | xargs)). If you intend that, set allowSecurityDowngrade=true."
+    if ! has_consent allowSecurityDowngrade; then
+        refuse "These values remove protection from the cluster ($(lost_protections | xargs))." \
+            "If you intend that, set $(fresh_consent allowSecurityDowngrade) in an upgrade."
     fi
     [ "$REPLICAS" = 1 ] || require_connection "allow weaker security settings"
 }

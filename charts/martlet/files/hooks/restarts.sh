@@ -76,14 +76,14 @@ check_pods() {
     done
     causes_outage || return 0
     pod=$NAME-$(pods is_down | sed -n 1p)
-    fail "Pod $pod is not ready, so restarting another one would cause an outage. Wait for it, or upgrade with allowOutage=true." \
+    fail "Pod $pod is not ready, so restarting another one would cause an outage. Wait for it, or upgrade with $(fresh_consent allowOutage)." \
         "If it needs this change to become ready, replace it first:" \
         "  $kubectl patch statefulset $NAME -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'" \
         "  (repeat the Helm command, with the same values or revision)" \
         "  $kubectl delete pod $pod" \
         "  $kubectl wait pod $pod --for=create" \
         "  $kubectl wait pod $pod --for=condition=Ready --timeout=1h" \
-        "  $kubectl patch statefulset $NAME -p '{\"spec\":{\"updateStrategy\":{\"type\":\"RollingUpdate\"}}}'"
+        "  $kubectl patch statefulset $NAME -p '{\"spec\":{\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"partition\":0}}}}'"
 }
 
 # Follows the health verdict, as martlet cluster upgrade does. A cluster that gives no verdict is not protected, so that an upgrade can repair it.
@@ -94,7 +94,7 @@ check_health() {
             printf '%s\n' "$output" "The cluster's health was not checked." >&2
             return 0
         fi
-        [ $SECONDS -lt $deadline ] || refuse "$output" "Restarting the pods now could cause an outage: fix these problems, or set allowOutage=true."
+        [ $SECONDS -lt $deadline ] || refuse "$output" "Restarting the pods now could cause an outage: fix these problems, or set $(fresh_consent allowOutage)."
         sleep 1
     done
     echo "the cluster's health allows a rolling restart"
