@@ -6,6 +6,7 @@ since the last one. The arguments are the name of the topic and of the group, an
 
 import collections
 import json
+import os
 import sys
 import threading
 import time
@@ -86,3 +87,5 @@ if __name__ == "__main__":
     load = Load(sys.argv[1], int(sys.argv[2]), json.loads(sys.stdin.readline()))
     for _ in sys.stdin:
         print(json.dumps(load.report()), flush=True)
+    # The interpreter's shutdown can hang while other threads are inside librdkafka.
+    os._exit(0)

@@ -16,12 +16,12 @@ class DownPod(Scenario):
             self.check(self.roll_back, clients)
 
     def roll_back(self) -> None:
-        """An upgrade strands the second pod. Going back is refused, even to a revision with allowOutage, and the remedy works"""
+        """An upgrade strands the second pod. Going back is refused, despite an earlier allowOutage, and the remedy works"""
         release = self.release
         machines = [pod["spec"]["nodeName"] for pod in release.pods()]
         release.interrupt(lambda: release.is_unschedulable(1), podTemplate=release.confined_to([machines[0], machines[2]]))
-        with refused("would cause an outage"):
-            release.apply(allowOutage=False)
+        with refused("or upgrade with allowOutage=again"):
+            release.apply()
         self.replace_pod_first("rollback", lambda: release.roll_back(1))
         require(all("nodeAffinity" not in pod["spec"]["affinity"] for pod in release.pods()), "a pod was not rolled back")
 

@@ -139,10 +139,11 @@ class Operations(Scenario):
         require(before < self.pod_ids(), "a pod was replaced")
 
     def refuse_to_shrink(self) -> None:
-        """Lowering replicas is refused while a topic needs the node"""
+        """Lowering replicas is refused while a topic needs the node, and a rollback to the deployed revision works"""
         self.release.martlet("topics", "create", "wide", "--replication-factor", "4")
         with self.refusal("wide (4)"):
             self.release.apply(replicas=3)
+        self.release.roll_back(self.release.revision())
         self.release.martlet("topics", "delete", "wide")
 
     def shrink(self) -> None:

@@ -1,6 +1,6 @@
 """Tests the Helm chart on a real Kubernetes, under librdkafka clients. It takes about an hour, and needs kubectl, Helm 4 and openssl.
 
-The cluster needs three machines in three zones, and a default storage class with 35 volumes. Each scenario works in a new namespace, which it deletes.
+The cluster needs three machines in three zones, and a default storage class with 40 volumes. Each scenario works in a new namespace, which it deletes.
 `operations` cordons each machine briefly, and evicts only its own pods. Run it with the DNS cache times that matter to you.
 The last line has the count of checks, and the longest time for which planned work delayed a record.
 """
@@ -10,6 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from former_chart import FormerChart
 from installation import Development, Manual
 from machines import DownPod, LostMachine, Throttling
 from operations import Operations
@@ -27,6 +28,7 @@ SCENARIOS: dict[str, type[Scenario]] = {
     "declarations": Declarations,
     "replicas": Replicas,
     "rotation": Rotation,
+    "former-chart": FormerChart,
     "down-pod": DownPod,
     "throttling": Throttling,
     "lost-machine": LostMachine,
@@ -41,6 +43,7 @@ def parse_options() -> Options:
     parser.add_argument("--rate", type=int, default=20, help="records per second of the checking load (default: 20)")
     parser.add_argument("--pause-max", type=float, default=2, metavar="SECONDS", help="the longest that planned work may delay a record (default: 2)")
     parser.add_argument("--machine", nargs=3, metavar=("NAME", "STOP", "START"), help="for `lost-machine`: a machine, and commands that power it off and on")
+    parser.add_argument("--former", nargs=2, metavar=("CHART", "TAG"), help="for `former-chart`: the directory of chart 0.4.0, and the tag of its image")
     parser.add_argument("--only", nargs="+", choices=SCENARIOS, help="run only these scenarios")
     parser.add_argument("--keep", action="store_true", help="keep the release and the namespace of a scenario that fails")
     options = Options(**vars(parser.parse_args()))
@@ -48,6 +51,8 @@ def parse_options() -> Options:
         parser.error("--image needs a tag")
     if "lost-machine" in (options.only or SCENARIOS) and not options.machine:
         parser.error("give --machine, or leave out lost-machine with --only")
+    if "former-chart" in (options.only or SCENARIOS) and not options.former:
+        parser.error("give --former, or leave out former-chart with --only")
     return options
 
 

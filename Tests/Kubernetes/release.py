@@ -52,6 +52,7 @@ class Release:
         self.helm_command = ("helm", "--kube-context", context, "--namespace", self.name)
         repository, _, tag = image.rpartition(":")
         self.values: dict[str, Any] = {"image": {"repository": repository, "tag": tag}}
+        self.chart = CHART
         self.client_machine = ""
         """Where the clients run. Empty for any machine."""
         self.former_pods: set[str] = set()
@@ -76,6 +77,10 @@ class Release:
 
     def pods(self) -> list[dict[str, Any]]:
         return self.get("pods", "-l", self.selector)["items"]
+
+    def services(self) -> set[str]:
+        """Their names, without that of the release."""
+        return {service["metadata"]["name"].removeprefix(self.name) for service in self.get("services")["items"]}
 
     def martlet(self, *arguments: str, stdin: str = "") -> str:
         return self.kubectl("exec", "-i", self.pod(0), "--", "martlet", *arguments, stdin=stdin)
@@ -109,7 +114,7 @@ class Release:
 
     def apply(self, **changes: object) -> str:
         values = {**self.values, **changes}
-        printed = self.helm("upgrade", str(CHART), "--install", "--wait", "--history-max=0", "--values", "-", stdin=json.dumps(values))
+        printed = self.helm("upgrade", str(self.chart), "--install", "--wait", "--history-max=0", "--values", "-", stdin=json.dumps(values))
         self.values = values
         return printed
 
@@ -119,7 +124,7 @@ class Release:
         before = self.revision()
         with tempfile.NamedTemporaryFile("w") as values:
             print(json.dumps({**self.values, **changes}), file=values, flush=True)
-            command = [*self.helm_command, "upgrade", self.name, str(CHART), "--wait", "--history-max=0", "--values", values.name]
+            command = [*self.helm_command, "upgrade", self.name, str(self.chart), "--wait", "--history-max=0", "--values", values.name]
             helm = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             try:
                 until("the upgrade has come far enough", lambda: helm.poll() is not None or condition())

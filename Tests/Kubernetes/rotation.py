@@ -48,6 +48,10 @@ class Rotation(Scenario):
         release = self.release
         with self.refusal("do not trust the wanted CA"):
             release.apply(tls={"authorities": [2, 1]})
+        with self.refusal("first move the nodes to the issuer's CA"):
+            release.apply(tls={"source": "cert-manager", "issuerRef": {"name": "other"}})
+        with self.refusal("The Secret admin does not exist"):
+            release.apply(admin={"existingSecret": "admin"})
         release.put_secret("admin", {"password": "first", "token": "first"})
         release.apply(tls={"authorities": [1, 2]}, admin={"existingSecret": "admin"})
         require(self.accepts("admin", "first"), "the password has not changed")

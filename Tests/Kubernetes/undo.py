@@ -2,7 +2,7 @@
 
 import json
 
-from release import Clients, until
+from release import Clients, run, until
 from scenario import Scenario, refused, require
 
 
@@ -85,12 +85,13 @@ class Pods(Undo):
             "extraEnv": [{"name": "EXTRA_VARIABLE", "value": "1"}],
             "extraVolumeMounts": [{"name": "extra", "mountPath": "/extra-mount"}],
             "extraVolumes": [{"name": "extra", "emptyDir": {}}],
-            "image": {**release.values["image"], "pullPolicy": "Never"},
+            "image": {**release.values["image"], "pullPolicy": "Never", "pullSecrets": ["extra-registry"]},
             "nodeSelector": {"kubernetes.io/os": "linux"},
             "podAnnotations": {"extra-annotation": "1"},
             "podLabels": {"extra-label": "1"},
             "podSecurityContext": {"supplementalGroups": [4711]},
             "podTemplate": {"spec": {"shareProcessNamespace": True}},
+            "priorityClassName": release.name,
             "rack": {"enabled": False},
             "resources": {"limits": {"memory": "3Gi"}},
             "schemaRegistry": False,
@@ -102,18 +103,24 @@ class Pods(Undo):
             "tls": {"source": "secret", "existingSecret": "inside"},
             "tolerations": [{"key": "extra-taint", "operator": "Exists"}],
         }
-        with self.load() as clients:
-            self.undo_in_every_way(clients)
+        release.kubectl("create", "priorityclass", release.name, "--value=0")
+        try:
+            with self.load() as clients:
+                self.undo_in_every_way(clients)
+        finally:
+            release.kubectl("delete", "priorityclass", release.name)
 
     def is_changed(self) -> list[bool]:
         release = self.release
         added = ['"streams"', "num.partitions: 7", "EXTRA_VARIABLE", "/extra-mount", '"Never"', "kubernetes.io/os", "extra-annotation", "extra-label"]
-        added += ["[4711]", "shareProcessNamespace", '"3Gi"', 'Seconds": 45', "s3://records", '"inside"', '"outside"', "extra-taint"]
+        added += ["[4711]", "shareProcessNamespace", '"3Gi"', 'Seconds": 45', "s3://records", '"inside"', '"outside"', "extra-taint", "extra-registry"]
+        added += ["priorityClassName"]
         removed = ["schema-registry.listen", "minDomains", "ScheduleAnyway"]
         pods = [json.dumps([pod["metadata"], pod["spec"]]) for pod in release.pods()]
         effects = [text in pod for pod in pods for text in added] + [text not in pod for pod in pods for text in removed]
         effects += ["rack" not in node for node in release.nodes()]
         effects.append("role" in release.get("serviceaccount", release.name)["metadata"]["annotations"])
+        effects.append(any(name.startswith("-ext-") for name in release.services()))
         effects.append(self.accepts("admin", "given password"))
         if all(effects):
             self.round_trip({"bootstrap.servers": f"{release.name}-ext-bootstrap:9096", "ssl.ca.pem": self.outside["ca.crt"]})
@@ -131,6 +138,7 @@ class Authentication(Undo):
         with self.load({"message.timeout.ms": "0", "session.timeout.ms": "900000", "max.poll.interval.ms": "900000"}) as clients:
             self.undo_in_every_way(clients, is_planned=False)
             self.check(self.abandon_downgrade, clients, is_planned=False)
+            self.check(self.roll_back_after_refusal, clients, is_planned=False)
 
     def is_changed(self) -> list[bool]:
         effects = ["SASL_SSL" in pod["metadata"]["annotations"]["martlet/settings"] for pod in self.release.pods()]
@@ -157,9 +165,21 @@ class Authentication(Undo):
         self.expect(True)
         release.roll_back(self.revision)
 
+    def roll_back_after_refusal(self) -> None:
+        """A reused consent does not count, and a rollback after that refusal leaves no external Service"""
+        release = self.release
+        release.apply(**self.changes, external={"mode": "single", "type": "ClusterIP", "host": "kafka"}, allowSecurityDowngrade=True)
+        with self.refusal("set allowSecurityDowngrade=again"):
+            release.apply(auth={}, external={})
+        with self.refusal("set allowSecurityDowngrade=again"):
+            release.roll_back(release.history()[-1]["revision"])
+        release.roll_back(self.revision)
+        self.expect(False)
+        require("-ext-bootstrap" not in release.services() and "EXTERNAL://0.0.0.0" not in json.dumps(release.pods()), "external access remains")
+
 
 class Declarations(Undo):
-    """auth.users and topics"""
+    """auth.users, topics and the names in the certificate"""
 
     def run(self) -> None:
         app = self.declare_user("app", "app-password")
@@ -170,6 +190,7 @@ class Declarations(Undo):
         self.users = [app, self.declare_user("added", "added-password")]
         altered = {"name": "orders", "partitions": 4, "replicationFactor": 3, "config": {"retention.ms": "7d", "compression.type": "zstd"}}
         self.changes = {"auth": {"enabled": True, "users": self.users}, "topics": [altered, {"name": "audit"}]}
+        self.changes |= {"clusterDomain": "other.test", "tls": {"extraNames": ["kafka.test"]}}
         with self.load() as clients:
             self.undo_in_every_way(clients)
             self.check(self.refuse_topic, clients)
@@ -187,6 +208,8 @@ class Declarations(Undo):
         acls = self.release.martlet("acls", "list")
         effects = [self.accepts("added", "added-password"), not self.accepts("former", "former-password"), "added" in acls, "former" not in acls]
         effects += [orders["configs"] == {"retention.ms": "604800000", "compression.type": "zstd"}, orders["configs"] != {"retention.ms": "86400000000"}]
+        certificate = run("openssl", "x509", "-text", stdin=self.release.secret(f"{self.release.name}-tls")["tls.crt"])
+        effects += ["other.test" in certificate, "kafka.test" in certificate]
         return effects + [len(partition["replicas"]) == 3 for partition in orders["partitions"]]
 
     def refuse_topic(self) -> None:
@@ -213,7 +236,7 @@ class Replicas(Undo):
     def is_changed(self) -> list[bool]:
         until("no pod is terminating", lambda: not any("deletionTimestamp" in pod["metadata"] for pod in self.release.pods()))
         nodes = self.release.nodes()
-        return [len(self.release.pods()) == 4, len(nodes) == 4, any(node["replicas"] for node in nodes[3:])]
+        return [len(self.release.pods()) == 4, "-3" in self.release.services(), len(nodes) == 4, any(node["replicas"] for node in nodes[3:])]
 
     def add_pending_pod(self) -> None:
         self.release.interrupt(lambda: self.release.is_unschedulable(3), replicas=4)
