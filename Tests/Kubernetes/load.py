@@ -1,12 +1,11 @@
 """Runs in a pod: an idempotent producer and a consumer group of two, with librdkafka's default timeouts.
 
-The first input line is the client configuration. For each further line, it waits until all records so far are consumed, and prints a report on the time
+The first input line is the client configuration. For each empty line, it waits until all records so far are consumed, and prints a report on the time
 since the last one. The arguments are the name of the topic and of the group, and the records per second.
 """
 
 import collections
 import json
-import os
 import sys
 import threading
 import time
@@ -76,6 +75,8 @@ class Load:
         return {
             "records": len(numbers),
             "missing": missing,
+            "unacknowledged": sum(n not in self.acknowledged for n in numbers),
+            "unread": sum(n not in self.reads for n in numbers),
             "repeated": sum(count > 1 for count in list(self.reads.values())),
             "errors": self.errors[:3],
             "seconds_to_acknowledge": slowest(self.acknowledged),
@@ -85,7 +86,5 @@ class Load:
 
 if __name__ == "__main__":
     load = Load(sys.argv[1], int(sys.argv[2]), json.loads(sys.stdin.readline()))
-    for _ in sys.stdin:
+    while sys.stdin.readline() == "\n":
         print(json.dumps(load.report()), flush=True)
-    # The interpreter's shutdown can hang while other threads are inside librdkafka.
-    os._exit(0)

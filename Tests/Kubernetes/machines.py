@@ -34,16 +34,17 @@ class LostMachine(Scenario):
         self.others = [name for name in self.release.machines() if name != self.machine][:2]
         self.release.client_machine = self.others[0]
         self.start(podTemplate=self.release.confined_to([self.machine, *self.others]))
-        try:
-            with self.load() as clients:
+        with self.load() as clients:
+            try:
                 self.check(self.replace, clients, is_planned=False)
-        finally:
-            run("sh", "-c", restart)
+            finally:
+                run("sh", "-c", restart)
+            self.check(self.move_back, clients)
 
     def replace(self) -> None:
         """The manual's commands bring the node back on one of the two other machines"""
         release = self.release
-        node = [pod["spec"]["nodeName"] for pod in release.pods()].index(self.machine)
+        self.node = node = [pod["spec"]["nodeName"] for pod in release.pods()].index(self.machine)
         run("sh", "-c", self.stop)
         release.kubectl("wait", f"node/{self.machine}", "--for=condition=Ready=Unknown", "--timeout=5m")
         release.shell(manual_block("sh", "--force").replace("martlet-1", release.pod(node)))
@@ -53,6 +54,17 @@ class LostMachine(Scenario):
         else:
             self.replace_pod_first("prepare", lambda: release.apply(spread={"machines": "preferred"}))
         require({pod["spec"]["nodeName"] for pod in release.pods()} == set(self.others), "the pod has not moved")
+
+    def move_back(self) -> None:
+        """After the machine has returned, the node moves back to it with an empty volume, and a rollback restores spread.machines"""
+        release = self.release
+        release.kubectl("wait", f"node/{self.machine}", "--for=condition=Ready", "--timeout=5m")
+        until("the machine accepts pods", lambda: self.machine in release.machines())
+        release.kubectl("delete", "pvc", f"data-{release.pod(self.node)}", "--wait=false")
+        release.kubectl("delete", "pod", release.pod(self.node))
+        release.await_rollout()
+        release.roll_back(1)
+        require(release.pods()[self.node]["spec"]["nodeName"] == self.machine, "the pod has not moved back")
 
 
 class Throttling(Scenario):

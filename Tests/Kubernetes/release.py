@@ -191,4 +191,5 @@ class Clients:
         return report
 
     def close(self) -> None:
-        self.process.communicate(timeout=TIMEOUT)
+        # kubectl can fail to pass on the end of an input that has been idle.
+        self.process.communicate("stop\n", timeout=TIMEOUT)
