@@ -128,13 +128,16 @@ def test_a_rollback_restarts_no_pod_while_an_earlier_one_is_down(hooks: Hooks, u
 
 
 @pytest.mark.usefixtures("served")
-def test_a_consent_counts_until_its_upgrade_has_finished(hooks: Hooks) -> None:
+def test_a_consent_counts_until_its_upgrade_is_applied(hooks: Hooks) -> None:
     running = hooks.release()
     hooks.set_running(running, [running] * 3, down=(0,))
     for consent, remedy in [(True, "allowOutage=again"), ("again", "allowOutage=true")]:
         wanted = hooks.release(allowOutage=consent, config={"num.partitions": 2})
         assert not hooks.refusal(wanted) + hooks.refusal(wanted) + hooks.refusal(wanted, "configure")
         assert remedy in hooks.refusal(wanted)
+    assert not hooks.refusal(running, "configure") + hooks.refusal(wanted), "a revision without it lies between"
+    assert hooks.refusal(wanted, "configure", TOPICS="orders 1 retention.mss=1")
+    assert "allowOutage=true" in hooks.refusal(wanted)
 
 
 def test_only_the_services_of_other_revisions_are_deleted(hooks: Hooks) -> None:
@@ -142,12 +145,13 @@ def test_only_the_services_of_other_revisions_are_deleted(hooks: Hooks) -> None:
     names = {name.removeprefix("Service/") for name in render(replicas=4, external=external) if name.startswith("Service/")}
     services = [{"metadata": {"name": name, "annotations": {"meta.helm.sh/release-name": "martlet"}}} for name in names]
     services.append({"metadata": {"name": "martlet-ext-9"}})
+    services.append({"metadata": {"name": "martlet-ext-8", "annotations": {"meta.helm.sh/release-name": "martlet", "helm.sh/resource-policy": "keep"}}})
     hooks.api.resources["services"] = {"items": services}
     hooks.api.resources |= {f"services/{service['metadata']['name']}": service for service in services}
     for wanted in (render(external=external), render()):
         assert not hooks.refusal(wanted, "configure")
         kept = {path.replace("services/", "Service/") for path in hooks.api.resources if path.startswith("services/")}
-        assert kept == {name for name in wanted if name.startswith("Service/")} | {"Service/martlet-ext-9"}
+        assert kept == {name for name in wanted if name.startswith("Service/")} | {"Service/martlet-ext-8", "Service/martlet-ext-9"}
 
 
 def test_a_pod_that_never_joined_can_be_removed_and_its_job_is_stopped(hooks: Hooks, new_cluster: Callable[..., Cluster]) -> None:

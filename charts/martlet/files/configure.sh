@@ -4,6 +4,7 @@ observe
 load_ledger
 record_password
 record replicas "$REPLICAS"
+use_up_consents
 if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then
     # Without --wait, the nodes may still be restarting.
     await_rollout
@@ -21,4 +22,4 @@ if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_
     each "$(added_nodes)" martlet cluster add-node --timeout 240
 fi
 delete_surplus_services
-use_up_consents
+forget_withdrawn_consents

@@ -49,11 +49,5 @@
 
 {{- /* A rollback runs its target's hooks. Those of chart 0.4.0 cannot turn authentication off, and do not refuse to. */}}
 {{- if and .Values.auth.enabled (not (lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "user" "")) }}
-  {{- range untilStep (include "martlet.formerChartRevision" . | int) 0 -1 }}
-    {{- if lookup "v1" "Secret" $.Release.Namespace (printf "sh.helm.release.v1.%s.v%d" $.Release.Name .) }}
-      {{- $danger := "with auth.enabled, a rollback to a revision of chart 0.4.0 would take the cluster down" }}
-      {{- $remedy := printf "kubectl -n %s delete secret -l 'owner=helm,name=%s,status!=deployed'" $.Release.Namespace $.Release.Name }}
-      {{- fail (printf "%s. Finish an upgrade to this chart without it, and then delete the earlier revisions: %s" $danger $remedy) }}
-    {{- end }}
-  {{- end }}
+  {{- with include "martlet.formerChartWarning" . }}{{ fail (print "first finish an upgrade to this chart without auth.enabled. " .) }}{{ end }}
 {{- end }}

@@ -1,5 +1,8 @@
 {{- $name := include "martlet.name" . }}
 {{- $subjects := list (dict "kind" "ServiceAccount" "name" (print $name "-hooks") "namespace" .Release.Namespace) | toJson }}
+{{- /* Another revision may have had more nodes. */}}
+{{- $services := list (print $name "-ext-bootstrap") }}
+{{- range until (add .Values.replicas 64 | int) }}{{ $services = concat $services (list (printf "%s-%d" $name .) (printf "%s-ext-%d" $name .)) }}{{ end }}
 {{- define "martlet.hookAccount" -}}
 {{ include "martlet.metadata" (list . "-hooks") }}
 annotations:
@@ -17,7 +20,8 @@ kind: Role
 metadata: {{- include "martlet.hookAccount" . | nindent 2 }}
 rules:
   - { apiGroups: [""], resources: [pods], verbs: [list] }
-  - { apiGroups: [""], resources: [services], verbs: [list, delete] }
+  - { apiGroups: [""], resources: [services], verbs: [list] }
+  - { apiGroups: [""], resources: [services], resourceNames: {{ toJson $services }}, verbs: [delete] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get] }
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-tls], verbs: [get] }
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-ledger], verbs: [get, create, patch] }

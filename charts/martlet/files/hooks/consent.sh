@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Helm can reuse values, but a consent is for one upgrade. It counts only if it differs from that of the last revision that finished.
+# Helm can reuse values, but a consent is for one upgrade. It counts only if it differs from that of the last revision that was applied.
 declare -A consents=([allowOutage]=$ALLOW_OUTAGE [allowSecurityDowngrade]=$ALLOW_DOWNGRADE)
 
 has_consent() { [ "${consents[$1]}" != false ] && [ "${consents[$1]}" != "$(recorded "$1")" ]; }
@@ -16,6 +16,14 @@ fresh_consent() {
 use_up_consents() {
     local name
     for name in "${!consents[@]}"; do
-        record "$name" "${consents[$name]#false}"
+        [ "${consents[$name]}" = false ] || record "$name" "${consents[$name]}"
+    done
+}
+
+# Until a revision has finished, Helm reuses the values of the one before it.
+forget_withdrawn_consents() {
+    local name
+    for name in "${!consents[@]}"; do
+        [ "${consents[$name]}" != false ] || record "$name" ""
     done
 }

@@ -8,7 +8,7 @@
 #   replicas            the number of nodes that the volumes belong to
 #   joining, leaving    nodes that were being added or decommissioned
 #   downgrade           not empty if a hook has set security.downgrade.enable
-#   allow...            the consents of the last revision that finished
+#   allow...            the consents that an upgrade has used
 declare -A ledger=([passwords]="" [users]="" [acls]="" [topic-settings]="" [replicas]="" [joining]="" [leaving]="" [downgrade]="")
 ledger+=([allowOutage]="" [allowSecurityDowngrade]="")
 

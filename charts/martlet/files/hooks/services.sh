@@ -8,6 +8,7 @@ delete_surplus_services() {
     for name in $(without "$names" "$SERVICES"); do
         # An operator's own Service may have the same labels.
         grep -qxF ".items.$name.metadata.annotations.meta.helm.sh/release-name"$'\t'"$RELEASE" <<<"$lines" || continue
+        if grep -qxF ".items.$name.metadata.annotations.helm.sh/resource-policy"$'\t'keep <<<"$lines"; then continue; fi
         request delete /api/v1 "services/$name"
         echo "deleted the Service $name, which an earlier revision left behind"
     done
