@@ -74,6 +74,9 @@ package struct DeliveryState: Hashable, Sendable {
     /// nil if the record is finished, or in a stored backlog.
     package func status(at offset: Int64) -> RecordStatus? { span(at: offset).value }
 
+    /// Whether it takes the record's key to tell if it is finished.
+    package func mayBeStored(_ offset: Int64) -> Bool { offset >= backlogs.firstStart() ?? .max && !failed.contains(offset) }
+
     func span(at offset: Int64) -> (value: RecordStatus?, end: Int64) {
         guard offset < end else { return (RecordStatus(), .max) }
         let span = unfinished.span(at: offset)

@@ -50,17 +50,19 @@ extension Dispatcher {
 
     /// Decides which records a redrive makes available again.
     /// - Parameters:
+    ///   - keys: those of the records that may be in a stored backlog.
     ///   - room: how many more ranges the state may have.
     ///   - exists: whether the log still has a record.
     package func planRedrive(
-        of offsets: [Int64], isForced: Bool, room: Int, _ state: DeliveryState, exists: (Int64) -> Bool
+        of offsets: [Int64], keys: [KeyedOffset], isForced: Bool, room: Int, _ state: DeliveryState, exists: (Int64) -> Bool
     ) -> (outcomes: [RedriveOutcome], plan: Plan) {
+        let stored = Set(keys.filter(state.backlogs.contains).map(\.offset))
         var chosen = OffsetSet()
         let outcomes = offsets.map { offset -> RedriveOutcome in
             guard offset >= state.floor, exists(offset) else { return .expired }
             guard state.hasStarted else { return .notFailed }
             guard state.status(at: offset) == nil, !settling.contains(offset), !chosen.contains(offset) else { return .alreadyUnfinished }
-            guard !planner.moving.contains(offset) else { return .alreadyUnfinished }
+            guard !planner.moving.contains(offset), !stored.contains(offset) else { return .alreadyUnfinished }
             guard isForced || state.failed.contains(offset) else { return .notFailed }
             guard chosen.runCount < room else { return .stateFull }
             chosen.insert(offset..<offset + 1)

@@ -2,7 +2,7 @@ import Environment
 
 /// A record's offset, and the hash of its key.
 package struct KeyedOffset: Sendable {
-    var offset: Int64
+    package var offset: Int64
     var key: UInt64
 
     /// Uses FNV-1a, which must never change, because ``StoredBacklogs`` has the hashes.

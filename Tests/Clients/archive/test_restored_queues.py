@@ -58,6 +58,7 @@ def test_an_interleaved_backlog_stops_no_other_key_and_survives_a_restart_and_a_
     assert old.stop() == 0
     old.start()
     until("the backlog is the lag", lambda: f"total lag: {len(busy)}" in old.martlet("groups", "describe", "workers", status=None), pause=0.2)
+    assert "stored by key" in old.martlet("groups", "unfinished", "workers", "--max", "1000")
     flush(old)
     old.kill()
 

@@ -117,7 +117,8 @@ final class TestQueue {
     }
 
     func redrive(_ offsets: [Int64], isForced: Bool = false) throws -> [RedriveOutcome] {
-        let (outcomes, plan) = dispatcher.planRedrive(of: offsets, isForced: isForced, room: 2, state, exists: window.offsets.contains)
+        let (outcomes, plan) = dispatcher.planRedrive(
+            of: offsets, keys: keys, isForced: isForced, room: 2, state, exists: window.offsets.contains)
         try execute(plan)
         return outcomes
     }

@@ -23,6 +23,8 @@ final class ShareClaim: Sendable {
     enum Report: Sendable {
         /// The partition has nothing more now, and keeps the claim.
         case waiting
+        /// The fetch must not wait any longer.
+        case interrupted
         case failed(ShareFailure)
         /// Follows each successful ``ShareClaim/acquire(isIsolated:_:)``. nil: the node turned out not to lead any more.
         case granted(Acquisition?)

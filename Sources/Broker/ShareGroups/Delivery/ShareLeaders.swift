@@ -128,19 +128,28 @@ package final class ShareLeaders: CorePart {
         let id = Name(call.member)
         let member = MemberPauses.Member(id, of: group)
         guard !call.isOver else {
-            if pauses.end(member, for: call.partition, number: call.number) { scheduleLeaders(of: group) }
+            if pauses.end(member, for: call.partition, number: call.number) { resumeLeaders(of: group, after: call.partition) }
             return false
         }
         pauses.renew(member, for: call.partition, number: call.number, at: runtime.now)
         _ = runtime.setTimer(at: runtime.now + MemberPauses.duration) { [weak self] in
-            if let self, pauses.expire(member, for: call.partition, at: runtime.now) { scheduleLeaders(of: group) }
+            if let self, pauses.expire(member, for: call.partition, at: runtime.now) { resumeLeaders(of: group, after: call.partition) }
         }
-        return leaders(of: group).contains { $0.dispatcher.hasLocks(of: id) || $0.id < call.partition && $0.isolator.phase(of: id) != nil }
+        let holding = leaders(of: group) { $0.dispatcher.hasLocks(of: id) }
+        for leader in holding { leader.interruptFetches(of: id) }
+        return !holding.isEmpty || byPartition.contains { $0.key < call.partition && $0.value[group]?.isolator.phase(of: id) != nil }
     }
 
-    private func leaders(of group: Name) -> [SharePartitionLeader] { byPartition.values.compactMap { $0[group] }.sorted { $0.id < $1.id } }
+    private func leaders(of group: Name, where isWanted: (SharePartitionLeader) -> Bool = { _ in true }) -> [SharePartitionLeader] {
+        byPartition.values.compactMap { $0[group] }.filter(isWanted).sorted { $0.id < $1.id }
+    }
 
-    private func scheduleLeaders(of group: Name) { for leader in leaders(of: group) { leader.schedule() } }
+    /// The partition that has had its turn comes last. Those without unfinished records have held nothing back.
+    private func resumeLeaders(of group: Name, after partition: RaftGroupID) {
+        let busy = leaders(of: group) { $0.state.startOffset < $0.partition.offsets.upperBound }
+        for leader in busy where leader.id > partition { leader.resume() }
+        for leader in busy where leader.id <= partition { leader.resume() }
+    }
 
     // MARK: - Reports
 

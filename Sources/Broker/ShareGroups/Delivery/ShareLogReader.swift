@@ -87,6 +87,24 @@ struct ShareLogReader {
         }
     }
 
+    /// Finds the keys of the records at ascending offsets.
+    func findKeys(
+        at offsets: ArraySlice<Int64>, after found: [KeyedOffset] = [], done: @escaping (Result<[KeyedOffset], StorageError>) -> Void
+    ) {
+        guard let first = offsets.first else { return done(.success(found)) }
+        let isDense = offsets.dropFirst().first ?? .max < first + 1000
+        readWindow(from: first, isSmall: !isDense, committedOnly: false, withKeys: true) { result in
+            switch result {
+            case .failure(let error): done(.failure(error))
+            case .success(let (window, keys)):
+                let covered = offsets.prefix { window.offsets.contains($0) }
+                let wanted = Set(covered)
+                let more = keys.filter { wanted.contains($0.offset) }
+                _ = runtime.setTimer(at: runtime.now) { findKeys(at: offsets[covered.endIndex...], after: found + more, done: done) }
+            }
+        }
+    }
+
     private static func pick(_ offsets: ArraySlice<Int64>, from batches: [RecordBatch], room: Int?) throws(RecordsError) -> [Record?] {
         var picked: [Record?] = []
         var batches = batches[...]

@@ -154,6 +154,14 @@ final class SharePartitionLeader {
         schedule()
     }
 
+    /// Call it when a member's pause ends. It serves the fetches at once, because the next pause may begin in this turn.
+    func resume() { if !isStopped, waiters.queue.contains(where: \.isOpen) { run() } }
+
+    /// A client sends a node no acknowledgements while its fetch waits there.
+    func interruptFetches(of member: Name) {
+        for waiter in waiters.open(of: member) { host.report(.interrupted, to: waiter.claim, at: waiter.position) }
+    }
+
     func retrySoon() { wake(at: host.runtime.now + Self.retryPause) }
 
     /// - Parameter done: gets whether the action has taken effect, and this leader is still running.

@@ -139,13 +139,25 @@ package struct ShareStateServer {
     private func redrive(
         _ offsets: [Int64], in leader: SharePartitionLeader, isDryRun: Bool, isForced: Bool, _ done: @escaping (Outcome) -> Void
     ) {
+        let state = leader.state
+        let unlisted = Set(offsets).filter { leader.partition.offsets.contains($0) && state.mayBeStored($0) }.sorted()
+        leader.reader.findKeys(at: unlisted[...]) { [weak leader] found in
+            guard let leader, !leader.isStopped, case .success(let keys) = found else { return done(.failure(.notLeaderOrFollower)) }
+            redrive(offsets, keys: keys, in: leader, isDryRun: isDryRun, isForced: isForced, done)
+        }
+    }
+
+    private func redrive(
+        _ offsets: [Int64], keys: [KeyedOffset], in leader: SharePartitionLeader, isDryRun: Bool, isForced: Bool,
+        _ done: @escaping (Outcome) -> Void
+    ) {
         let doubtful = leader.partition.mayHaveGaps ? Set(offsets).filter { leader.partition.offsets.contains($0) }.sorted() : []
         leader.reader.findRecords(at: doubtful, bytesMax: nil) { [weak leader] found in
             guard let leader, !leader.isStopped, case .success(let records) = found else { return done(.failure(.notLeaderOrFollower)) }
             let compacted = Set(zip(doubtful, records).filter { $1 == nil }.map(\.0))
             let log = leader.partition.offsets
             let room = leader.hasRoom() ? host.localNode.limits.shares.unfinishedRangesMax - leader.state.rangeCount : 0
-            let (outcomes, plan) = leader.dispatcher.planRedrive(of: offsets, isForced: isForced, room: room, leader.state) {
+            let (outcomes, plan) = leader.dispatcher.planRedrive(of: offsets, keys: keys, isForced: isForced, room: room, leader.state) {
                 log.contains($0) && !compacted.contains($0)
             }
             var result = ShareStateResult()

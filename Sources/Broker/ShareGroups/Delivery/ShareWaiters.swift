@@ -24,6 +24,8 @@ struct ShareWaiters {
 
     var isEmpty: Bool { queue.isEmpty }
 
+    func open(of member: Name) -> [Entry] { queue.filter { $0.member == member && $0.isOpen } }
+
     mutating func add(_ waiter: Entry) {
         if queue.count >= purgeAt {
             queue.removeAll { !$0.isOpen }

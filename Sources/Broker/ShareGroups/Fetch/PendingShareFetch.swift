@@ -196,6 +196,7 @@ final class PendingShareFetch: LongPoll {
         silent.remove(position)
         switch report {
         case .waiting: break
+        case .interrupted: deadline = min(deadline, shares.runtime.now)
         case .failed(let failure): fail(position, with: failure)
         case .granted(let taken):
             grantsReceived += 1

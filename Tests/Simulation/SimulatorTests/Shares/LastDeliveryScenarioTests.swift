@@ -58,6 +58,25 @@ import Testing
         #expect(try first.finish(fetches[1 - served[0]]).offsets == [0])
     }
 
+    @Test func aFetchThatKeepsItsMemberFromAcknowledgingEndsAtOnce() throws {
+        try #require(try second.fetch() == [0, 1, 2])
+        let waiting = second.beginFetch(waitMilliseconds: 10000)
+        try #require(try first.fetch() == [])
+        #expect(waiting.result?.offsets == [])
+    }
+
+    @Test func anotherPartitionIsServedBetweenTwoLastDeliveries() throws {
+        try #require(try first.fetch() == [0])
+        try cluster.appendRecords(1)
+        let other = try ScriptedWorker(cluster)
+        try other.acknowledge(other.fetch(), .release)
+        let waiting = second.beginFetch(waitMilliseconds: 10000)
+        try cluster.run(for: .milliseconds(100))
+        try first.acknowledge([0], .release)
+        #expect(try first.fetch() == [])
+        #expect(waiting.result?.offsets == [0, 1, 2])
+    }
+
     @Test func thePauseOfAFailedLeaderExpires() throws {
         try #require(try first.fetch() == [0])
         cluster.kill(1)

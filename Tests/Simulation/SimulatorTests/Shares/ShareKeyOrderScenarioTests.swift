@@ -81,6 +81,8 @@ import Testing
         try worker.acknowledge([80], .accept)
         #expect(try cluster.share().lag == 40)
         try #require(cluster.core(1)?.engine.shares(of: cluster.partition)?.table.hasStoredBacklogs == true)
+        let redrive = try cluster.share(.redrive(offsets: [40, 41], isDryRun: true, isForced: true))
+        #expect(redrive.redriven == [.alreadyUnfinished, .redriven])
 
         try cluster.commit(.setGroupConfigs(group: "workers", [ConfigUpdate(name: "share.ordering", value: laterOrdering)]))
         cluster.kill(1)

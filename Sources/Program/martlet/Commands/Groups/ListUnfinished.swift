@@ -57,6 +57,10 @@ struct ListUnfinished: AsyncParsableCommand {
             rows += more
         }
         if rows.count > max { Console.note("\(first.place) has more: continue with --from \(rows[max].firstOffset), or raise --max") }
+        let unlisted = rows.reduce(first.lag ?? 0) { $0 - ($1.lastOffset - $1.firstOffset + 1) }
+        if unlisted > 0, rows.count <= max, from <= first.startOffset ?? 0, partition.error == nil {
+            Console.note("\(first.place) has \(unlisted) more in its lag: long backlogs are stored by key, and are not listed")
+        }
         partition.unfinished = Array(rows.prefix(max))
         return partition
     }
