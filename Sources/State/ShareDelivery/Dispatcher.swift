@@ -300,8 +300,11 @@ package struct Dispatcher {
 
     package mutating func endReservation(of offset: Int64, _ state: DeliveryState, at time: DeliveryTime) {
         invariant(reserved.contains(offset), "a reservation must end once")
-        reserved.remove(offset..<offset + 1)
-        reconsider(offset..<offset + 1, state, at: time)
+        let offsets = offset..<offset + 1
+        reserved.remove(offsets)
+        guard state.status(at: offset) != nil else { return reconsider(offsets, state, at: time) }
+        // The record has had its back-off. Its stored due time can still lie ahead, if the setting was lowered or a clock was wrong.
+        if !rules.ordersByKey || keys.release(offset) == offset { ready.insert(offsets) }
     }
 
     package func hasLocks(of member: Name) -> Bool { locks.runs.contains { $0.value.holder.member == member } }

@@ -7,17 +7,35 @@ import Testing
 @Suite struct IsolationTests {
     private let holder = LockHolder(member: Name("w1"), session: 1)
 
+    private func reserve(in queue: TestQueue) -> Acquisition {
+        var allowance = FetchAllowance(records: 10, bytes: .max)
+        allowance.reservesLastDelivery = true
+        return queue.dispatcher.acquire(
+            from: [queue.window], below: .max, for: holder, within: &allowance, queue.state, at: queue.time)
+    }
+
     @Test func aReservedRecordGoesToNobodyAndBlocksOnlyItsKey() throws {
         let queue = TestQueue(keys: "aab") { $0.deliveryCountLimit = 2 }
         try queue.acknowledge(queue.fetch(max: 1), .release)
-        var allowance = FetchAllowance(records: 10, bytes: .max)
-        allowance.reservesLastDelivery = true
-        let taken = queue.dispatcher.acquire(
-            from: [queue.window], below: .max, for: holder, within: &allowance, queue.state, at: queue.time)
+        let taken = reserve(in: queue)
         #expect(taken.reserved == 0 && taken.ranges.isEmpty)
         queue.configure { $0.readsCommitted = true }
         #expect(try queue.fetch(by: 2) == [2])
         #expect(queue.violations == [])
+        queue.dispatcher.endReservation(of: 0, queue.state, at: queue.time)
+        #expect(try queue.fetch() == [0])
+    }
+
+    @Test(arguments: ["", "a"]) func aReservedRecordDoesNotWaitForItsBackoffAgain(keys: String) throws {
+        let queue = TestQueue(records: 1, keys: keys) {
+            $0.deliveryCountLimit = 2
+            $0.backoff = .seconds(600)
+        }
+        try queue.acknowledge(queue.fetch(), .release)
+        queue.configure { $0.backoff = .seconds(1) }
+        queue.milliseconds += 2000
+        try queue.settle()
+        try #require(reserve(in: queue).reserved == 0)
         queue.dispatcher.endReservation(of: 0, queue.state, at: queue.time)
         #expect(try queue.fetch() == [0])
     }
