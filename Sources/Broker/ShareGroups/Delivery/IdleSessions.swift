@@ -5,12 +5,14 @@ import Storage
 
 /// The share sessions that have stopped asking one partition (``IdleSharePartitions``). Confined to the partition's core.
 final class IdleSessions {
-    /// A new record wakes them all. Beyond this number the oldest, which may have ended, has to ask again.
+    /// A new record wakes them all, so further sessions keep asking.
     private static let countMax = 8
+    /// After this time a session, which may have ended, gives way to another.
+    private static let stayMin: Duration = .seconds(10)
 
     private unowned let leader: SharePartitionLeader
     private unowned let host: ShareLeaders
-    private var sessions: [(address: IdleSharePartitions.Address, position: Int)] = []
+    private var sessions: [(address: IdleSharePartitions.Address, position: Int, since: Instant)] = []
     private var dataWait: UInt64?
 
     init(_ leader: SharePartitionLeader, host: ShareLeaders) {
@@ -33,11 +35,15 @@ final class IdleSessions {
             }
         }
         guard dataWait != nil else { return }
+        // A connection keeps only its newest address.
+        sessions.removeAll { $0.address.connection == address.connection && $0.address.number < address.number }
+        let now = host.runtime.now
         if sessions.count == Self.countMax {
+            guard now >= sessions[0].since + Self.stayMin else { return }
             let oldest = sessions.removeFirst()
             host.report(isIdle: false, to: oldest.address, at: oldest.position)
         }
-        sessions.append((address, position))
+        sessions.append((address, position, now))
         host.report(isIdle: true, to: address, at: position)
     }
 
@@ -47,6 +53,6 @@ final class IdleSessions {
     /// Also call it when the leader stops.
     func wakeAll() {
         if let dataWait = dataWait.take() { host.engine.cancelWait(dataWait, in: leader.id) }
-        for (address, position) in exchange(&sessions, with: []) { host.report(isIdle: false, to: address, at: position) }
+        for (address, position, _) in exchange(&sessions, with: []) { host.report(isIdle: false, to: address, at: position) }
     }
 }

@@ -88,10 +88,19 @@ import Testing
 
     @Test func aSessionThatAPartitionHasForgottenAsksAgain() throws {
         let pending = try beginIdleFetch(of: try makeWorker())
+        try cluster.run(for: .seconds(10))
         for _ in 0..<9 { _ = try makeWorker() }
         try cluster.appendRecords(1)
         try cluster.run(for: .milliseconds(300))
         #expect(pending.result?.offsets == [0])
+    }
+
+    @Test func manyWorkersDoNotDisplaceEachOther() throws {
+        let first = try makeWorker()
+        for _ in 0..<9 { _ = try makeWorker() }
+        let before = try claimCount()
+        try first.fetch()
+        #expect(try claimCount() == before)
     }
 
     @Test func aChangeOfTheMetadataMakesTheNextFetchAskAgain() throws {
