@@ -94,6 +94,8 @@ package final class ShareLeaders: CorePart {
             return report(.failed(absence(in: partition, code: .unknownServerError)), to: claim, at: position)
         }
         leader.add(claim, position: position, isConfirmed: isConfirmed)
+        let member = claim.holder.member
+        if leader.isolator.isPaused(member), leader.dispatcher.hasLocks(of: member) { leader.interruptFetches(of: member) }
     }
 
     func report(_ report: ShareClaim.Report, to claim: ShareClaim, at position: Int) {

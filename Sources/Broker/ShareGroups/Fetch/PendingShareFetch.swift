@@ -23,6 +23,8 @@ final class PendingShareFetch: LongPoll {
     private static let patience: Duration = .milliseconds(100)
     /// Delays an error that the client would meet again at once.
     private static let errorPause: Duration = .milliseconds(50)
+    /// Keeps a paused member that goes on fetching from doing so in a tight loop.
+    private static let interruptPause: Duration = .milliseconds(5)
     static let sessionLimitPause: Duration = .seconds(1)
 
     private let exchange: ShareExchange
@@ -196,7 +198,7 @@ final class PendingShareFetch: LongPoll {
         silent.remove(position)
         switch report {
         case .waiting: break
-        case .interrupted: deadline = min(deadline, shares.runtime.now)
+        case .interrupted: deadline = min(deadline, shares.runtime.now + Self.interruptPause)
         case .failed(let failure): fail(position, with: failure)
         case .granted(let taken):
             grantsReceived += 1

@@ -65,6 +65,13 @@ import Testing
         #expect(waiting.result?.offsets == [])
     }
 
+    @Test func aPrefetchDoesNotDelayTheAcknowledgementOfALastDelivery() throws {
+        try #require(try first.fetch() == [0])
+        let waiting = first.beginFetch(waitMilliseconds: 10000)
+        try cluster.run(for: .milliseconds(200))
+        #expect(waiting.result?.offsets == [])
+    }
+
     @Test func anotherPartitionIsServedBetweenTwoLastDeliveries() throws {
         try #require(try first.fetch() == [0])
         try cluster.appendRecords(1)
