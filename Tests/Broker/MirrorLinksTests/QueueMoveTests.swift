@@ -101,10 +101,9 @@ import Testing
         #expect(QueuePosition(response([2, 0, 2])) == QueuePosition(start: 110, doubt: .finishedLaterRecords))
     }
 
-    @Test func aRefusedStateIsADoubtUnlessTheQueueWasReset() {
-        #expect(QueuePosition(refusal: .fencedLeaderEpoch, leaderEpoch: 0) == QueuePosition())
-        #expect(QueuePosition(refusal: .fencedLeaderEpoch, leaderEpoch: 1).doubt != nil)
-        #expect(QueuePosition(refusal: .clusterAuthorizationFailed, leaderEpoch: 0).doubt == .hidden)
+    @Test func aRefusedStateIsADoubt() {
+        #expect(QueuePosition(refusal: .fencedLeaderEpoch).doubt != nil)
+        #expect(QueuePosition(refusal: .clusterAuthorizationFailed).doubt == .hidden)
     }
 
     @Test func aQueueWithoutAStartOffsetIsExactOnlyInAnEmptyPartition() {

@@ -35,11 +35,8 @@ extension QueuePosition {
     init(unstartedWithEnd end: Int64) { self = end == 0 ? Self(start: 0) : Self(doubt: .notStarted) }
 
     /// The share coordinator has refused the state. The reported start offset is still copied.
-    /// - Parameter leaderEpoch: as stored with the state.
-    init(refusal code: ErrorCode, leaderEpoch: Int32) {
+    init(refusal code: ErrorCode) {
         switch code {
-        // A reset stores epoch 0 and no acknowledgements, but the coordinator remembers the earlier epoch.
-        case .fencedLeaderEpoch where leaderEpoch == 0: self.init()
         case .clusterAuthorizationFailed: self.init(doubt: .hidden)
         default: self.init(doubt: .unreadable(reason: "\(code)"))
         }

@@ -12,7 +12,7 @@ struct ReadShareGroupStateRequest: RequestMessage {
     var group = ""
     var topicID = KafkaUUID.zero
     var partition: Int32 = 0
-    /// It must be the epoch that the coordinator has stored. A higher one would fence the partition's leader.
+    /// An epoch above the partition's current one would fence its leader.
     var leaderEpoch: Int32 = -1
 
     init() {}

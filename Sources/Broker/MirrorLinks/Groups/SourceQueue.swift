@@ -45,11 +45,11 @@ struct SourceQueue {
     }
 
     private func locate(in topics: [Described.Topic], _ ends: SourceEnds.Offsets, done: @escaping SourceGroups.Done<Positions>) {
-        var partitions: [(key: GroupPartition, topicID: KafkaUUID, state: Described.Partition, end: Int64)] = []
+        var partitions: [(key: GroupPartition, topic: Described.Topic, state: Described.Partition, end: Int64)] = []
         for topic in topics {
             for state in topic.partitions {
                 let key = GroupPartition(topic: topic.topic, partition: state.partitionIndex)
-                if let end = ends[key] { partitions.append((key, topic.topicId, state, end)) }
+                if let end = ends[key] { partitions.append((key, topic, state, end)) }
             }
         }
         let results = Collector<Result<QueuePosition, SourceFailure>>(count: partitions.count) { [keys = partitions.map(\.key)] results in
@@ -63,11 +63,13 @@ struct SourceQueue {
             done(.success(positions))
         }
         for (index, partition) in partitions.enumerated() {
-            locate(partition.state, of: partition.topicID, end: partition.end) { results.set(index, $0) }
+            locate(partition.state, of: partition.topic, end: partition.end) { results.set(index, $0) }
         }
     }
 
-    private func locate(_ state: Described.Partition, of topic: KafkaUUID, end: Int64, done: @escaping SourceGroups.Done<QueuePosition>) {
+    private func locate(
+        _ state: Described.Partition, of topic: Described.Topic, end: Int64, done: @escaping SourceGroups.Done<QueuePosition>
+    ) {
         guard state.errorCode.isNone else { return done(.failure(Self.failure(state.errorCode))) }
         guard state.startOffset >= 0 else { return done(.success(QueuePosition(unstartedWithEnd: end))) }
         guard !isMartlet else { return done(.success(QueuePosition(state, end: end))) }
@@ -75,15 +77,20 @@ struct SourceQueue {
         guard state.lag != 0 else { return done(.success(QueuePosition(start: max(state.startOffset, end)))) }
         var request = ReadShareGroupStateRequest()
         request.group = group
-        request.topicID = topic
+        request.topicID = topic.topicId
         request.partition = state.partitionIndex
         request.leaderEpoch = state.leaderEpoch
-        send(request) { done(.success($0)) }
+        send(request, in: topic.topic) { done(.success($0)) }
     }
 
-    private func send(_ request: ReadShareGroupStateRequest, done: @escaping (QueuePosition) -> Void) {
+    private func send(
+        _ request: ReadShareGroupStateRequest, in name: String, mayRepeat: Bool = true, done: @escaping (QueuePosition) -> Void
+    ) {
         func fail(_ failure: SourceFailure) { done(QueuePosition(doubt: .unreadable(reason: "\(failure)"))) }
-        func refuse(_ code: ErrorCode) { done(QueuePosition(refusal: code, leaderEpoch: request.leaderEpoch)) }
+        func refuse(_ code: ErrorCode) {
+            guard code == .fencedLeaderEpoch, mayRepeat else { return done(QueuePosition(refusal: code)) }
+            repeatInCurrentEpoch(request, in: name, done: done)
+        }
         var search = FindCoordinatorRequest()
         search.keyType = Self.shareKeyType
         search.coordinatorKeys = ["\(group):\(request.topicID):\(request.partition)"]
@@ -100,6 +107,18 @@ struct SourceQueue {
                     }
                 }
             }
+        }
+    }
+
+    /// After a reset of the group's offsets, Kafka reports epoch 0, but still demands that of the last leader that it has served.
+    private func repeatInCurrentEpoch(_ request: ReadShareGroupStateRequest, in name: String, done: @escaping (QueuePosition) -> Void) {
+        client.metadata(topics: [name]) { result in
+            guard case .success(let metadata) = result, let topic = metadata.topics.first, topic.topicId == request.topicID,
+                let partition = topic.partitions.first(where: { $0.partitionIndex == request.partition })
+            else { return done(QueuePosition(refusal: .fencedLeaderEpoch)) }
+            var current = request
+            current.leaderEpoch = partition.leaderEpoch
+            send(current, in: name, mayRepeat: false, done: done)
         }
     }
 

@@ -43,15 +43,14 @@ import Testing
 
     /// The lost part of the metadata may have had the registry's topic.
     @Test func theMetadataRecordsItsUncleanElectionWhateverTheTerm() throws {
-        try cluster.advance(by: .seconds(2))
         let survivor = try #require(cluster.members[1])
         let gateway = survivor.node.gateway
         try #require(!gateway.metadata.current.hasHadUncleanElection)
         for id: Int32 in [2, 3] { try cluster.stop(id) }
-        try cluster.run(until: "the survivor is the controller") {
-            for core in survivor.cores { core.replication.refound(.metadata, after: Term(100)) }
-            return gateway.leaders.leader(of: .metadata).map { $0.term > Term(100) } ?? false
-        }
+        for id: Int32 in [2, 3] { try cluster.startEmpty(id) }
+        try cluster.advance(by: .seconds(3))
+        for core in survivor.cores { core.replication.refound(.metadata, after: Term(100)) }
+        try cluster.run(until: "the metadata has a leader") { survivor.cores.contains { $0.replication.isLed(.metadata) } }
         try cluster.advance(by: .seconds(1))
         #expect(try MetadataImage(decoding: gateway.metadata.current.encoded).hasHadUncleanElection)
     }
