@@ -84,11 +84,13 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let schemaRegistry = FeatureLevel(13)
     /// The metadata stores links to other clusters, and partitions can be mirrors of theirs.
     public static let mirrors = FeatureLevel(14)
+    /// Coordinators log which members have given up on a held heartbeat.
+    public static let impatientMembers = FeatureLevel(15)
     /// New schemas with metadata or rules get the GUIDs of Confluent's registry.
     public static let confluentGUIDs = FeatureLevel(15)
     /// A planned promotion copies the transactional ids of a mirror's source.
     public static let mirroredTransactionalIDs = FeatureLevel(15)
-    /// A partition logs its unclean election, which starts the share groups that have no start offset.
+    /// A partition logs its unclean election, which starts the share groups that have no start offset. The metadata logs its own.
     public static let recoveryNotices = FeatureLevel(15)
     /// Recovery points have the delivery state of share groups, and a restore returns it.
     public static let archivedDeliveries = FeatureLevel(15)
@@ -96,6 +98,10 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let deadLetterSearch = FeatureLevel(15)
     /// A group's settings name the user who configured its dead letters, and nodes write them only with that user's permissions.
     public static let deadLetterOwners = FeatureLevel(15)
+    /// A share group's state stores the backlog of a blocked key by key, not by offset.
+    public static let storedBacklogs = FeatureLevel(15)
+    /// All nodes pause a share group's member while it has a record's last delivery.
+    public static let isolatedDeliveries = FeatureLevel(15)
     /// A link can have SeaweedMQ as its source.
     public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.

@@ -17,12 +17,17 @@ package final class ShareLeaders: CorePart {
     let budget: ShareBudget
     let rejections: LimitRejections
     let deadLetterTargets: DeadLetterTargets
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    private(set) var pauses = MemberPauses()
 
     private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
+    /// How often fetches have asked a partition.
+    package private(set) var claimCount = 0
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, cluster: ClusterState, engine: any StorageEngine, budget: ShareBudget,
-        rejections: LimitRejections, deadLetterTargets: DeadLetterTargets
+        rejections: LimitRejections, deadLetterTargets: DeadLetterTargets, liveCluster: LiveCluster, peerClient: any PeerClient
     ) {
         self.runtime = runtime
         self.localNode = localNode
@@ -31,6 +36,8 @@ package final class ShareLeaders: CorePart {
         self.budget = budget
         self.rejections = rejections
         self.deadLetterTargets = deadLetterTargets
+        self.liveCluster = liveCluster
+        self.peerClient = peerClient
         engine.observeFollowerShareBytes { [budget] in budget.addFollowerBytes($0) }
         engine.observeShareRoles { [weak self] partition in
             self?.stopLeaders(of: partition) { _ in true }
@@ -82,10 +89,13 @@ package final class ShareLeaders: CorePart {
     ///   - position: identifies the partition in the reports to the fetch.
     ///   - isConfirmed: whether the partition has committed acknowledgements of the same request, which proves its leadership.
     func add(_ claim: ShareClaim, to partition: RaftGroupID, position: Int, isConfirmed: Bool) {
+        claimCount += 1
         guard let leader = self[claim.group, partition] else {
             return report(.failed(absence(in: partition, code: .unknownServerError)), to: claim, at: position)
         }
         leader.add(claim, position: position, isConfirmed: isConfirmed)
+        let member = claim.holder.member
+        if leader.isolator.isPaused(member), leader.dispatcher.hasLocks(of: member) { leader.interruptFetches(of: member) }
     }
 
     func report(_ report: ShareClaim.Report, to claim: ShareClaim, at position: Int) {
@@ -96,15 +106,51 @@ package final class ShareLeaders: CorePart {
     /// Passes a report to one of this core's fetches. ``ShareRequests`` sets it.
     var receiveReport: (_ fetch: UInt64, _ position: Int, ShareClaim.Report) -> Void = { _, _, _ in }
 
+    func report(isIdle: Bool, to session: IdleSharePartitions.Address, at position: Int) {
+        guard session.core == runtime.index else { return post(to: session.core) { $0.receiveIdleness(session, position, isIdle) } }
+        // Not at once: the session may ask again, and a leader that is stopping has no successor yet.
+        runtime.inbox.post { $0.shareLeaders.receiveIdleness(session, position, isIdle) }
+    }
+
+    /// Passes a report to one of this core's sessions. ``ShareRequests`` sets it.
+    var receiveIdleness: (IdleSharePartitions.Address, _ position: Int, _ isIdle: Bool) -> Void = { _, _, _ in }
+
     /// Frees the records of a session on all cores. A session may hold records of partitions that it no longer fetches.
     func release(session: UInt64, of group: Name) {
         for core in 0..<localNode.coreCount {
             post(to: core) { owner in
-                for leader in owner.byPartition.values.compactMap({ $0[group] }).sorted(by: { $0.id < $1.id }) {
-                    leader.release(session: session)
-                }
+                for leader in owner.leaders(of: group) { leader.release(session: session) }
             }
         }
+    }
+
+    /// - Returns: whether the caller's last delivery must wait. Of two partitions that isolate one member, the lower one goes first.
+    func perform(_ call: PauseMemberCall) -> Bool {
+        let group = Name(call.group)
+        let id = Name(call.member)
+        let member = MemberPauses.Member(id, of: group)
+        guard !call.isOver else {
+            if pauses.end(member, for: call.partition, number: call.number) { resumeLeaders(of: group, after: call.partition) }
+            return false
+        }
+        pauses.renew(member, for: call.partition, number: call.number, at: runtime.now)
+        _ = runtime.setTimer(at: runtime.now + MemberPauses.duration) { [weak self] in
+            if let self, pauses.expire(member, for: call.partition, at: runtime.now) { resumeLeaders(of: group, after: call.partition) }
+        }
+        let holding = leaders(of: group) { $0.dispatcher.hasLocks(of: id) }
+        for leader in holding { leader.interruptFetches(of: id) }
+        return !holding.isEmpty || byPartition.contains { $0.key < call.partition && $0.value[group]?.isolator.phase(of: id) != nil }
+    }
+
+    private func leaders(of group: Name, where isWanted: (SharePartitionLeader) -> Bool = { _ in true }) -> [SharePartitionLeader] {
+        byPartition.values.compactMap { $0[group] }.filter(isWanted).sorted { $0.id < $1.id }
+    }
+
+    /// The partition that has had its turn comes last. Those without unfinished records have held nothing back.
+    private func resumeLeaders(of group: Name, after partition: RaftGroupID) {
+        let busy = leaders(of: group) { $0.state.startOffset < $0.partition.offsets.upperBound }
+        for leader in busy where leader.id > partition { leader.resume() }
+        for leader in busy where leader.id <= partition { leader.resume() }
     }
 
     // MARK: - Reports
@@ -131,6 +177,7 @@ package final class ShareLeaders: CorePart {
         for leader in (byPartition[partition] ?? [:]).values {
             guard let state = engine.shares(of: partition)?.table[leader.group], state.epoch == leader.epoch else { continue }
             DeliveryInvariants.check(state, leader.dispatcher, &audit)
+            DeliveryInvariants.checkReservations(leader.isolator.reservedOffsets, leader.dispatcher, &audit)
         }
     }
 

@@ -255,7 +255,7 @@ public actor KafkaClient {
         }
     }
 
-    private func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
+    func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
         switch error {
         case .cannotConnect, .closed, .timedOut, .badAnswer:
             if connections[connection.address] === connection { connections[connection.address] = nil }

@@ -18,10 +18,13 @@ final class ScriptedWorker {
     private var epoch: Int32 = -1
     var version: Int16 = 2
     var isStrict = true
+    /// The partitions that the next fetch adds to the session.
+    var joining: [ShareFetchRequest.Topic] = []
 
-    init(_ cluster: ScriptedCluster, on node: Int = 1) throws {
-        (self.cluster, member) = (cluster, "worker-\(cluster.world.clients.count)")
-        topicID = try #require(cluster.metadata(on: node)?.topics[cluster.world.topics[0].name]?.id)
+    init(_ cluster: ScriptedCluster, on node: Int = 1, member: String? = nil, topic: String? = nil) throws {
+        self.cluster = cluster
+        self.member = member ?? "worker-\(cluster.world.clients.count)"
+        topicID = try #require(cluster.metadata(on: node)?.topics[topic ?? cluster.world.topics[0].name]?.id)
         let link = try cluster.connect(to: node)
         // Behind a single address, each connection reaches a random node.
         while link.peer?.node != node - 1 {
@@ -39,6 +42,7 @@ final class ScriptedWorker {
         (request.maxWaitMs, request.maxRecords, request.shareAcquireMode) = (waitMilliseconds, max, isStrict ? 1 : 0)
         request.minBytes = minBytes
         request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [ShareFetchRequest.Partition()]) }]
+        request.topics += exchange(&joining, with: [])
         return send(request)
     }
 
