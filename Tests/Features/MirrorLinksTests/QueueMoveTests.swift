@@ -101,6 +101,11 @@ import Testing
         #expect(QueuePosition(response([2, 0, 2])) == QueuePosition(start: 110, doubt: .finishedLaterRecords))
     }
 
+    @Test func aRefusedStateIsADoubt() {
+        #expect(QueuePosition(refusal: .fencedLeaderEpoch).doubt != nil)
+        #expect(QueuePosition(refusal: .clusterAuthorizationFailed).doubt == .hidden)
+    }
+
     @Test func aQueueWithoutAStartOffsetIsExactOnlyInAnEmptyPartition() {
         #expect(QueuePosition(unstartedWithEnd: 0) == QueuePosition(start: 0))
         #expect(QueuePosition(unstartedWithEnd: 1) == QueuePosition(doubt: .notStarted))
