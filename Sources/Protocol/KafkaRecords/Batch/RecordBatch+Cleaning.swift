@@ -8,9 +8,12 @@ extension RecordBatch {
     ///   - limit: the maximum decompressed size of the records.
     ///   - horizon: the delete horizon (KIP-534) to set if the batch has tombstones or markers and no horizon yet, in milliseconds since
     ///     the epoch; nil to set none. A horizon too far from a record's timestamp for a 64-bit delta is not set, so tombstones stay.
+    ///   - checksHorizon: false sets such a horizon anyway, which fails. Only for tests that inject this bug.
     /// - Returns: nil if no record is retained; the batch's own bytes if nothing changes.
     /// - Throws: as ``forEachRecord(limit:_:)``.
-    public func cleaned(limit: Int, horizon: Int64?, _ stays: (RecordView) -> Bool) throws(RecordsError) -> ByteBuffer? {
+    public func cleaned(
+        limit: Int, horizon: Int64?, checksHorizon: Bool = true, _ stays: (RecordView) -> Bool
+    ) throws(RecordsError) -> ByteBuffer? {
         var flags: [Bool] = []
         var kept = 0
         var hasTombstones = false
@@ -33,7 +36,7 @@ extension RecordBatch {
         func canBeBase(_ base: Int64) -> Bool {
             !oldest.subtractingReportingOverflow(base).overflow && !newest.subtractingReportingOverflow(base).overflow
         }
-        let newHorizon = horizon.flatMap { hasTombstones && canBeBase($0) ? $0 : nil }
+        let newHorizon = horizon.flatMap { hasTombstones && (canBeBase($0) || !checksHorizon) ? $0 : nil }
         if kept == flags.count, header.hasDeleteHorizon || newHorizon == nil { return bytes }
 
         var options = RecordBatchBuilder.Options()
