@@ -21,10 +21,12 @@ class KafkaCluster:
     certificates: None = None
 
 
-def properties(number: int, ports: list[int], controllers: list[int], data: pathlib.Path) -> str:
+def properties(number: int, ports: list[int], controllers: list[int], data: pathlib.Path, second_listener: str) -> dict[str, object]:
     listener = f"PLAINTEXT://127.0.0.1:{ports[number]}"
+    if second_listener:
+        listener += f",{second_listener}"
     majority = len(ports) // 2 + 1
-    settings = {
+    return {
         "node.id": number,
         "process.roles": "broker,controller",
         "controller.quorum.voters": ",".join(f"{voter}@127.0.0.1:{port}" for voter, port in enumerate(controllers)),
@@ -38,7 +40,6 @@ def properties(number: int, ports: list[int], controllers: list[int], data: path
         "transaction.state.log.replication.factor": len(ports),
         "transaction.state.log.min.isr": majority,
     }
-    return "".join(f"{key}={value}\n" for key, value in settings.items())
 
 
 def listed_brokers(address: str) -> int:
@@ -46,7 +47,8 @@ def listed_brokers(address: str) -> int:
 
 
 @contextlib.contextmanager
-def running_kafka(classpath: str, size: int) -> Iterator[KafkaCluster]:
+def running_kafka(classpath: str, size: int, settings: dict[str, object] | None = None, second_listener: str = "") -> Iterator[KafkaCluster]:
+    """Only a single broker can have a second listener."""
     # The heap and the collector of kafka-server-start.sh.
     java = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-cp", classpath]
     ports = free_ports(size)
@@ -55,7 +57,8 @@ def running_kafka(classpath: str, size: int) -> Iterator[KafkaCluster]:
         cluster = KafkaCluster(pathlib.Path(directory), ",".join(f"127.0.0.1:{port}" for port in ports), [])
         for number in range(size):
             file = cluster.directory / f"{number}.properties"
-            file.write_text(properties(number, ports, controllers, cluster.directory / str(number)))
+            own = properties(number, ports, controllers, cluster.directory / str(number), second_listener) | (settings or {})
+            file.write_text("".join(f"{key}={value}\n" for key, value in own.items()))
             storage_tool = [*java, "kafka.tools.StorageTool", "format", "--cluster-id", CLUSTER_ID, "--config", file]
             subprocess.run(storage_tool, stdout=subprocess.DEVNULL, check=True, timeout=DEADLINE)
             broker = stack.enter_context(subprocess.Popen([*java, "kafka.Kafka", file], stdout=subprocess.DEVNULL))
