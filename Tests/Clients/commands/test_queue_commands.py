@@ -1,5 +1,6 @@
 """The commands for share groups: `consume --share-group`, `groups` with its redrive, and `bench queue`. They use the library's share consumer."""
 
+import contextlib
 import json
 import re
 import select
@@ -249,14 +250,45 @@ def test_the_benchmark_finishes_every_record_and_deletes_its_group(martlet: Node
     assert "bench-queue" not in martlet.martlet("groups", "list")
 
 
-def test_the_worker_of_the_manual_runs(martlet: Node) -> None:
-    queue = Queue(martlet)
+def worker_of_the_manual(node: Node, name: str) -> str:
+    """Its source, for a topic and a group of that name."""
     [source] = re.findall(r"(?ms)^```python\n(.*?)^```", (ROOT / "docs/start/queues.md").read_text())
     assert '"localhost:9092"' in source
-    source = re.sub(r'"mail(ers)?"', f'"{queue.name}"', source.replace("localhost:9092", martlet.address))
+    return re.sub(r'"mail(ers)?"', f'"{name}"', source.replace("localhost:9092", node.address))
+
+
+def test_the_worker_of_the_manual_runs(martlet: Node) -> None:
+    queue = Queue(martlet)
+    source = worker_of_the_manual(martlet, queue.name)
     with subprocess.Popen([sys.executable, "-uc", source], stdout=subprocess.PIPE, text=True) as worker:
         try:
             assert select.select([worker.stdout], [], [], DEADLINE)[0] and worker.stdout.readline() == "sending v0\n"
             until("the worker has accepted all records", lambda: queue.json("describe")["lag"] == 0)
         finally:
             worker.kill()
+
+
+def test_the_workers_of_the_manual_run_each_job_once_although_its_batch_outlasts_the_lock(martlet: Node, tmp_path: Path) -> None:
+    """One batch has 40 s of work, and the default lock lasts 30 s."""
+    queue = Queue(martlet)
+    assert len(queue.consume("--max", "6")) == 6
+    producer = Producer({"bootstrap.servers": martlet.address, "linger.ms": 10_000})
+    producer.list_topics(queue.name, DEADLINE)
+    for job in range(2000):
+        producer.produce(queue.name, str(job))
+    assert producer.flush(DEADLINE) == 0
+    source, count = re.subn(r"(?m)^( +)print\(", r"\1time.sleep(0.02)\n\g<0>", worker_of_the_manual(martlet, queue.name))
+    assert count == 1
+    outputs = [tmp_path / f"worker-{number}" for number in range(4)]
+
+    def runs() -> list[str]:
+        return [line for output in outputs for line in output.read_text().splitlines()]
+
+    with contextlib.ExitStack() as stack:
+        for output in outputs:
+            file = stack.enter_context(output.open("w"))
+            worker = stack.enter_context(subprocess.Popen([sys.executable, "-uc", f"import time\n{source}"], stdout=file))
+            stack.callback(worker.kill)
+        until("the workers have run 2,000 jobs", lambda: len(runs()) >= 2000)
+        until("all jobs are accepted, or one is repeated", lambda: len(runs()) > 2000 or queue.json("describe")["lag"] == 0)
+    assert sorted(runs()) == sorted(f"sending {job}" for job in range(2000))
