@@ -84,6 +84,8 @@ def test_a_backup_leaves_the_archive_alone_until_it_takes_over(real_store: s3.Re
     data, backup = node.directory / "data", node.directory / "backup"
     Confluent(node.address).create_topic("orders", 1, TIERED)
     produce(node, "orders", 100)
+    # A store that has just started can take longer than a stopping node waits.
+    node.martlet("archive", "flush")
     node.stop()
     shutil.copytree(data, backup)
     node.start()
