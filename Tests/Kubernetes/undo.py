@@ -219,7 +219,7 @@ class Declarations(Undo):
 
 
 class Replicas(Undo):
-    """replicas"""
+    """replicas and rebalance"""
 
     def run(self) -> None:
         self.start(podTemplate=self.release.confined_to(self.release.machines()[:3]))
@@ -229,6 +229,7 @@ class Replicas(Undo):
                 self.check(step, clients)
             self.release.apply(replicas=3)
             self.undo_in_every_way(clients)
+            self.check(self.postpone_rebalance, clients)
 
     def has_begun(self) -> bool:
         return self.release.is_running_update(3)
@@ -266,3 +267,14 @@ class Replicas(Undo):
         require(len(release.pods()) == 4, "Helm was killed too late")
         release.roll_back(revision)
         self.expect(True)
+
+    def postpone_rebalance(self) -> None:
+        """With rebalance=false a new node stays empty, until an upgrade sets it to true"""
+        release = self.release
+        release.apply(replicas=4, rebalance=False)
+        until("the fourth node has joined", lambda: len(release.nodes()) == 4)
+        require(release.nodes()[3]["replicas"] == 0, release.nodes())
+        release.apply(rebalance=True)
+        self.expect(True)
+        release.roll_back(self.revision)
+        self.expect(False)
