@@ -171,6 +171,9 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
     [
         ("OwnKey+Keys", 'static let fan = Self("disk.fan", .file)', "ServeFlags", "(help: .about(.fan), completion: .file()) var diskFan: String?"),
         ("BrokerConfigs+Keys", '// MARK: Fans\nstatic let fan = live("fan")', "BrokerConfigs+All", 'Section(title: "Fans", configs: [fan.definition])'),
+        ("ShareMemberConfigs", 'static let fan = GroupConfigs.key("share.fan")', "GroupConfigs+All", "Entry(config: ShareMemberConfigs.fan.definition),"),
+        ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "GroupConfigs+All", "ShareDeliveryConfigs.fan.entry,"),
+        ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "BrokerConfigs+All", "ShareDeliveryConfigs.fan.high.definition]"),
         ("TopicConfigs+Keys", 'static let fan = key("fan")', "TopicConfigs+All", "fan.definition,"),
         (
             "DiskLimits",
@@ -181,7 +184,7 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
     ],
 )
 def test_a_new_setting_is_one_declaration(tmp_path: Path, file: str, declaration: str, generated: str, expected: str) -> None:
-    copied = [source for name in ("*Limits", "*+Keys", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
+    copied = [source for name in ("*Limits", "*+Keys", "Share*Configs", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
     write_tree(tmp_path, {str(source.relative_to(ROOT)): source.read_text() for source in copied})
     run(ROOT / "scripts/setting-tables", "--check", tmp_path)
     with next(tmp_path.rglob(f"{file}.swift")).open("a") as source:

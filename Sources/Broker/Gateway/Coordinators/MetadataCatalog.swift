@@ -69,8 +69,8 @@ final class MetadataCatalog: GroupCatalog {
 
     private static func timing(_ own: [String: String]?, _ broker: BrokerSettings) -> ConsumerTiming {
         ConsumerTiming(
-            sessionTimeout: GroupConfigs.sessionTimeout.value(in: own, broker),
-            heartbeatInterval: GroupConfigs.heartbeatInterval.value(in: own, broker),
-            assignmentInterval: GroupConfigs.assignmentInterval.value(in: own, broker))
+            sessionTimeout: BrokerConfigs.groupConsumerSessionTimeout.value(in: own, broker),
+            heartbeatInterval: BrokerConfigs.groupConsumerHeartbeatInterval.value(in: own, broker),
+            assignmentInterval: BrokerConfigs.groupConsumerAssignmentInterval.value(in: own, broker))
     }
 }

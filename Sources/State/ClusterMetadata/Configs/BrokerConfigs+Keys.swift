@@ -301,33 +301,18 @@ extension BrokerConfigs {
         "group.consumer.assignors", .list, "uniform,range,roundrobin",
         "The server-side assignors that members of the consumer protocol may choose. The first is the default. Kafka's class names for uniform and range are accepted; other names are ignored."
     )
-    package static let groupConsumerHeartbeatInterval = start(
-        "group.consumer.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
-        "The heartbeat interval of members of the consumer protocol. Clients whose heartbeats are held open get a shorter one.")
-    package static let groupConsumerMinHeartbeatInterval = start(
-        "group.consumer.min.heartbeat.interval.ms", .milliseconds(.int), "5000", .atLeast(1),
-        "The minimum consumer.heartbeat.interval.ms that a group may set.")
-    package static let groupConsumerMaxHeartbeatInterval = start(
-        "group.consumer.max.heartbeat.interval.ms", .milliseconds(.int), "15000", .atLeast(1),
-        "The maximum consumer.heartbeat.interval.ms that a group may set.")
-    package static let groupConsumerSessionTimeout = start(
-        "group.consumer.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
-        "The session timeout of members of the consumer protocol.")
-    package static let groupConsumerMinSessionTimeout = start(
-        "group.consumer.min.session.timeout.ms", .milliseconds(.int), "45000", .atLeast(1),
-        "The minimum consumer.session.timeout.ms that a group may set.")
-    package static let groupConsumerMaxSessionTimeout = start(
-        "group.consumer.max.session.timeout.ms", .milliseconds(.int), "60000", .atLeast(1),
-        "The maximum consumer.session.timeout.ms that a group may set.")
-    package static let groupConsumerAssignmentInterval = start(
-        "group.consumer.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
-        "The minimum time between two target assignments of a group of the consumer protocol (KIP-1263). Kafka's default is 1000.")
-    package static let groupConsumerMinAssignmentInterval = start(
-        "group.consumer.min.assignment.interval.ms", .milliseconds(.int), "0", .atLeast(0),
-        "The minimum consumer.assignment.interval.ms that a group may set.")
-    package static let groupConsumerMaxAssignmentInterval = start(
-        "group.consumer.max.assignment.interval.ms", .milliseconds(.int), "15000", .atLeast(0),
-        "The maximum consumer.assignment.interval.ms that a group may set.")
+    package static let groupConsumerHeartbeatInterval = BoundedKey(
+        "consumer.heartbeat.interval.ms", 5000, 5000...15000, isListed: true,
+        ofGroup: "The heartbeat interval of this consumer group's members.",
+        ofBroker: "The heartbeat interval of members of the consumer protocol. Clients whose heartbeats are held open get a shorter one.")
+    package static let groupConsumerSessionTimeout = BoundedKey(
+        "consumer.session.timeout.ms", 45000, 45000...60000, isListed: true,
+        ofGroup: "The session timeout of this consumer group's members.",
+        ofBroker: "The session timeout of members of the consumer protocol.")
+    package static let groupConsumerAssignmentInterval = BoundedKey(
+        "consumer.assignment.interval.ms", 0, 0...15000, ofGroup: "The minimum time between two target assignments of this consumer group.",
+        ofBroker: "The minimum time between two target assignments of a group of the consumer protocol (KIP-1263). Kafka's default is 1000."
+    )
     package static let groupConsumerMaxSize = start(
         "group.consumer.max.size", .int32, "2147483647", .atLeast(1),
         "The maximum number of members in a group of the consumer protocol. Further members are rejected.")
@@ -365,7 +350,7 @@ extension BrokerConfigs {
         key(name, type, value, rule, .dynamic, documentation)
     }
 
-    private static func key<Value>(
+    static func key<Value>(
         _ name: String, _ type: ConfigType<Value>, _ value: String?, _ rule: ConfigRule, _ update: ConfigDefinition.Update,
         isListedOnlyWhenSet: Bool = false, _ documentation: String
     ) -> BrokerKey<Value> {

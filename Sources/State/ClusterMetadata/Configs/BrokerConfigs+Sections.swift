@@ -1,11 +1,6 @@
 extension BrokerConfigs {
     /// Every broker setting, in the order of the documentation.
-    package static let sections: [Section] =
-        declared.map(addingTopicDefaults) + [
-            Section(title: "Members of share groups", configs: ShareMemberConfigs.ofBroker),
-            Section(title: "Delivery to share groups", configs: ShareDeliveryConfigs.ofBroker),
-            Section(title: "Without effect", configs: stored),
-        ]
+    package static let sections: [Section] = declared.map(addingTopicDefaults) + [Section(title: "Without effect", configs: stored)]
 
     private static func addingTopicDefaults(to section: Section) -> Section {
         guard section.configs.contains(where: { $0.name == logRetentionHours.name }) else { return section }

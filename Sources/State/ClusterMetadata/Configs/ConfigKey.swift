@@ -7,7 +7,7 @@ package final class ConfigKey<Definition: Sendable, Value: Sendable>: Sendable {
     /// The setting's row in its table.
     package let definition: Definition
     package let defaultValue: Value
-    private let type: ConfigType<Value>
+    let type: ConfigType<Value>
 
     init(_ definition: Definition, _ config: ConfigDefinition, _ type: ConfigType<Value>) {
         guard let defaultValue = config.defaultValue.map(type.parse) ?? type.unset else {

@@ -3,28 +3,7 @@ package import Environment
 /// The per-group settings (KIP-848 and its successors). The `streams.*` settings have no effect. Broker settings supply their
 /// defaults and bounds.
 package enum GroupConfigs {
-    /// A duration that a group may set for itself.
-    package struct Key: Sendable {
-        package let name: String
-        let value: BrokerKey<Duration>
-        let low: BrokerKey<Duration>
-        let high: BrokerKey<Duration>
-
-        /// The group's own value, or else the broker's.
-        package func value(in own: [String: String]?, _ broker: BrokerSettings) -> Duration { value.parse(own?[name]) ?? broker[value] }
-    }
-
-    package static let heartbeatInterval = Key(
-        name: "consumer.heartbeat.interval.ms", value: BrokerConfigs.groupConsumerHeartbeatInterval,
-        low: BrokerConfigs.groupConsumerMinHeartbeatInterval, high: BrokerConfigs.groupConsumerMaxHeartbeatInterval)
-    package static let sessionTimeout = Key(
-        name: "consumer.session.timeout.ms", value: BrokerConfigs.groupConsumerSessionTimeout,
-        low: BrokerConfigs.groupConsumerMinSessionTimeout, high: BrokerConfigs.groupConsumerMaxSessionTimeout)
-    package static let assignmentInterval = Key(
-        name: "consumer.assignment.interval.ms", value: BrokerConfigs.groupConsumerAssignmentInterval,
-        low: BrokerConfigs.groupConsumerMinAssignmentInterval, high: BrokerConfigs.groupConsumerMaxAssignmentInterval)
-
-    private struct Entry: Sendable {
+    struct Entry: Sendable {
         var config: ConfigDefinition
         /// The names of the broker settings that hold the default, the minimum and the maximum.
         var broker: (value: String, low: String, high: String)?
@@ -65,22 +44,9 @@ package enum GroupConfigs {
         return config
     }
 
-    private static let entries = (ofMembership + ofDelivery).sorted { $0.config.name < $1.config.name }
+    private static let entries = (declared + withoutEffect).sorted { $0.config.name < $1.config.name }
 
-    private static let ofDelivery: [Entry] =
-        ShareDeliveryConfigs.ofGroup.map { Entry(config: $0, broker: nil) }
-        + ShareDeliveryConfigs.bounded.map { Entry(config: $0.own.definition, broker: ($0.value.name, $0.low.name, $0.high.name)) }
-
-    private static let ofMembership: [Entry] = [
-        duration(assignmentInterval, "The minimum time between two target assignments of this consumer group.", isListedOnlyWhenSet: true),
-        duration(heartbeatInterval, "The heartbeat interval of this consumer group's members."),
-        duration(sessionTimeout, "The session timeout of this consumer group's members."),
-        duration(
-            ShareMemberConfigs.assignmentInterval, "The minimum time between two assignments of this share group.",
-            isListedOnlyWhenSet: true),
-        Entry(config: ShareMemberConfigs.partitionMinMembers.definition, broker: nil),
-        duration(ShareMemberConfigs.heartbeatInterval, "The heartbeat interval of this share group's members."),
-        duration(ShareMemberConfigs.sessionTimeout, "The session timeout of this share group's members."),
+    private static let withoutEffect: [Entry] = [
         stored(
             "streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this streams group's members."),
         stored(
@@ -90,10 +56,12 @@ package enum GroupConfigs {
         stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
     ]
 
-    private static func duration(_ key: Key, _ documentation: String, isListedOnlyWhenSet: Bool = false) -> Entry {
-        var config = ConfigDefinition(key.name, .int, nil, .atLeast(1), .honoured, .dynamic, documentation)
-        config.isListedOnlyWhenSet = isListedOnlyWhenSet
-        return Entry(config: config, broker: (key.value.name, key.low.name, key.high.name))
+    /// Declares a group setting that no broker setting bounds.
+    /// - Parameter isListed: whether DescribeConfigs lists it although it is not set.
+    static func key<Value>(
+        _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, isListed: Bool = false, _ documentation: String
+    ) -> BrokerKey<Value> {
+        BrokerConfigs.key(name, type, value, rule, .dynamic, isListedOnlyWhenSet: !isListed, documentation)
     }
 
     private static func stored(
