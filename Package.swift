@@ -210,10 +210,10 @@ layers["ClientSide"] = [
 ]
 
 layers["Program"] = [
-    module("NodeConfig", ["Platform", "ObjectStorage", "SeaweedMQ", "Node", yaml], exclude: readme, flags: settingsUnoptimised),
+    module("NodeConfig", ["Platform", "ObjectStorage", "SeaweedMQ", "AllFeatures", yaml], exclude: readme, flags: settingsUnoptimised),
     module("ClusterTools", ["Browsing", "NodeConfig", "ArchiveRestore"], flags: settingsUnoptimised),
     module("WebConsole", ["AdminAPI", "ClusterTools"], flags: settingsUnoptimised),
-    module("NodeServer", ["AllFeatures", "ClientListeners", "WebConsole"], exclude: readme, flags: settingsUnoptimised),
+    module("NodeServer", ["ClientListeners", "WebConsole"], exclude: readme, flags: settingsUnoptimised),
     module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
     executable("martlet-simulator", ["SimulateOptions", "Simulator"], flags: settingsUnoptimised),
     executable("martlet", ["Bench", "NodeServer", "SimulateOptions"], exclude: readme, flags: settingsUnoptimised),

@@ -42,7 +42,6 @@ package struct NodeConfiguration: Sendable {
     package var publisher: (any RecordPublisher)?
     /// Connects to the sources of mirrors; nil if this node cannot.
     package var sourceConnector: (any SourceConnector)?
-    package var mirrorPacing = MirrorPacing()
     /// Whether the node serves the schema registry's API.
     package var servesRegistry = false
     /// Where the registry parses and compares schemas; nil if it has no threads of its own.

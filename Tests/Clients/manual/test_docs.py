@@ -174,12 +174,13 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
         ("ShareMemberConfigs", 'static let fan = GroupConfigs.key("share.fan")', "GroupConfigs+All", "Entry(config: ShareMemberConfigs.fan.definition),"),
         ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "GroupConfigs+All", "ShareDeliveryConfigs.fan.entry,"),
         ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "BrokerConfigs+All", "ShareDeliveryConfigs.fan.high.definition]"),
+        ("ShareLimits", "/// Fans. Setting: tuning.\npackage var fans = 1", "ShareLimits+All", r'"limits.shares.fans": LimitKey(place: .count(\.shares.fans)'),
         ("TopicConfigs+Keys", 'static let fan = key("fan")', "TopicConfigs+All", "fan.definition,"),
         (
             "DiskLimits",
             "/// How long it spins. Setting: tuning.\npublic var spinMax: Duration = .zero",
             "LimitKeys+All",
-            r'"limits.disk.spin-max-ms": Declaration(place: .duration(\.disk.spinMax), isTuning: true, meaning: "How long it spins.")',
+            r'"limits.disk.spin-max-ms": LimitKey(place: .duration(\.disk.spinMax), isTuning: true, meaning: "How long it spins.")',
         ),
     ],
 )

@@ -4,6 +4,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
+import MirrorLinks
 import NIOCore
 import Node
 import NodeFixtures

@@ -115,7 +115,7 @@ import Testing
         let reconfigure = mirror.node.reconfigure
         mirror.node.reconfigure = {
             reconfigure(&$0)
-            $0.mirrorPacing.firstCopyMin = .zero
+            $0.limits.mirrorPacing.firstCopyMin = .zero
         }
         try mirror.node.restart()
         try compact(tombstoneMilliseconds: 6000)

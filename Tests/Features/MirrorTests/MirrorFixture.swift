@@ -5,6 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import Mirror
+import MirrorLinks
 import NIOCore
 import Node
 import NodeFixtures

@@ -185,9 +185,16 @@ struct ConfigurationTests {
         for key in LimitKeys.all.keys.sorted() {
             var limits = Limits()
             #expect(try LimitKeys.set(flag(key, "12345"), in: &limits))
-            #expect("\(limits)" != "\(Limits())", "\(key) changes nothing")
+            let changed = LimitKeys.all.filter { $0.value.place.text(in: limits) != $0.value.place.text(in: Limits()) }
+            #expect(changed.mapValues { $0.place.text(in: limits) } == [key: "12345"])
             #expect(throws: ConfigurationError.self) { _ = try LimitKeys.set(flag(key, "0"), in: &limits) }
         }
+    }
+
+    @Test func theLimitsOfFeaturesKeepEachOthersValues() throws {
+        let given = ["limits.shares.group-sessions-max": "7", "limits.shares.ordered-records-max": "8", "limits.links.stall-max-ms": "9"]
+        let limits = try ServeOptions(places: [given.map { flag($0, $1) }]).node.limits
+        for (key, value) in given { #expect(LimitKeys.all[key]?.place.text(in: limits) == value) }
     }
 
     @Test func aListenerOnAllAddressesAdvertisesTheMachinesNameAndSaysSo() throws {

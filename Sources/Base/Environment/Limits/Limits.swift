@@ -15,13 +15,21 @@ public struct Limits: Sendable {
     public var metadata = MetadataLimits()
     public var snapshots = SnapshotLimits()
     public var archive = ArchiveLimits()
-    public var seaweedmq = PublishingLimits()
-    public var schemaRegistry = RegistryLimits()
-    public var links = LinkLimits()
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()
-    public var shares = ShareLimits()
+    /// Only those that were changed, by their type.
+    private var ofFeatures: [ObjectIdentifier: any FeatureLimits] = [:]
 
     public init() {}
+
+    package subscript<Group: FeatureLimits>(type: Group.Type) -> Group {
+        get { ofFeatures[ObjectIdentifier(type)].flatMap { $0 as? Group } ?? Group() }
+        set { ofFeatures[ObjectIdentifier(type)] = newValue }
+    }
+}
+
+/// Limits that a feature declares in its own folder, and adds to ``Limits`` with an extension.
+package protocol FeatureLimits: Sendable {
+    init()
 }

@@ -7,6 +7,9 @@ package import RecordFormats
 
 /// A schema registry, as Produce requests, the HTTP port and other features use it. Any thread.
 package protocol SchemaService: AnyObject, Sendable {
+    /// The largest body that `serve` accepts.
+    var requestBytesMax: Int { get }
+
     /// Serves a request of the REST API. It never blocks, and may call `done` before it returns.
     func serve(
         _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,

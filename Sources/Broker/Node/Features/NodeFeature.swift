@@ -6,6 +6,8 @@ package import Storage
 
 /// A feature that plugs into a node. The module `AllFeatures` lists them. A feature implements only the requirements that it needs.
 package protocol NodeFeature: GatewayFeature {
+    /// The node settings among its `FeatureLimits`, by name.
+    static var limitKeys: [String: LimitKey] { get }
     static var metrics: (any FeatureMetrics.Type)? { get }
     /// The feature's part of each partition's state, with its log entries and its admission rules.
     static var partitionSection: (any FeatureSection.Type)? { get }
@@ -27,6 +29,7 @@ package protocol NodeFeature: GatewayFeature {
 }
 
 extension NodeFeature {
+    package static var limitKeys: [String: LimitKey] { [:] }
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
     package static var archiver: (any PartitionArchiving.Type)? { nil }

@@ -53,7 +53,7 @@ private final class MirrorStarter: FeatureObserver {
         if let host { return host }
         let started = MirrorHost(
             node: context.nodeID, gateway: context.gateway, engine: context.engine, connector: context.configuration.sourceConnector,
-            rates: rates, pacing: context.configuration.mirrorPacing, limits: context.limits)
+            rates: rates, limits: context.limits)
         host = started
         return started
     }

@@ -1,4 +1,5 @@
 import ClusterMetadata
+package import Environment
 package import Gateway
 import Mirror
 package import Node
@@ -7,6 +8,7 @@ import Replication
 
 /// Links to other clusters. It needs ``MirrorFeature``, which copies their records.
 package struct LinkFeature: NodeFeature {
+    package static let limitKeys = LinkLimits.keys
     package static let adminRoutes = [
         AdminRoute {
             ManageLinksHandler(

@@ -1,4 +1,5 @@
 package import ClusterMetadata
+package import Environment
 package import Gateway
 package import Node
 package import PeerCalls
@@ -8,6 +9,7 @@ import SchemaRegistry
 
 /// The built-in schema registry.
 package struct RegistryFeature: NodeFeature {
+    package static let limitKeys = RegistryLimits.keys
     package static let adminRoutes = [
         AdminRoute { $0.shared.servesRegistry ? CallRegistryHandler(runtime: $0.runtime, registry: $0.shared.registry) : nil }
     ]

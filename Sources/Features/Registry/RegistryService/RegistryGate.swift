@@ -44,6 +44,8 @@ package final class RegistryGate: SchemaService {
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
 
+    package var requestBytesMax: Int { localNode.limits.schemaRegistry.requestBytesMax }
+
     /// Call it before the node serves clients.
     package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
 
@@ -63,7 +65,7 @@ package final class RegistryGate: SchemaService {
     ) {
         let request: RegistryRequest
         do {
-            guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
+            guard body.readableBytes <= requestBytesMax else {
                 throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
             }
             request = try RegistryRequest(method: method, target: target, body: body)

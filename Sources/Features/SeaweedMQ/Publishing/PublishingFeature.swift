@@ -1,11 +1,12 @@
 package import ClusterMetadata
-import Environment
+package import Environment
 package import Gateway
 package import Node
 package import Storage
 
 /// Publishes records and committed offsets to SeaweedMQ.
 package struct PublishingFeature: NodeFeature {
+    package static let limitKeys = PublishingLimits.keys
     package static var partitionSection: (any FeatureSection.Type)? { PublishingProgress.self }
     package static var metrics: (any FeatureMetrics.Type)? { PublishingMetrics.self }
 

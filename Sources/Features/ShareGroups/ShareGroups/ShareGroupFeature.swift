@@ -1,5 +1,5 @@
 package import ClusterMetadata
-import Environment
+package import Environment
 package import Gateway
 package import Node
 package import PeerCalls
@@ -9,6 +9,7 @@ package import Storage
 
 /// Share groups (KIP-932).
 package struct ShareGroupFeature: NodeFeature {
+    package static let limitKeys = ShareLimits.keys
     package static var partitionSection: (any FeatureSection.Type)? { DeliverySection.self }
     package static var metrics: (any FeatureMetrics.Type)? { ShareGroupMetrics.self }
 

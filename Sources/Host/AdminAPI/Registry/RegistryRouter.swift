@@ -25,7 +25,7 @@ final class RegistryRouter: HTTPRouter {
         var limits = AdminLimits()
         // Leave most descriptors to Kafka's clients and to segment files.
         limits.connectionsMax = min(1024, max(limits.connectionsMax, gateway.localNode.limits.recordLog.descriptorsMax / 8))
-        limits.bodyBytesMax = gateway.localNode.limits.schemaRegistry.requestBytesMax
+        if let registry = gateway.schemas { limits.bodyBytesMax = registry.requestBytesMax }
         // An OAuth token may have 64 KiB, as on a Kafka listener.
         limits.headerBytesMax = 65 << 10
         limits.headBytesMax = 80 << 10

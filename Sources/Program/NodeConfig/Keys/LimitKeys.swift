@@ -1,21 +1,10 @@
+import AllFeatures
 package import Environment
+import Node
 
 /// The node's configurable limits, by setting name. Limits for which Kafka has a name are in `BrokerConfigs` instead.
 package enum LimitKeys {
-    package enum Place: Sendable {
-        case bytes(any WritableKeyPath<Limits, Int> & Sendable)
-        case bytes64(any WritableKeyPath<Limits, Int64> & Sendable)
-        case count(any WritableKeyPath<Limits, Int> & Sendable)
-        case duration(any WritableKeyPath<Limits, Duration> & Sendable)
-    }
-
-    /// A field of `Limits` whose comment marks it as a setting. `scripts/setting-tables` lists them in ``all``.
-    package struct Declaration: Sendable {
-        let place: Place
-        /// `martlet settings` lists such a limit only on request.
-        let isTuning: Bool
-        let meaning: String
-    }
+    package static let all = Dictionary(uniqueKeysWithValues: ([keys] + allFeatures.map { $0.limitKeys }).joined().map { ($0, $1) })
 
     /// Descriptions of the defaults that depend on the machine.
     static let standardsInWords = [memory: "a quarter of the memory of the machine or container"]
@@ -41,7 +30,7 @@ package enum LimitKeys {
     private static func positive(_ text: String) -> Int? { Int(text).flatMap { $0 >= 1 && $0 < 1 << 53 ? $0 : nil } }
 }
 
-extension LimitKeys.Place {
+extension LimitKey.Place {
     var allowed: String {
         switch self {
         case .bytes, .bytes64: "bytes, for instance 65536 or 64MiB"

@@ -42,7 +42,7 @@ extension SettingEntry {
             flag: key.flagName)
     }
 
-    init(limit name: String, _ limit: LimitKeys.Declaration) {
+    init(limit name: String, _ limit: LimitKey) {
         self.init(
             name: name, type: "int", standard: LimitKeys.standardsInWords[name] ?? limit.place.text(in: Limits()),
             allowed: limit.place.allowed, changes: .atStart, meaning: limit.meaning, environment: EnvironmentSettings.variable(for: name),

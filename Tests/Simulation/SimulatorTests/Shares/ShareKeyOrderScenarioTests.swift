@@ -7,6 +7,7 @@ import KafkaRecords
 import NIOCore
 import Node
 import ShareDelivery
+import ShareGroups
 import Storage
 import Testing
 

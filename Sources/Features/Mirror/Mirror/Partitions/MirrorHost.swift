@@ -36,14 +36,13 @@ package final class MirrorHost {
     private static let leadersPerPass = 1000
 
     package init(
-        node: NodeID, gateway: GatewayCore, engine: EmbeddedEngine, connector: (any SourceConnector)?, rates: MirrorRates,
-        pacing: MirrorPacing, limits: Limits
+        node: NodeID, gateway: GatewayCore, engine: EmbeddedEngine, connector: (any SourceConnector)?, rates: MirrorRates, limits: Limits
     ) {
         self.node = node
         self.engine = engine
         self.connector = connector
         self.rates = rates
-        self.pacing = pacing
+        pacing = limits.mirrorPacing
         self.gateway = gateway
         runtime = gateway.runtime
         batchBytesMax = limits.connections.frameBytesMax

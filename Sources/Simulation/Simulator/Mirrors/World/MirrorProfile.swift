@@ -1,5 +1,6 @@
 import Environment
 import Mirror
+import MirrorLinks
 import Node
 
 /// The parameters of a ``MirrorSimulation``.
@@ -91,7 +92,7 @@ struct MirrorProfile {
         links.operationWaitMax = .seconds(5)
         links.holdMax = .milliseconds(300)
         configuration.limits.links = links
-        var pacing = configuration.mirrorPacing
+        var pacing = configuration.limits.mirrorPacing
         pacing.queryTimeout = .milliseconds(1500)
         pacing.transferTimeout = .milliseconds(1500)
         pacing.holdMax = .seconds(2)
@@ -99,7 +100,7 @@ struct MirrorProfile {
         pacing.metadataInterval = .seconds(2)
         pacing.staleEpochMax = .seconds(8)
         pacing.firstCopyMin = .seconds(1)
-        configuration.mirrorPacing = pacing
+        configuration.limits.mirrorPacing = pacing
     }
 }
 

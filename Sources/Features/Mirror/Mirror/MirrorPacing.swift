@@ -1,5 +1,7 @@
+package import Environment
+
 /// The intervals and sizes with which mirrored partitions work. The simulator shrinks them.
-package struct MirrorPacing: Sendable {
+package struct MirrorPacing: FeatureLimits {
     /// How long the source holds a fetch for partitions that have caught up. New records end the wait.
     package var fetchWait = Duration.milliseconds(500)
     package var fetchBytesMax = 4 << 20
@@ -21,4 +23,11 @@ package struct MirrorPacing: Sendable {
     package var firstCopyMin = Duration.seconds(60)
 
     package init() {}
+}
+
+extension Limits {
+    package var mirrorPacing: MirrorPacing {
+        get { self[MirrorPacing.self] }
+        set { self[MirrorPacing.self] = newValue }
+    }
 }
