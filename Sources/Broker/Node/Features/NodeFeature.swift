@@ -8,6 +8,7 @@ package import Storage
 package protocol NodeFeature: GatewayFeature {
     /// The node settings among its `FeatureLimits`, by name.
     static var limitKeys: [String: LimitKey] { get }
+    static var topicMetrics: (any TopicMetrics.Type)? { get }
     static var metrics: (any FeatureMetrics.Type)? { get }
     /// The feature's part of each partition's state, with its log entries and its admission rules.
     static var partitionSection: (any FeatureSection.Type)? { get }
@@ -30,6 +31,7 @@ package protocol NodeFeature: GatewayFeature {
 
 extension NodeFeature {
     package static var limitKeys: [String: LimitKey] { [:] }
+    package static var topicMetrics: (any TopicMetrics.Type)? { nil }
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
     package static var archiver: (any PartitionArchiving.Type)? { nil }

@@ -9,6 +9,7 @@ import TieredStorage
 
 /// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
 package struct ArchiveFeature: NodeFeature {
+    package static var topicMetrics: (any TopicMetrics.Type)? { ArchiveMetrics.self }
     package static let adminRoutes = [
         AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
     ]

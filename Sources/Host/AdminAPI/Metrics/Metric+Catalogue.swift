@@ -156,24 +156,9 @@ extension Metric {
     static let compactionFailing = Metric(
         .gauge, "martlet_compaction_failing_partitions", "topic",
         help: "Partitions of the topic whose last compaction on this node failed. The log gives the reason.")
-    static let archiveBytes = Metric(
-        .gauge, "martlet_archive_bytes", "topic",
-        help: "Bytes of the topic's records in the archive (tiered storage), for partitions that this node leads.")
-    static let archiveWaiting = Metric(
-        .gauge, "martlet_archive_waiting_bytes", "topic",
-        help: "Approximate bytes that are not archived yet. This much would be lost if all nodes lost their disks.")
-    static let archiveOldestWaiting = Metric(
-        .gauge, "martlet_archive_oldest_waiting_seconds", "topic",
-        help: "The age of the oldest record that is not archived yet, counted from when this node got it or started. 0 if there is none.")
-    static let archiveFailing = Metric(
-        .gauge, "martlet_archive_failing_partitions", "topic",
-        help: "Partitions that this node leads whose last upload to the archive failed. The log gives the reason.")
     static let segments = Metric(.gauge, "martlet_segments", help: "Segment files of all partitions on this node.")
 
-    static let topics = [
-        topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing, archiveBytes,
-        archiveWaiting, archiveOldestWaiting, archiveFailing, segments,
-    ]
+    static let topics = [topicBytes, partitionEnd, partitionStart, compactionDirty, compactionSaved, compactionLast, compactionFailing]
 
     // MARK: Replication
 

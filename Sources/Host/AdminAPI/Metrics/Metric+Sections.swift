@@ -10,7 +10,9 @@ extension Metric {
 
     static func sections(with features: [any NodeFeature.Type]) -> [Section] {
         let ofFeatures = features.compactMap { $0.metrics }.map { Section(title: $0.title, metrics: $0.all) }
-        return firstSections + ofFeatures + lastSections
+        let ofTopics: [Metric] = features.flatMap { $0.topicMetrics?.all ?? [] }
+        let middle = [Section(title: "Transactions", metrics: transactions), Section(title: "Topics", metrics: topics + ofTopics + [segments])]
+        return firstSections + ofFeatures + middle + lastSections
     }
 
     private static let firstSections = [
@@ -20,8 +22,7 @@ extension Metric {
     ]
 
     private static let lastSections = [
-        Section(title: "Transactions", metrics: transactions),
-        Section(title: "Topics", metrics: topics), Section(title: "Replication", metrics: replication),
+        Section(title: "Replication", metrics: replication),
         Section(title: "Process", metrics: process), Section(title: "Log and admin HTTP", metrics: reported),
         Section(title: "Connections to SeaweedMQ", metrics: SeaweedPoolMetrics.all),
     ]

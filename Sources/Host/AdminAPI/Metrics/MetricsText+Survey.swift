@@ -150,13 +150,15 @@ extension MetricsText {
         let names = survey.image.topicNamesInOrder
         begin(.topicBytes)
         for name in names.prefix(seriesMax) {
-            let replicas = (survey.image.topics[name]?.partitions ?? []).compactMap { survey.partitions[$0.group] }
+            let replicas = survey.replicas(of: name)
             if !replicas.isEmpty { add(replicas.reduce(0) { $0 + $1.bytes }, name) }
         }
         let count = writeOffsets(.partitionEnd, names, survey, seriesMax) { $0.logEnd }
         _ = writeOffsets(.partitionStart, names, survey, seriesMax) { $0.logStart }
         writeCompaction(survey, names, seriesMax)
-        writeArchive(survey, names, seriesMax)
+        for feature in survey.node.features {
+            type(of: feature).topicMetrics?.write(names, replicas: survey.replicas, into: &self, seriesMax: seriesMax)
+        }
         begin(.segments)
         add(survey.partitions.values.reduce(0) { $0 + $1.segments })
         // The start and end offset metrics omit the same number of series.
@@ -178,23 +180,6 @@ extension MetricsText {
         }
         begin(.compactionFailing)
         for topic in topics { add(topic.replicas.count { $0.isInTrouble }, topic.name) }
-    }
-
-    private mutating func writeArchive(_ survey: Survey, _ names: [String], _ seriesMax: Int) {
-        let topics = names.lazy.compactMap { name -> (name: String, led: [ArchiveReport])? in
-            let led = (survey.image.topics[name]?.partitions ?? []).compactMap { partition -> ArchiveReport? in
-                survey.partitions[partition.group].flatMap { $0.isLeading ? $0.archive : nil }
-            }
-            return led.isEmpty ? nil : (name, led)
-        }.prefix(seriesMax)
-        begin(.archiveBytes)
-        for topic in topics { add(topic.led.reduce(0) { $0 + $1.bytes }, topic.name) }
-        begin(.archiveWaiting)
-        for topic in topics { add(topic.led.reduce(0) { $0 + $1.waitingBytes }, topic.name) }
-        begin(.archiveOldestWaiting)
-        for topic in topics { add(topic.led.map(\.oldestWaiting.components.seconds).max() ?? 0, topic.name) }
-        begin(.archiveFailing)
-        for topic in topics { add(topic.led.count { $0.trouble != nil }, topic.name) }
     }
 
     /// Writes one offset for each partition that this node leads.

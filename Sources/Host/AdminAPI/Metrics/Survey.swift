@@ -33,6 +33,8 @@ struct Survey: Sendable {
         lags = Lags(of: groups, image, max: seriesMax)
     }
 
+    func replicas(of topic: String) -> [PartitionReport] { (image.topics[topic]?.partitions ?? []).compactMap { partitions[$0.group] } }
+
     func with(_ lags: Lags) -> Survey {
         var survey = self
         survey.lags = lags
