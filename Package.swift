@@ -159,11 +159,12 @@ layers["Broker"] = [
     module("ClusterHealth", ["Environment"], exclude: readme),
     module("PeerCalls", ["KafkaMessages", "ClusterMetadata", "TransactionCoordinator", "Storage"], exclude: readme),
     module("Gateway", ["ClusterHealth", "GroupCoordinator", "PeerCalls", "AdminProtocol", "RecordFormats"], exclude: readme),
+    module("FeatureInterfaces", ["Gateway"]),
     module("AdminHandlers", ["Gateway"], exclude: readme, flags: settingsSmall),
     module(
         "ArchiveRestore", ["DisplayText", "RecordFormats", "ClusterMetadata", "GroupCoordinator"], exclude: readme,
         flags: settingsUnoptimised),
-    module("Node", ["AdminHandlers", "PeerProtocol", "PrometheusText"], exclude: readme),
+    module("Node", ["AdminHandlers", "FeatureInterfaces", "PeerProtocol", "PrometheusText"], exclude: readme),
     module("NodeFixtures", ["AllFeatures", "SimulatedDisk"], path: "Tests/Broker/NodeFixtures"),
     executable("request-costs", ["NodeFixtures"], path: "Tests/Broker/RequestCosts"),
     tests("ClusterHealthTests", ["ClusterHealth"]),

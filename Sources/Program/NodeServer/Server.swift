@@ -3,6 +3,7 @@ import AllFeatures
 import ClusterMetadata
 import ClusterTools
 import Environment
+import FeatureInterfaces
 import Foundation
 import Gateway
 import KafkaClient
@@ -102,7 +103,7 @@ package struct Server {
         configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
         let dialler = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
-        configuration.sourceConnector = try allFeatures.compactMap { $0.importer }.first.map {
+        configuration.sourceConnector = try allFeatures.compactMap { ($0 as? any ImportingFeature.Type)?.importer }.first.map {
             ImportDialler(try options.queue?.servers(environment), importer: $0, environment: environment, others: dialler)
         }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }

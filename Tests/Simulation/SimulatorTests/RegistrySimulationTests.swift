@@ -1,6 +1,6 @@
-import RegistryService
 import ClusterMetadata
 import Environment
+import FeatureInterfaces
 import Gateway
 import NIOCore
 import Node

@@ -141,12 +141,9 @@ package final class AccessControl {
         return operation == .describe || topic != RegistryTopic.name || allows(.alter, on: .cluster, ResourceType.clusterName)
     }
 
-    /// The permission that the owner of a published topic lacks; nil if it has all.
-    package func missingPermission(of owner: ConfigOwner, toPublish topic: String, to target: NamespacedName) -> String? {
-        guard allows(owner, .read, onTopic: topic) else { return "Read on topic \(topic)" }
-        let rights = rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata)
-        if rights.allow(.alterConfigs, on: .cluster, ResourceType.clusterName) { return nil }
-        return allows(owner, .write, onTopic: target.publishingResource) ? nil : "Write on the topic resource \(target.publishingResource)"
+    /// Whether the ACLs allow it. A denial is not recorded.
+    package func hasOnCluster(_ owner: ConfigOwner, _ operation: AccessOperation) -> Bool {
+        rights(of: Name(owner.principal), at: owner.address, in: cluster.metadata).allow(operation, on: .cluster, ResourceType.clusterName)
     }
 
     private func rights(of connection: Connection) -> Rights {

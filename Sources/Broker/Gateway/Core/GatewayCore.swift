@@ -40,8 +40,7 @@ package final class GatewayCore {
     package let transactionParticipants: TransactionParticipants
 
     package let fetchWaits = FetchWaits()
-    package let shareStates: ShareStateClient
-    package let groupGate: GroupGate
+    package private(set) var groupAdmission: (any GroupAdmission)?
     // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
@@ -56,7 +55,7 @@ package final class GatewayCore {
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, forwardingPeers: shared.forwardingPeers,
         pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
     package private(set) lazy var administration = Administration(router.adminRoutes, of: self, limits: decodingLimits)
-    private var featureParts: [any FeaturePart] = []
+    package private(set) var featureParts: [any FeaturePart] = []
     let router: Router
     /// Indexed by API key.
     private var handlers: [(any RequestHandler)?] = []
@@ -73,7 +72,8 @@ package final class GatewayCore {
 
         runtime = CoreRuntime(index: index, environment: shared.localNode.environment, inboxes: shared.inboxes)
         cluster = ClusterState(
-            localNode: shared.localNode, liveCluster: shared.liveCluster, metadataCell: shared.metadata, meter: shared.quotas)
+            localNode: shared.localNode, liveCluster: shared.liveCluster, metadataCell: shared.metadata, meter: shared.quotas,
+            featureParts: shared.featureParts)
         leaderWaits = LeaderWaits(
             runtime: runtime, leaders: shared.leaders, requestedWaitMax: shared.localNode.limits.metadata.leaderWaitMax)
         authenticator = Authenticator(runtime: runtime, localNode: shared.localNode, failedLogins: shared.failedLogins, cluster: cluster)
@@ -103,14 +103,11 @@ package final class GatewayCore {
             runtime: runtime, localNode: shared.localNode, engine: engine, groupShards: coordinators,
             transactionalAppends: transactionalAppends)
 
-        shareStates = ShareStateClient(runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient)
-        groupGate = GroupGate(
-            runtime: runtime, cluster: cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
-            limits: shared.localNode.limits.links)
         connections = CoreConnections(
             core: index, environment: shared.localNode.environment, limits: shared.localNode.limits.connections, budget: budget,
             server: self)
-        featureParts = features.compactMap { $0.makePart(of: self) }
+        groupAdmission = features.compactMap { $0.makeGroupAdmission(of: self) }.first
+        featureParts = features.flatMap { $0.makeParts(of: self) }
         handlers = router.makeHandlers(from: self)
     }
 

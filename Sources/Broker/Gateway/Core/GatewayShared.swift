@@ -29,8 +29,7 @@ package final class GatewayShared: Sendable {
     let failedLogins = FailedLogins()
     package let refusals: Refusals
     package let quotas: QuotaMeter
-    /// nil if no feature provides it.
-    package let schemas: (any SchemaService)?
+    package let featureParts: [any SharedPart]
     /// Whether this node serves the registry's API. It validates records and leads the registry's topic in any case.
     package let servesRegistry: Bool
     let fetchSessions: FetchSessions
@@ -58,7 +57,7 @@ package final class GatewayShared: Sendable {
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
-        self.schemas = features.compactMap { [refusals] in $0.makeSchemaService(localNode, metadata: metadata, refusals: refusals) }.first
+        self.featureParts = features.compactMap { [refusals] in $0.makeSharedPart(localNode, metadata: metadata, refusals: refusals) }
         self.servesRegistry = servesRegistry
         self.archiveMonitor = features.compactMap { $0.archiveMonitor }.first
         self.validationWorkers = FairWorkers(environment.validationLanes)
@@ -71,7 +70,7 @@ package final class GatewayShared: Sendable {
         self.problems = problems
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archiveMonitor,
-            problems: problems, sources: [forwardingPeers, connections, limitRejections])
+            problems: problems, sources: [forwardingPeers, connections, limitRejections], featureParts: featureParts)
     }
 
     /// The time over which Kafka measures a client's usage: all sample windows except the newest, which has just begun.

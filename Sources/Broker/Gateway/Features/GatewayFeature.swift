@@ -1,5 +1,7 @@
 package import ClusterMetadata
+package import Coordination
 package import Environment
+package import GroupCoordinator
 
 /// What a feature adds to the gateway. A node has one value of each feature, which holds the state that all cores share.
 package protocol GatewayFeature: Sendable {
@@ -11,24 +13,49 @@ package protocol GatewayFeature: Sendable {
     init(_ localNode: LocalNode)
 
     /// Creates the state that the feature's handlers share on one core. Its routes find it with ``GatewayCore/part(_:)``.
-    func makePart(of core: GatewayCore) -> (any FeaturePart)?
+    func makeParts(of core: GatewayCore) -> [any FeaturePart]
+    func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)?
 
     // What the rest of the node asks of a feature. At most one feature provides each.
     var archiveMonitor: (any ArchiveMonitor)? { get }
-    func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)?
+    func makeGroupAdmission(of core: GatewayCore) -> (any GroupAdmission)?
 }
 
 extension GatewayFeature {
     package static var routes: [Route] { [] }
     package static var adminRoutes: [AdminRoute] { [] }
 
-    package func makePart(of core: GatewayCore) -> (any FeaturePart)? { nil }
+    package func makeParts(of core: GatewayCore) -> [any FeaturePart] { [] }
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? { nil }
 
     package var archiveMonitor: (any ArchiveMonitor)? { nil }
-    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? { nil }
+    package func makeGroupAdmission(of core: GatewayCore) -> (any GroupAdmission)? { nil }
 }
 
 /// A feature's part of a ``GatewayCore``. Confined to its core.
 package protocol FeaturePart: AnyObject {
     func connectionClosed(_ connection: ConnectionID)
+    /// Gets the effects of the group coordinator that the node does not perform itself.
+    func perform(_ effect: GroupEffect, of shard: GroupShard)
+}
+
+extension FeaturePart {
+    package func connectionClosed(_ connection: ConnectionID) {}
+    package func perform(_ effect: GroupEffect, of shard: GroupShard) {}
+}
+
+/// A feature's part of ``GatewayShared``, which says what the metadata means for the feature. Any thread.
+package protocol SharedPart: Sendable {
+    /// Each core keeps the result until the metadata changes.
+    func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage)
+    /// Those of the unknown topics that must not be created automatically.
+    func reservedTopics(among names: [String], in image: MetadataImage) -> [String]
+    /// Only the controller reports these.
+    func problems(in image: MetadataImage) -> [NodeProblem]
+}
+
+extension SharedPart {
+    package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {}
+    package func reservedTopics(among names: [String], in image: MetadataImage) -> [String] { [] }
+    package func problems(in image: MetadataImage) -> [NodeProblem] { [] }
 }

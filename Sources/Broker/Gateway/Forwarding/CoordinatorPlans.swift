@@ -10,15 +10,10 @@ package struct CoordinatorPlans {
     package typealias Whole<Message: RequestMessage> = RequestPlan<Message, Message.Response>
 
     let request: Request
-    let metadata: MetadataImage
+    package let metadata: MetadataImage
     let workers: RequestWorkers
 
-    private func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
-
-    /// Nil while a coordinator may be too old to know the APIs of share groups.
-    package var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
-
-    package func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
+    package func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
 
     private func transaction(_ name: String?) -> Destination? {
         guard let name, let shards = metadata.transactionShards else { return nil }

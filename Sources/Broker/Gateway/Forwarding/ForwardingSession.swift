@@ -9,15 +9,15 @@ import Replication
 /// core.
 package final class ForwardingSession {
     unowned let forwarder: Forwarder
-    private let connection: Connection
+    package let connection: Connection
     private(set) lazy var queues = DestinationQueues(
         forwarder, didGiveUp: { [weak self] in self?.leaveIfStranded() },
         didDrop: { [weak self] in self?.connection.close(.server("this node was paused, so the client's requests may be outdated")) })
     private var channels: [NodeID: ForwardingChannel] = [:]
     /// A fetch has channels of its own, because a long poll would delay the responses after it. These are free for the next fetch.
     private var idleFetchChannels: [NodeID: ForwardingChannel] = [:]
-    /// By the number of their share session.
-    private var shareChannels: [UInt64: [NodeID: ForwardingChannel]] = [:]
+    /// The channels that a feature has opened, by a number of its choice. They close with the connection.
+    package var featureChannels: [UInt64: [NodeID: ForwardingChannel]] = [:]
     /// The channel whose serving node may be holding a heartbeat.
     private var heartbeatChannel: ForwardingChannel?
     /// Since when fetches have had partitions without a reachable leader.
@@ -43,7 +43,7 @@ package final class ForwardingSession {
 
     func channel(to node: NodeID) -> ForwardingChannel {
         if let channel = channels[node], channel.isOpen { return channel }
-        let channel = ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
+        let channel = openChannel(to: node)
         channels[node] = channel
         return channel
     }
@@ -51,26 +51,14 @@ package final class ForwardingSession {
     /// The caller must close the channel, or pass it to ``returnFetchChannel(_:to:)``.
     func takeFetchChannel(to node: NodeID) -> ForwardingChannel {
         if let channel = idleFetchChannels.removeValue(forKey: node), channel.isOpen { return channel }
-        return ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
+        return openChannel(to: node)
     }
 
     func returnFetchChannel(_ channel: ForwardingChannel, to node: NodeID) {
         if channel.isOpen, closeReason == nil, idleFetchChannels[node] == nil { idleFetchChannels[node] = channel } else { channel.close() }
     }
 
-    package func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
-        if let channel = shareChannels[session]?[node], channel.isOpen { return channel }
-        let channel = ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
-        shareChannels[session, default: [:]][node] = channel
-        return channel
-    }
-
-    /// Closes each channel of a share session when its requests have their responses.
-    package func closeShareChannels(of session: UInt64) {
-        for (_, channel) in (shareChannels.removeValue(forKey: session) ?? [:]).sorted(by: { $0.key < $1.key }) where channel.isOpen {
-            channel.send(ApiVersionsRequest(), version: 0, clientID: connection.latestClientID) { [weak channel] _ in channel?.close() }
-        }
-    }
+    package func openChannel(to node: NodeID) -> ForwardingChannel { ForwardingChannel(on: forwarder.links.link(to: node), for: connection) }
 
     // MARK: - Held heartbeats
 
@@ -135,10 +123,10 @@ package final class ForwardingSession {
             channel.close(isByClient: closeReason?.isByClient ?? false, hasFetched: connection.fetches.hasFetched)
         }
         for (_, channel) in idleFetchChannels.sorted(by: { $0.key < $1.key }) { channel.close() }
-        for (_, channels) in shareChannels.sorted(by: { $0.key < $1.key }) {
+        for (_, channels) in featureChannels.sorted(by: { $0.key < $1.key }) {
             for (_, channel) in channels.sorted(by: { $0.key < $1.key }) { channel.close() }
         }
-        shareChannels = [:]
+        featureChannels = [:]
         channels = [:]
         idleFetchChannels = [:]
         heartbeatChannel = nil

@@ -26,7 +26,7 @@ package final class NodeHealth: Sendable {
 
     init(
         release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: (any ArchiveMonitor)?,
-        problems: NodeProblems, sources: [any ProblemSource]
+        problems: NodeProblems, sources: [any ProblemSource], featureParts: [any SharedPart]
     ) {
         self.release = release
         self.localNode = localNode
@@ -35,8 +35,8 @@ package final class NodeHealth: Sendable {
         self.archive = archive
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
-        self.sources =
-            [problems, ArchiveProblems(archive: archive), SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
+        let settings = SettingProblems(localNode: localNode, liveCluster: liveCluster, featureParts: featureParts)
+        self.sources = [problems, ArchiveProblems(archive: archive), settings, cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }

@@ -12,6 +12,7 @@ struct SettingProblems: ProblemSource {
 
     let localNode: LocalNode
     let liveCluster: LiveCluster
+    let featureParts: [any SharedPart]
 
     func problems(given inputs: HealthInputs) -> [NodeProblem] {
         let image = inputs.image
@@ -42,26 +43,9 @@ struct SettingProblems: ProblemSource {
         // Every node has the same metadata, so one of them reports its problems.
         if liveCluster.leader(of: .metadata)?.node == localNode.id {
             problems += metadataLimits(image)
-            if let warning = uncheckedDeadLetters(image) { problems.append(warning) }
+            problems += featureParts.flatMap { $0.problems(in: image) }
         }
         return problems
-    }
-
-    /// Below the feature level, no owner can be stored.
-    private func uncheckedDeadLetters(_ image: MetadataImage) -> NodeProblem? {
-        guard localNode.authorization != nil, image.featureLevel >= FeatureLevel.deadLetterOwners else { return nil }
-        let groups = image.groupConfigs.compactMap { group, settings -> (name: String, topic: String)? in
-            let topic = ShareDeliveryConfigs.deadLetterTopic.value(in: settings)
-            return topic.isEmpty || !ShareDeliveryConfigs.deadLetterOwner.value(in: settings).isEmpty ? nil : (group, topic)
-        }
-        guard let first = groups.min(by: { $0.name < $1.name }) else { return nil }
-        let name = first.name.prefix(bytesMax: 256).debugDescription
-        let others = groups.count > 1 ? " and \(groups.count - 1) more" : ""
-        return NodeProblem(
-            .deadLettersUnchecked,
-            "no ACLs apply to the dead letters of share group \(name)\(others): whoever reads "
-                + "\(first.topic.prefix(bytesMax: 256).debugDescription) may see records of any topic that the group reads",
-            remedy: "run `martlet groups configure GROUP --dead-letter-topic TOPIC` again, as the user whose ACLs should apply")
     }
 
     private func metadataLimits(_ image: MetadataImage) -> [NodeProblem] {

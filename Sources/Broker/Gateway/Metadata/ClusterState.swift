@@ -11,16 +11,17 @@ package final class ClusterState {
     private let metadataCell: MetadataCell
     private let meter: QuotaMeter
     private var image: MetadataImage
-    private var policies = TopicPolicies()
+    private var policies: TopicPolicies
     private var catalog: MetadataCatalog?
     /// Whether `group.coordinator.rebalance.protocols` includes the consumer protocol (KIP-848).
     let enablesConsumerProtocol: Bool
 
-    init(localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, meter: QuotaMeter) {
+    init(localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, meter: QuotaMeter, featureParts: [any SharedPart]) {
         self.localNode = localNode
         self.liveCluster = liveCluster
         self.metadataCell = metadataCell
         self.meter = meter
+        policies = TopicPolicies(featureParts: featureParts)
         image = metadataCell.current
         enablesConsumerProtocol = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: localNode.staticConfigs).contains("consumer")
     }
@@ -47,7 +48,7 @@ package final class ClusterState {
     }
 
     /// Whether the cluster has links to other clusters. It does not copy the image.
-    var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
+    package var hasLinks: Bool { metadataCell.version == image.version ? image.mirrors.hasLinks : metadata.mirrors.hasLinks }
 
     /// The broker settings that are in force on this node.
     package var settings: BrokerSettings { localNode.settings(in: metadata) }

@@ -92,13 +92,6 @@ package final class TopicCreator {
     /// Whether a topic of this name may be created automatically.
     func mayAutoCreate(_ name: String) -> Bool { TopicName.problem(name) == nil && !TopicName.isInternal(name) }
 
-    /// A client that arrives before a link has found its topic must not take the topic's name.
-    func notAwaitedByLinks(_ names: [String]) -> [String] {
-        guard !names.isEmpty, cluster.hasLinks else { return names }
-        let awaited = Set(cluster.metadata.mirrors.links.filter(\.addsTopics).flatMap { LinkFilter(topicsOf: $0).select(names) })
-        return names.filter { !awaited.contains($0) }
-    }
-
     /// `auto.create.topics.enable`. During a restore, a new topic could take the name of an archived one.
     var autoCreatesTopics: Bool {
         cluster.settings[BrokerConfigs.autoCreateTopicsEnable] && PendingRestore(in: cluster.metadata) == nil

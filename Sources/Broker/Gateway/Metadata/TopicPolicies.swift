@@ -8,11 +8,17 @@ package struct TopicPolicies {
     package struct Policy {
         package var settings: TopicSettings
         package var records: TopicRecordPolicy
-        var schemas: SchemaValidation?
+        package var validator: (any BatchValidator)?
+        /// Whether the partitions forward batches to a `PartitionSource`, and may hold them for it.
+        package var forwardsWrites = false
+        package var allowsDeleteRecords = true
     }
 
+    private let featureParts: [any SharedPart]
     private var policies: [KafkaUUID: Policy] = [:]
     private var version: UInt64 = 0
+
+    init(featureParts: [any SharedPart]) { self.featureParts = featureParts }
 
     mutating func policy(of topic: TopicRecord, in image: MetadataImage, node: NodeID, staticConfigs: [String: String]) -> Policy {
         if version != image.version {
@@ -21,7 +27,8 @@ package struct TopicPolicies {
         }
         if let known = policies[topic.id] { return known }
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
-        let policy = Policy(settings: settings, records: TopicRecordPolicy(settings), schemas: SchemaValidation(topic.configs))
+        var policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
+        for part in featureParts { part.restrict(&policy, of: topic, in: image) }
         policies[topic.id] = policy
         return policy
     }

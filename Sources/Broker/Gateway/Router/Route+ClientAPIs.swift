@@ -1,3 +1,5 @@
+import Environment
+
 extension Route {
     /// The APIs of producers and consumers, with the parts that each handler gets. `AdminHandlers` and the features have the others.
     package static let clientAPIs: [Route] = [
@@ -13,7 +15,7 @@ extension Route {
             MetadataHandler(
                 localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl,
                 leaderWaits: $0.leaderWaits,
-                topicCreator: $0.topicCreator, workers: $0.workers)
+                topicCreator: $0.topicCreator, workers: $0.workers, featureParts: $0.shared.featureParts)
         },
 
         // Produce
@@ -25,7 +27,7 @@ extension Route {
                 runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster,
                 accessControl: $0.accessControl, workers: $0.workers,
                 allowances: $0.allowances, partitions: $0.partitions, appendQueues: $0.appendQueues,
-                transactionalAppends: $0.transactionalAppends, registry: $0.shared.schemas, starter: $0)
+                transactionalAppends: $0.transactionalAppends, starter: $0)
         },
 
         // Fetch
@@ -43,14 +45,14 @@ extension Route {
         Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
 
         // Consumer groups
-        Route {
+        Route(listedFrom: .consumerProtocol) {
             ConsumerGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
         },
-        Route {
+        Route(listedFrom: .consumerProtocol) {
             ConsumerGroupHeartbeatHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient, cluster: $0.cluster,
                 coordinatorClient: $0.coordinatorClient,
-                disconnects: $0.disconnects, gate: $0.groupGate)
+                disconnects: $0.disconnects, gate: $0.groupAdmission)
         },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
         Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
@@ -60,7 +62,7 @@ extension Route {
                 cluster: $0.cluster, leaderWaits: $0.leaderWaits)
         },
         Route { HeartbeatHandler(localNode: $0.shared.localNode, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
-        Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate) },
+        Route { JoinGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission) },
         Route {
             LeaveGroupHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient,
@@ -72,12 +74,12 @@ extension Route {
         },
         Route {
             OffsetCommitHandler(
-                cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate)
+                cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission)
         },
         Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
         Route {
             OffsetFetchHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupGate)
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupAdmission)
         },
         Route { SyncGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
 
@@ -96,7 +98,7 @@ extension Route {
         Route {
             TxnOffsetCommitHandler(
                 cluster: $0.cluster, coordinatorClient: $0.coordinatorClient, transactionJoiner: $0.transactionJoiner,
-                disconnects: $0.disconnects, gate: $0.groupGate)
+                disconnects: $0.disconnects, gate: $0.groupAdmission)
         },
         Route { WriteTxnMarkersHandler(partitions: $0.partitions) },
     ]

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 package import KafkaProtocol
 
 /// One API: its versions, its forwarding, and how its handler is created from the parts of a core.
@@ -6,12 +6,15 @@ package struct Route: Sendable {
     let apiKey: ApiKey
     let versions: ClosedRange<Int16>
     let forwarding: ForwardingRule
+    /// ApiVersions omits the API until the cluster expects this level.
+    let listedFrom: FeatureLevel?
     fileprivate let makeHandler: @Sendable (GatewayCore) -> any RequestHandler
 
-    package init<Handler: RequestHandler>(_ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
+    package init<Handler: RequestHandler>(listedFrom: FeatureLevel? = nil, _ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
         apiKey = Handler.Answer.apiKey
         versions = Handler.versions
         forwarding = Handler.forwarding
+        self.listedFrom = listedFrom
         self.makeHandler = { makeHandler($0) }
     }
 }

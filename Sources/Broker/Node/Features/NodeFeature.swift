@@ -11,8 +11,6 @@ package protocol NodeFeature: GatewayFeature {
     static var partitionSection: (any FeatureSection.Type)? { get }
     /// What moves records off the nodes' disks. At most one feature has it.
     static var archiver: (any PartitionArchiving.Type)? { get }
-    /// What serves the files of SeaweedMQ to links. Without it, the server connects to no source.
-    static var importer: (any ImportServer.Type)? { get }
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
@@ -30,7 +28,6 @@ extension NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
     package static var archiver: (any PartitionArchiving.Type)? { nil }
-    package static var importer: (any ImportServer.Type)? { nil }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
 

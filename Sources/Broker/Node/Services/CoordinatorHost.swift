@@ -145,12 +145,6 @@ private struct GroupEffectPerformer: EffectPerformer {
     func perform(_ effect: GroupEffect, of shard: GroupShard) {
         switch effect {
         case .findDeletedTopics(let topics, let time): deletedTopics.find(among: topics, at: time, for: shard)
-        case .changeShareState(let job):
-            guard let gateway else { return }
-            job.send(from: gateway) { [weak shard, clock = runtime.environment.clock] codes in
-                shard?.logic.share.keeper.finished(job, codes, at: clock.now)
-                shard?.submit { _, _ in }
-            }
         case .assign(let job):
             runtime.runOnLane(runtime.environment.assignmentLane) { _ in
                 job.run()
@@ -159,6 +153,7 @@ private struct GroupEffectPerformer: EffectPerformer {
                 // The shard reads its next deadline after each decision.
                 shard?.submit { _, _ in }
             }
+        default: for part in gateway?.featureParts ?? [] { part.perform(effect, of: shard) }
         }
     }
 }

@@ -1,15 +1,16 @@
 package import ClusterMetadata
 package import Environment
+package import FeatureInterfaces
 package import Gateway
 package import Node
 import Raft
 package import Storage
 
 /// Copies the partitions of mirrored topics.
-package struct MirrorFeature: NodeFeature {
+package struct MirrorFeature: NodeFeature, ImportingFeature {
     package static var partitionSection: (any FeatureSection.Type)? { MirrorSection.self }
     package static var metrics: (any FeatureMetrics.Type)? { MirrorMetrics.self }
-    package static var importer: (any ImportServer.Type)? { ImportSource.self }
+    package static var importer: any ImportServer.Type { ImportSource.self }
 
     private let rates = MirrorRates()
 

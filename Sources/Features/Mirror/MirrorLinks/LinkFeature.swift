@@ -1,4 +1,4 @@
-import ClusterMetadata
+package import ClusterMetadata
 package import Gateway
 import Mirror
 package import Node
@@ -16,6 +16,10 @@ package struct LinkFeature: NodeFeature {
     ]
 
     package init(_ localNode: LocalNode) {}
+
+    package func makeSharedPart(_: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? { LinkedTopicRules() }
+
+    package func makeGroupAdmission(of core: GatewayCore) -> (any GroupAdmission)? { GroupGate(core) }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [context.isHome ? LinkStarter(context) : nil] }
 
@@ -47,6 +51,20 @@ package struct LinkFeature: NodeFeature {
                 respond(progress.flatMap { $0 })
             }
         }
+    }
+}
+
+private struct LinkedTopicRules: SharedPart {
+    func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {
+        guard let phase = image.mirrors[topic.id]?.phase else { return }
+        if image.mirrors.hasLinks, phase.followsSource { policy.forwardsWrites = true }
+        // A mirror follows the log start of its source.
+        if !phase.acceptsWrites { policy.allowsDeleteRecords = false }
+    }
+
+    /// A client that arrives before a link has found its topic must not take the topic's name.
+    func reservedTopics(among names: [String], in image: MetadataImage) -> [String] {
+        image.mirrors.links.filter(\.addsTopics).flatMap { LinkFilter(topicsOf: $0).select(names) }
     }
 }
 

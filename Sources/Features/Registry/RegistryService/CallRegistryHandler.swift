@@ -1,4 +1,5 @@
 import AdminProtocol
+import FeatureInterfaces
 import Gateway
 import KafkaMessages
 import NIOCore

@@ -1,4 +1,5 @@
 package import ClusterMetadata
+import FeatureInterfaces
 package import Gateway
 package import Node
 package import PeerCalls
@@ -14,7 +15,7 @@ package struct RegistryFeature: NodeFeature {
 
     package init(_ localNode: LocalNode) {}
 
-    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? {
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         RegistryGate(localNode, metadata: metadata, refusals: refusals)
     }
 

@@ -1,9 +1,9 @@
 import Authorization
 package import ClusterMetadata
 package import Environment
+package import FeatureInterfaces
 package import Gateway
 import KafkaProtocol
-package import KafkaRecords
 package import NIOCore
 package import RecordFormats
 package import SchemaRegistry
@@ -88,12 +88,8 @@ package final class RegistryGate: SchemaService {
         backend.catchUp(done: done)
     }
 
-    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
-        -> BatchVerdict
-    {
-        var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
-        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
-        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+    package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {
+        if let rules = SchemaValidation(topic.configs) { policy.validator = TopicSchemaCheck(rules, topic: topic.name, registry: self) }
     }
 
     package func columns(ofTopic topic: String, reserved: Set<String>) -> (

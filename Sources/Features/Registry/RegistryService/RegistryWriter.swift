@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import FeatureInterfaces
 import Gateway
 import Node
 import PeerCalls

@@ -1,3 +1,4 @@
+import Authorization
 import ClusterMetadata
 import Environment
 import Gateway
@@ -38,5 +39,14 @@ struct PublishingPermissions {
         return NodeProblem(
             .publishingStalled, "topic \(topic) is not published to SeaweedMQ: \(owner), who configured that, lacks \(missing)",
             remedy: "grant that permission again, or run `\(command)` as a user who has it")
+    }
+}
+
+extension AccessControl {
+    /// The permission that the owner of a published topic lacks; nil if it has all.
+    fileprivate func missingPermission(of owner: ConfigOwner, toPublish topic: String, to target: NamespacedName) -> String? {
+        guard allows(owner, .read, onTopic: topic) else { return "Read on topic \(topic)" }
+        if hasOnCluster(owner, .alterConfigs) { return nil }
+        return allows(owner, .write, onTopic: target.publishingResource) ? nil : "Write on the topic resource \(target.publishingResource)"
     }
 }

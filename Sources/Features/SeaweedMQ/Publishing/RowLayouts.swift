@@ -1,4 +1,5 @@
 import Environment
+import FeatureInterfaces
 import Gateway
 import Node
 import Storage

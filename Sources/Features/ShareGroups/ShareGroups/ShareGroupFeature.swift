@@ -13,22 +13,22 @@ package struct ShareGroupFeature: NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { ShareGroupMetrics.self }
 
     package static let routes: [Route] = [
-        Route { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
-        Route { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
-        Route {
+        Route(listedFrom: .shareGroups) { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
+        Route(listedFrom: .shareGroups) { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
+        Route(listedFrom: .shareGroups) {
             AlterShareGroupOffsetsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates,
-                gate: $0.groupGate)
+                gate: $0.groupAdmission)
         },
-        Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
-        Route {
+        Route(listedFrom: .shareGroups) { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
+        Route(listedFrom: .shareGroups) {
             DescribeShareGroupOffsetsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
         },
-        Route { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
-        Route {
+        Route(listedFrom: .shareGroups) { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route(listedFrom: .shareGroups) {
             ShareGroupHeartbeatHandler(
-                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupGate, liveCluster: $0.shared.liveCluster
+                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission, liveCluster: $0.shared.liveCluster
             )
         },
     ]
@@ -37,7 +37,11 @@ package struct ShareGroupFeature: NodeFeature {
 
     package init(_ localNode: LocalNode) { sessions = ShareSessions(localNode.limits, staticConfigs: localNode.staticConfigs) }
 
-    package func makePart(of core: GatewayCore) -> (any FeaturePart)? {
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
+        localNode.authorization == nil ? nil : UncheckedDeadLetters()
+    }
+
+    package func makeParts(of core: GatewayCore) -> [any FeaturePart] {
         let shared = core.shared
         let deadLetterTargets = DeadLetterTargets(
             runtime: core.runtime, localNode: shared.localNode, cluster: core.cluster, liveCluster: shared.liveCluster,
@@ -47,9 +51,12 @@ package struct ShareGroupFeature: NodeFeature {
             runtime: core.runtime, localNode: shared.localNode, cluster: core.cluster, engine: core.engine,
             budget: sessions.budget, rejections: shared.limitRejections, deadLetterTargets: deadLetterTargets,
             liveCluster: shared.liveCluster, peerClient: shared.peerClient)
-        return ShareRequests(
+        let requests = ShareRequests(
             leaders: leaders, sessions: sessions, liveCluster: shared.liveCluster, accessControl: core.accessControl, quotas: core.quotas,
-            fetchWaits: core.fetchWaits, groupGate: core.groupGate)
+            fetchWaits: core.fetchWaits, groupGate: core.groupAdmission)
+        let states = ShareStateClient(
+            runtime: core.runtime, cluster: core.cluster, liveCluster: shared.liveCluster, peerClient: shared.peerClient)
+        return [requests, states]
     }
 
     package static func configure(
@@ -120,4 +127,12 @@ extension CoreReport {
 
 extension GatewayCore {
     package var shareLeaders: ShareLeaders { part(ShareRequests.self).leaders }
+    package var shareStates: ShareStateClient { part(ShareStateClient.self) }
+}
+
+extension CoordinatorPlans {
+    /// Nil while a coordinator may be too old to know the APIs of share groups.
+    var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
+
+    func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
 }

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import FeatureInterfaces
 import Foundation
 import Gateway
 import Metrics

@@ -8,6 +8,7 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
+import ShareGroups
 import Testing
 
 @Suite struct LostMajorityTests {

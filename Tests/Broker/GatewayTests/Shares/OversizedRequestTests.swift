@@ -40,7 +40,7 @@ import Testing
         let commit = SimulatedMember(fixture, group: String(repeating: "g", count: 40_000)).commitRequest(5)
         let core = fixture.cores[0].gateway
         let handler = OffsetCommitHandler(
-            cluster: core.cluster, coordinatorClient: core.coordinatorClient, disconnects: core.disconnects, gate: core.groupGate)
+            cluster: core.cluster, coordinatorClient: core.coordinatorClient, disconnects: core.disconnects, gate: core.groupAdmission)
         handler.handle(commit, scripted.server.requests[0])
         for _ in 0..<10 { fixture.advance(by: .milliseconds(5)) }
         try fixture.restart()

@@ -3,6 +3,7 @@ import ArchiveRestore
 import ClusterMetadata
 import Coordination
 import Environment
+import FeatureInterfaces
 import Gateway
 import KafkaProtocol
 import NIOCore
@@ -10,6 +11,7 @@ import Node
 import RegistryService
 import SchemaRegistry
 import ShareDelivery
+import ShareGroups
 import Storage
 import Testing
 import TieredStorage

@@ -5,6 +5,7 @@ import Gateway
 import KafkaProtocol
 import Node
 import ShareDelivery
+import ShareGroups
 import Storage
 import Testing
 

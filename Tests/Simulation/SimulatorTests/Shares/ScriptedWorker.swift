@@ -6,6 +6,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import ShareDelivery
+import ShareGroups
 import Testing
 
 @testable import Simulator

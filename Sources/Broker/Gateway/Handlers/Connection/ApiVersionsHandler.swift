@@ -15,9 +15,11 @@ struct ApiVersionsHandler: RequestHandler {
     private let cluster: ClusterState
     /// In order of key, as every client expects.
     private let served: [ApiVersionsResponse.ApiVersion]
+    private let keysByLevel: [FeatureLevel?: [Int16]]
 
     init(cluster: ClusterState, routes: [Route]) {
         self.cluster = cluster
+        keysByLevel = Dictionary(grouping: routes, by: \.listedFrom).mapValues { $0.map(\.apiKey.rawValue) }
         served = routes.map { route in
             .with {
                 $0.apiKey = route.apiKey.rawValue
@@ -36,12 +38,6 @@ struct ApiVersionsHandler: RequestHandler {
 
     /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
-
-    private static let consumerProtocolKeys = [ApiKey.consumerGroupHeartbeat.rawValue, ApiKey.consumerGroupDescribe.rawValue]
-    private static let shareGroupKeys = [
-        ApiKey.shareGroupHeartbeat, .shareGroupDescribe, .shareFetch, .shareAcknowledge, .describeShareGroupOffsets,
-        .alterShareGroupOffsets, .deleteShareGroupOffsets,
-    ].map(\.rawValue)
 
     /// During a rolling upgrade, a request may be forwarded to a node that serves no later version.
     private static let versionsOfOlderNodes: [Int16: Int16] = [ApiKey.txnOffsetCommit.rawValue: 5, ApiKey.deleteGroups.rawValue: 2]
@@ -64,8 +60,9 @@ struct ApiVersionsHandler: RequestHandler {
         response.errorCode = checkDestination(of: message, request)
         guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
-        if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
-        if !cluster.expects(.shareGroups) { response.apiKeys.removeAll { Self.shareGroupKeys.contains($0.apiKey) } }
+        for case (let level?, let keys) in keysByLevel where !cluster.expects(level) {
+            response.apiKeys.removeAll { keys.contains($0.apiKey) }
+        }
         if !cluster.expects(.offsetTopicIDs) {
             for (index, api) in response.apiKeys.enumerated() {
                 response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion

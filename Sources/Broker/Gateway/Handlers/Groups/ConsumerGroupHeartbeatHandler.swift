@@ -27,7 +27,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     private typealias Response = ConsumerGroupHeartbeatResponse
 
@@ -61,10 +61,10 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     }
 
     func handle(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
-        guard message.memberEpoch == 0, gate.isActive else { return perform(message, request) }
+        guard message.memberEpoch == 0, let gate, gate.isActive else { return perform(message, request) }
         let topics = (message.subscribedTopicNames ?? []) + gate.topics(matching: message.subscribedTopicRegex)
-        gate.pass(request, of: message.groupId, reading: topics) { passes in
-            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        gate.pass(request, of: message.groupId, reading: topics, moves: true) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, gate.reason)) }
         }
     }
 

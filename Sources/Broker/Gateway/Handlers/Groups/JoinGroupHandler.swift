@@ -12,7 +12,7 @@ struct JoinGroupHandler: RequestHandler {
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     static func admit(_ message: inout JoinGroupRequest, for access: Access) -> Admission<JoinGroupResponse> {
         access.toGroup(message.groupId, .read) { code in
@@ -24,22 +24,14 @@ struct JoinGroupHandler: RequestHandler {
     }
 
     func handle(_ message: JoinGroupRequest, _ request: Request) {
-        guard gate.isActive else { return perform(message, request) }
-        let resume = { (passes: Bool) in
+        guard let gate, gate.isActive else { return perform(message, request) }
+        gate.pass(request, joining: message) { passes in
             if passes {
                 perform(message, request)
             } else {
                 request.respond(Self.failure(message, .coordinatorLoadInProgress, request.version))
             }
         }
-        // A member with an id has passed before, or is older than the link.
-        if MirroredOffsets.hidesTopics(protocolType: message.protocolType), message.memberId.isEmpty {
-            return gate.pass(request, of: message.groupId, resume: resume)
-        }
-        let topics = message.protocols.prefix(1).flatMap {
-            MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType)
-        }
-        gate.pass(request, of: message.groupId, reading: topics, resume: resume)
     }
 
     private func perform(_ message: JoinGroupRequest, _ request: Request) {

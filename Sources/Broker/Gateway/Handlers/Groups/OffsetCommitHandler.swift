@@ -15,7 +15,7 @@ struct OffsetCommitHandler: RequestHandler {
     let cluster: ClusterState
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     private typealias Topic = OffsetCommitResponse.OffsetCommitResponseTopic
 
@@ -32,9 +32,9 @@ struct OffsetCommitHandler: RequestHandler {
     }
 
     func handle(_ message: OffsetCommitRequest, _ request: Request) {
-        guard gate.isActive else { return perform(message, request) }
+        guard let gate, gate.isActive else { return perform(message, request) }
         let topics = message.topics.compactMap { request.version >= 10 ? cluster.metadata.topicNames[$0.topicId] : $0.name }
-        gate.pass(request, of: message.groupId, reading: topics) { passes in
+        gate.pass(request, of: message.groupId, reading: topics, moves: true) { passes in
             if passes { perform(message, request) } else { request.respond(Self.failure(message, .coordinatorLoadInProgress)) }
         }
     }

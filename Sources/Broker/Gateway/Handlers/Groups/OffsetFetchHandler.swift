@@ -21,7 +21,7 @@ struct OffsetFetchHandler: RequestHandler {
     let cluster: ClusterState
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
     private typealias RequestedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
@@ -80,7 +80,7 @@ struct OffsetFetchHandler: RequestHandler {
                     done(response)
                 }
             }
-            guard gate.isActive, let topics = named.topics else { return fetch() }
+            guard let gate, gate.isActive, let topics = named.topics else { return fetch() }
             gate.pass(request, of: named.groupId, reading: topics.map(\.name), moves: false) { passes in
                 if passes { fetch() } else { done(Self.failure(named, .coordinatorLoadInProgress, version)) }
             }

@@ -27,6 +27,7 @@ struct MetadataHandler: RequestHandler {
     let leaderWaits: LeaderWaits
     let topicCreator: TopicCreator
     let workers: RequestWorkers
+    let featureParts: [any SharedPart]
 
     static func admit(_ message: inout MetadataRequest, for access: Access) -> Admission<MetadataResponse> {
         // `handle` authorizes the topics. Removing them here could empty the list, which in v0 requests all topics.
@@ -82,7 +83,10 @@ struct MetadataHandler: RequestHandler {
             }
             return seen.insert(name).inserted ? name : nil
         }
-        return topicCreator.notAwaitedByLinks(Array(missing.prefix(localNode.limits.metadata.autoCreatedPerRequestMax)))
+        guard !missing.isEmpty else { return [] }
+        let names = Array(missing.prefix(localNode.limits.metadata.autoCreatedPerRequestMax))
+        let reserved = Set(featureParts.flatMap { $0.reservedTopics(among: names, in: image) })
+        return names.filter { !reserved.contains($0) }
     }
 
     /// The Raft groups of the requested partitions that have a leader or can elect one.

@@ -17,7 +17,7 @@ final class PendingProduce {
         var place: (Int, Int)
         /// -1 unless the topic uses LogAppendTime.
         var appendTime: Int64
-        /// How long a mirror may hold the batch.
+        /// How long a partition that forwards writes may hold the batch.
         var holdsUntil: Instant?
     }
 
@@ -141,10 +141,8 @@ final class PendingProduce {
             return
         }
         let policy = handler.cluster.policy(of: record)
-        let schemas = policy.schemas.map { TopicSchemaCheck($0, topic: record.name, registry: handler.registry) }
         let now = handler.runtime.environment.clock.wallTime.milliseconds
-        let isMirror = metadata.mirrors.hasLinks && metadata.mirrors[record.id]?.phase.followsSource == true
-        let holdsUntil = isMirror ? limitMirrorWaits() : nil
+        let holdsUntil = policy.forwardsWrites ? limitSourceWaits() : nil
         for (partitionIndex, data) in topic.partitionData.enumerated() {
             guard data.index >= 0, Int(data.index) < record.partitions.count else {
                 failPartition(topicIndex, partitionIndex, .unknownTopicOrPartition)
@@ -154,9 +152,9 @@ final class PendingProduce {
                 group: record.partitions[Int(data.index)].group, place: (topicIndex, partitionIndex),
                 appendTime: policy.settings.timestampType == .logAppendTime ? now : -1, holdsUntil: holdsUntil)
             let batch = WorkerValidation.Batch(
-                records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now, schemas: schemas)
-            if deferred.isEmpty, schemas?.rules.parsesSchemas != true,
-                let result = batch.validate(version: request.version, within: &allowance), !result.needsRegistry
+                records: data.records?.buffer ?? ByteBuffer(), policy: policy.records, now: now, validator: policy.validator)
+            if deferred.isEmpty, policy.validator?.needsWorker != true,
+                let result = batch.validate(version: request.version, within: &allowance), !result.isUndecided
             {
                 append(result, to: target)
             } else {
@@ -165,10 +163,10 @@ final class PendingProduce {
         }
     }
 
-    /// A mirror's waits are far longer than a disk sync, so they end at the request's own timeout. A held batch is rejected just before
+    /// Waits for a source are far longer than a disk sync, so they end at the request's own timeout. A held batch is rejected just before
     /// that: if it were written after its client has given up, each retry would be a duplicate.
     /// - Returns: when a hold must end.
-    private func limitMirrorWaits() -> Instant? {
+    private func limitSourceWaits() -> Instant? {
         guard acks != 0 else { return nil }
         // With acks=1, Kafka never lets a write time out.
         if acks == -1 { timeout = requestedTimeout }
@@ -182,7 +180,7 @@ final class PendingProduce {
         let holdsUntil = target.holdsUntil
         let batch: RecordBatch
         switch validated {
-        case .accepted(let valid), .schemaUnknown(let valid): batch = valid
+        case .accepted(let valid), .undecided(let valid, _): batch = valid
         case .rejected(let error):
             failPartition(place.0, place.1, error)
             if error.isOfRecords { addLogStart(of: group, at: place) }
@@ -193,7 +191,7 @@ final class PendingProduce {
             bytes: batch.bytes, recordCount: header.recordCount, maxTimestamp: header.maxTimestamp, producerID: header.producerID,
             producerEpoch: header.producerEpoch, baseSequence: header.baseSequence,
             isTransactional: header.isTransactional, connection: request.connection.id)
-        if validated.needsRegistry { return postpone(append, for: target) }
+        if case .undecided(_, let message) = validated { return postpone(append, for: target, message: message) }
         open += 1
         let client = request.connection.memory.share
         guard header.isTransactional, let transactionalID else {
@@ -221,8 +219,8 @@ final class PendingProduce {
         }
     }
 
-    /// Rejects a batch whose schema cannot be looked up now, with an error after which every client retries.
-    private func postpone(_ batch: AppendBatch, for target: Target) {
+    /// Rejects a batch that cannot be validated now, with an error after which every client retries.
+    private func postpone(_ batch: AppendBatch, for target: Target, message: String) {
         let group = target.group
         let place = target.place
         handler.partitions.post(to: handler.localNode.owner(of: group)) { $0.engine.noteRejected(batch, in: group) }
@@ -232,8 +230,7 @@ final class PendingProduce {
             return nameLeader(of: group, at: place)
         }
         failPartition(place.0, place.1, .notEnoughReplicas)
-        response.responses[place.0].partitionResponses[place.1].errorMessage =
-            "The records cannot be validated: the schema registry is unavailable"
+        response.responses[place.0].partitionResponses[place.1].errorMessage = message
     }
 
     /// Counts one result, and responds after the last.

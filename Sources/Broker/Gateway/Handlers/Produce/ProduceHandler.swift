@@ -34,14 +34,13 @@ final class ProduceHandler: RequestHandler {
     let partitions: PartitionClient
     let appendQueues: AppendQueues
     let transactionalAppends: TransactionalAppends
-    let registry: (any SchemaService)?
     unowned let starter: any RequestStarter
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState, accessControl: AccessControl,
         workers: RequestWorkers,
         allowances: TurnAllowances, partitions: PartitionClient, appendQueues: AppendQueues, transactionalAppends: TransactionalAppends,
-        registry: (any SchemaService)?, starter: any RequestStarter
+        starter: any RequestStarter
     ) {
         self.runtime = runtime
         self.localNode = localNode
@@ -53,7 +52,6 @@ final class ProduceHandler: RequestHandler {
         self.partitions = partitions
         self.appendQueues = appendQueues
         self.transactionalAppends = transactionalAppends
-        self.registry = registry
         self.starter = starter
     }
 

@@ -14,17 +14,16 @@ final class WorkerValidation {
         var policy: TopicRecordPolicy
         /// Milliseconds since the epoch.
         var now: Int64
-        /// Nil unless the topic validates schemas.
-        var schemas: TopicSchemaCheck?
+        var validator: (any BatchValidator)?
 
-        /// - Parameter isCurrent: see ``TopicSchemaCheck/check(_:limit:isCurrent:)``.
+        /// - Parameter isCurrent: see ``BatchValidator/check(_:limit:isCurrent:)``.
         /// - Returns: nil if the batch needs more work than is left.
         func validate(version: Int16, within allowance: inout ValidationAllowance, isCurrent: Bool = false) -> BatchVerdict? {
             do throws(RecordsError) {
                 guard let batch = try ProducedRecords.accept(records, version: version, policy: policy, now: now, within: &allowance) else {
                     return nil
                 }
-                return try schemas?.check(batch, limit: policy.decompressedBytesMax, isCurrent: isCurrent) ?? .accepted(batch)
+                return try validator?.check(batch, limit: policy.decompressedBytesMax, isCurrent: isCurrent) ?? .accepted(batch)
             } catch {
                 return .rejected(error)
             }
@@ -34,8 +33,8 @@ final class WorkerValidation {
     private struct Progress: Sendable {
         var results: [BatchVerdict] = []
         var decompressedBytes = 0
-        /// The next batch has a schema that the node must first look for at the registry's leader.
-        var needsRegistry = false
+        /// The next batch's validator, if it must catch up first.
+        var outdated: (any BatchValidator)?
     }
 
     /// The work of one job: see `ValidationAllowance`.
@@ -55,8 +54,8 @@ final class WorkerValidation {
     private var position = 0
     private var decompressedBytes = 0
     private var time = Duration.zero
-    /// Whether the node has caught up with the schema registry for this request; nil until it has tried.
-    private var isRegistryCurrent: Bool?
+    /// Whether a validator has caught up for this request; nil until it has tried.
+    private var hasCaughtUp: Bool?
 
     ///
     /// - Parameters:
@@ -83,17 +82,17 @@ final class WorkerValidation {
         let batches = batches[position...].prefix(isLarge ? 1 : Self.jobBatchesMax)
         let version = request.version
         let bytesLeft = request.connection.coreConnections.limits.requestDecompressedBytesMax - decompressedBytes
-        handler.workers.run(for: request, isLarge: isLarge) { [isRegistryCurrent] in
+        handler.workers.run(for: request, isLarge: isLarge) { [hasCaughtUp] in
             var allowance = isLarge ? ValidationAllowance.unlimited : ValidationAllowance(Self.jobWork)
             var progress = Progress()
             for batch in batches {
                 guard progress.decompressedBytes < bytesLeft,
-                    let result = batch.validate(version: version, within: &allowance, isCurrent: isRegistryCurrent == true)
+                    let result = batch.validate(version: version, within: &allowance, isCurrent: hasCaughtUp == true)
                 else {
                     break
                 }
-                progress.needsRegistry = result.needsRegistry && isRegistryCurrent == nil
-                if progress.needsRegistry { break }
+                if result.isUndecided, hasCaughtUp == nil { progress.outdated = batch.validator }
+                if progress.outdated != nil { break }
                 progress.results.append(result)
                 progress.decompressedBytes = allowance.decompressedBytes
             }
@@ -104,12 +103,12 @@ final class WorkerValidation {
         }
     }
 
-    private func awaitRegistry() {
+    private func catchUp(_ validator: any BatchValidator) {
         _ = handler.runtime.ask { respond in
-            if let registry = handler.registry { registry.catchUp(done: respond) } else { respond(false) }
+            validator.catchUp(done: respond)
             return {}
         } done: { [self] (isCurrent: Bool) in
-            isRegistryCurrent = isCurrent
+            hasCaughtUp = isCurrent
             runJob(isLarge: false)
         }
     }
@@ -124,7 +123,8 @@ final class WorkerValidation {
         let isOverLimit =
             position < batches.count && decompressedBytes >= request.connection.coreConnections.limits.requestDecompressedBytesMax
         guard position == batches.count || isAbandoned || isOverLimit else {
-            return progress.needsRegistry ? awaitRegistry() : runJob(isLarge: progress.results.isEmpty)
+            if let validator = progress.outdated { return catchUp(validator) }
+            return runJob(isLarge: progress.results.isEmpty)
         }
         if isOverLimit || time >= Self.reportedTime {
             let rest = isOverLimit ? "; its further batches exceed limits.connections.request-decompressed-bytes-max" : ""

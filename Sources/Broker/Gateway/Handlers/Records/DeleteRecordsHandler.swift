@@ -47,10 +47,9 @@ struct DeleteRecordsHandler: RequestHandler {
         var items = asked.elements.map { Item(partition: $0, offset: -1) }
         for (place, partition) in zip(asked.places, message.topics.lazy.flatMap(\.partitions)) { items[place].offset = partition.offset }
         // Reject topics that are only compacted: advancing the start would lose the latest value of some keys.
-        // A mirror follows the log start of its source.
         let refuse = { (topic: TopicRecord) -> ErrorCode? in
-            let isMirror = cluster.metadata.mirrors[topic.id]?.phase.acceptsWrites == false
-            return isMirror || cluster.policy(of: topic).settings.cleanup == .compact ? .policyViolation : nil
+            let policy = cluster.policy(of: topic)
+            return !policy.allowsDeleteRecords || policy.settings.cleanup == .compact ? .policyViolation : nil
         }
         partitions.fanOut(
             items, for: request, partition: { ($0.partition.topic.text, $0.partition.index) }, refuse: refuse,

@@ -18,7 +18,7 @@ struct TxnOffsetCommitHandler: RequestHandler {
     let coordinatorClient: CoordinatorClient
     let transactionJoiner: TransactionJoiner
     let disconnects: GroupDisconnects
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     private typealias Topic = TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic
 
@@ -47,8 +47,8 @@ struct TxnOffsetCommitHandler: RequestHandler {
     }
 
     private func passGate(_ message: TxnOffsetCommitRequest, _ request: Request) {
-        guard gate.isActive else { return commit(message, request) }
-        gate.pass(request, of: message.groupId, reading: message.topics.map(\.name)) { passes in
+        guard let gate, gate.isActive else { return commit(message, request) }
+        gate.pass(request, of: message.groupId, reading: message.topics.map(\.name), moves: true) { passes in
             if passes { commit(message, request) } else { Self.respond(message, request) { _, _ in .coordinatorLoadInProgress } }
         }
     }

@@ -322,7 +322,7 @@ final class MirrorLeader: PartitionSource {
             let id = last.producerID
             let markerAge = Duration.milliseconds(partition.wallTime - min(max(0, last.timestamp), partition.wallTime))
             report.directProducers[id] = partition.directWrites.age(ofTransactional: id, markerAge: markerAge, at: partition.now)
-            report.lastCommits = [.init(producerID: id, producerEpoch: last.producerEpoch, offset: last.offset, timestamp: last.timestamp)]
+            report.lastCommits = [last]
         }
         report.lag = max(0, report.sourceEndOffset - (progress == nil ? copier.fetchOffset : log.endOffset))
         guard let progress else { return }
@@ -334,8 +334,8 @@ final class MirrorLeader: PartitionSource {
 
     private func describePromotion(_ progress: MirrorProgress, in report: inout MirroredPartitionReport) {
         report.promotionOffset = progress.promotionOffset
-        report.aborted = progress.aborted.map { .init($0) }
-        report.lastCommits = log.lastCommits.map { .init($0) }
+        report.aborted = progress.aborted
+        report.lastCommits = log.lastCommits
         if progress.isForced {
             report.lag = max(0, progress.sourceEnd - progress.promotionOffset)
             report.lagTime = .milliseconds(max(0, progress.begunAt - progress.completeAt))
@@ -345,11 +345,5 @@ final class MirrorLeader: PartitionSource {
         } else if order.aftercare == .watch, !progress.hasWrittenBack {
             report.lateRecords = max(0, report.sourceEndOffset - progress.promotionOffset)
         }
-    }
-}
-
-extension MirroredPartitionReport.Transaction {
-    fileprivate init(_ found: CopiedTransaction) {
-        self.init(producerID: found.producerID, producerEpoch: found.producerEpoch, offset: found.offset, timestamp: found.timestamp)
     }
 }

@@ -1,4 +1,5 @@
 package import Environment
+package import Storage
 
 /// The state of a mirrored partition, as its leader knows it.
 package struct MirroredPartitionReport: Equatable, Sendable {
@@ -44,27 +45,12 @@ package struct MirroredPartitionReport: Equatable, Sendable {
     /// The source has the same records below this offset. Nil unless records are written back.
     package var writtenBackOffset: Int64?
     /// The transactions that the promotion has aborted, and each producer's last commit before a forced one. See ``TornTransaction``.
-    package var aborted: [Transaction] = []
+    package var aborted: [CopiedTransaction] = []
     /// Until the promotion, only the newest commit.
-    package var lastCommits: [Transaction] = []
+    package var lastCommits: [CopiedTransaction] = []
     /// Under this leader.
     package var copiedBytes: Int64 = 0
     package var forwardedRecords: Int64 = 0
-
-    package struct Transaction: Equatable, Sendable {
-        package var producerID: Int64
-        package var producerEpoch: Int16
-        /// Of an aborted transaction, its first offset and its newest timestamp. Of a committed one, those of its marker.
-        package var offset: Int64
-        package var timestamp: Int64
-
-        package init(producerID: Int64, producerEpoch: Int16, offset: Int64, timestamp: Int64) {
-            self.producerID = producerID
-            self.producerEpoch = producerEpoch
-            self.offset = offset
-            self.timestamp = timestamp
-        }
-    }
 
     package init(link: String, topic: String, partition: Int32, group: RaftGroupID, leaderEpoch: Int32) {
         self.link = link
@@ -90,7 +76,7 @@ package struct TornTransaction: Equatable, Sendable, CustomStringConvertible {
     }
 
     package static func find(in reports: [MirroredPartitionReport]) -> [TornTransaction] {
-        typealias Found = (place: String, transaction: MirroredPartitionReport.Transaction)
+        typealias Found = (place: String, transaction: CopiedTransaction)
         var aborted: [Int64: [Found]] = [:]
         var commits: [Int64: [Found]] = [:]
         for report in reports {

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 package import Mirror
 package import PeerCalls
+import Storage
 
 extension LinkStatus {
     /// Gathers the status from all nodes. It sends nothing to the source, so it is quick when that is down.
@@ -129,7 +130,7 @@ extension PartitionProgress {
         promotionOffset = report.promotionOffset
         lateRecords = report.lateRecords
         writtenBackOffset = report.writtenBackOffset
-        func trace(_ item: MirroredPartitionReport.Transaction) -> TransactionTrace {
+        func trace(_ item: CopiedTransaction) -> TransactionTrace {
             TransactionTrace(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         aborted = report.aborted.map(trace)
@@ -149,7 +150,7 @@ extension PartitionProgress {
 
     /// The part of the original report that shows torn transactions.
     func transactions(of topic: String, partition: Int32) -> MirroredPartitionReport {
-        func original(_ item: TransactionTrace) -> MirroredPartitionReport.Transaction {
+        func original(_ item: TransactionTrace) -> CopiedTransaction {
             .init(producerID: item.producerID, producerEpoch: item.producerEpoch, offset: item.offset, timestamp: item.timestamp)
         }
         var report = MirroredPartitionReport(link: "", topic: topic, partition: partition, group: group, leaderEpoch: leaderEpoch)

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Coordination
 import Environment
+import FeatureInterfaces
 import Gateway
 import GroupCoordinator
 import KafkaMessages
@@ -147,7 +148,10 @@ struct GroupPass {
         let requests = partitions.map {
             ShareStateRequest(group: facts.name, partition: $0.group, operation: .describe(from: 0, rangesMax: 0))
         }
-        context.gateway.shareStates.perform(requests) { results in
+        guard let states = context.gateway.featureParts.compactMap({ $0 as? any ShareStateService }).first else {
+            return done(.failure(SourceFailure(.unreachable, "this node has no share groups")))
+        }
+        states.perform(requests) { results in
             for (partition, result) in zip(partitions, results) {
                 switch result {
                 case .success(let state): if state.startOffset >= 0 { facts.local[partition.key] = CopiedOffset(state.startOffset) }

@@ -98,3 +98,19 @@ struct ShareForwarder {
         channel.send(message, version: version, clientID: exchange.request.clientID) { done($0.response) }
     }
 }
+
+extension ForwardingSession {
+    func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
+        if let channel = featureChannels[session]?[node], channel.isOpen { return channel }
+        let channel = openChannel(to: node)
+        featureChannels[session, default: [:]][node] = channel
+        return channel
+    }
+
+    /// Closes each channel of a share session when its requests have their responses.
+    func closeShareChannels(of session: UInt64) {
+        for (_, channel) in (featureChannels.removeValue(forKey: session) ?? [:]).sorted(by: { $0.key < $1.key }) where channel.isOpen {
+            channel.send(ApiVersionsRequest(), version: 0, clientID: connection.latestClientID) { [weak channel] _ in channel?.close() }
+        }
+    }
+}

@@ -34,7 +34,7 @@ final class ShareRequests: FeaturePart {
     let leaders: ShareLeaders
     let fetchWaits: FetchWaits
     let quotas: QuotaEnforcer
-    let groupGate: GroupGate
+    let groupGate: (any GroupAdmission)?
     private let liveCluster: LiveCluster
     private let accessControl: AccessControl
     private let sessions: ShareSessions
@@ -51,7 +51,7 @@ final class ShareRequests: FeaturePart {
 
     init(
         leaders: ShareLeaders, sessions: ShareSessions, liveCluster: LiveCluster, accessControl: AccessControl, quotas: QuotaEnforcer,
-        fetchWaits: FetchWaits, groupGate: GroupGate
+        fetchWaits: FetchWaits, groupGate: (any GroupAdmission)?
     ) {
         self.groupGate = groupGate
         runtime = leaders.runtime
@@ -169,7 +169,7 @@ final class ShareRequests: FeaturePart {
     func isHeld(_ partition: SharedPartition, for group: Name) -> Bool {
         let metadata = cluster.metadata
         return PendingRestore(in: metadata)?.holds(metadata.topic(id: partition.topicID)) ?? false
-            || groupGate.holds(group.text, in: partition.topicID)
+            || groupGate?.holds(group.text, in: partition.topicID) == true
     }
 
     /// The other node that leads a partition (KIP-951); nil if the client must refresh its metadata instead.

@@ -26,7 +26,7 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
     let shareStates: ShareStateClient
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
 
     typealias Response = AlterShareGroupOffsetsResponse
 
@@ -41,10 +41,10 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     }
 
     func handle(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
-        guard gate.isActive else { return perform(message, request) }
+        guard let gate, gate.isActive else { return perform(message, request) }
         let topics = message.topics.map(\.topic)
-        gate.pass(request, of: message.groupId, reading: topics) { passes in
-            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        gate.pass(request, of: message.groupId, reading: topics, moves: true) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, gate.reason)) }
         }
     }
 

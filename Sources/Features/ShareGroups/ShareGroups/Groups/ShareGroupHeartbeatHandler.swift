@@ -21,7 +21,7 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
 
     let coordinatorClient: CoordinatorClient
     let disconnects: GroupDisconnects
-    let gate: GroupGate
+    let gate: (any GroupAdmission)?
     let liveCluster: LiveCluster
 
     static func admit(_ message: inout ShareGroupHeartbeatRequest, for access: Access) -> Admission<ShareGroupHeartbeatResponse> {
@@ -32,10 +32,10 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
     }
 
     func handle(_ message: ShareGroupHeartbeatRequest, _ request: Request) {
-        guard message.memberEpoch == 0, gate.isActive else { return perform(message, request) }
+        guard message.memberEpoch == 0, let gate, gate.isActive else { return perform(message, request) }
         let topics = message.subscribedTopicNames ?? []
-        gate.pass(request, of: message.groupId, reading: topics) { passes in
-            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, GroupGate.reason)) }
+        gate.pass(request, of: message.groupId, reading: topics, moves: true) { passes in
+            if passes { perform(message, request) } else { request.respond(Self.failure(.coordinatorLoadInProgress, gate.reason)) }
         }
     }
 

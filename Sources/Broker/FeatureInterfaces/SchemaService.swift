@@ -1,12 +1,11 @@
-package import ClusterMetadata
 package import Environment
+package import Gateway
 import KafkaProtocol
-package import KafkaRecords
 package import NIOCore
 package import RecordFormats
 
-/// A schema registry, as Produce requests, the HTTP port and other features use it. Any thread.
-package protocol SchemaService: AnyObject, Sendable {
+/// A schema registry, as the HTTP port and other features use it. Any thread.
+package protocol SchemaService: AnyObject, SharedPart {
     /// Serves a request of the REST API. It never blocks, and may call `done` before it returns.
     func serve(
         _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
@@ -15,13 +14,14 @@ package protocol SchemaService: AnyObject, Sendable {
     /// - Parameter done: gets whether this node now has everything that was acknowledged before the call.
     func catchUp(done: @escaping @Sendable (Bool) -> Void)
 
-    /// - Parameter isCurrent: whether the node has caught up with the registry since the request arrived.
-    func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
-        -> BatchVerdict
-
     /// The columns that the current schemas give a topic's values. None has a `reserved` name.
     /// - Returns: a number that changes when the schemas do, and the work of parsing them, which belongs on a worker thread.
     func columns(ofTopic topic: String, reserved: Set<String>) -> (fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns)
+}
+
+extension GatewayShared {
+    /// nil if no feature provides it.
+    package var schemas: (any SchemaService)? { featureParts.lazy.compactMap { $0 as? any SchemaService }.first }
 }
 
 /// The authenticated sender of a request to the schema registry.

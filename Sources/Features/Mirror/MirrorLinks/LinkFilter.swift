@@ -1,32 +1,32 @@
-package import ClusterMetadata
-package import GroupAssignment
+import ClusterMetadata
+import GroupAssignment
 
 /// Chooses the topics or the groups of a link by their names.
-package struct LinkFilter: Sendable {
+struct LinkFilter: Sendable {
     private static let everything = ".*"
 
     private let included: [TopicExpression]
     private let excluded: [TopicExpression]
 
-    package init(_ included: [String], excluding excluded: [String] = []) throws(TopicExpression.Invalid) {
+    init(_ included: [String], excluding excluded: [String] = []) throws(TopicExpression.Invalid) {
         self.included = try included.map(TopicExpression.init)
         self.excluded = try excluded.map(TopicExpression.init)
     }
 
-    package init(topicsOf link: MirrorLink) { self.init(orNothing: link.settings.topics, excluding: link.settings.excludedTopics) }
-    package init(groupsOf link: MirrorLink) { self.init(orNothing: link.settings.groups, excluding: link.settings.excludedGroups) }
+    init(topicsOf link: MirrorLink) { self.init(orNothing: link.settings.topics, excluding: link.settings.excludedTopics) }
+    init(groupsOf link: MirrorLink) { self.init(orNothing: link.settings.groups, excluding: link.settings.excludedGroups) }
 
     /// For expressions that are validated elsewhere.
-    package init(orNothing included: [String], excluding excluded: [String] = []) {
+    init(orNothing included: [String], excluding excluded: [String] = []) {
         do { try self.init(included, excluding: excluded) } catch { self.init() }
     }
 
     private init() { (included, excluded) = ([], []) }
 
-    package func includes(_ name: String) -> Bool { !select([name]).isEmpty }
+    func includes(_ name: String) -> Bool { !select([name]).isEmpty }
 
     /// The names that match, in their order.
-    package func select(_ names: [String], stepsMax: Int = .max) -> [String] {
+    func select(_ names: [String], stepsMax: Int = .max) -> [String] {
         func matches(_ expressions: [TopicExpression]) -> Set<String> {
             // No expression matches a name that is not ASCII, but a group may have one.
             Set(expressions.flatMap { $0.text == Self.everything ? names : $0.search(names, stepsMax: stepsMax).matches })

@@ -1,6 +1,9 @@
 import ClusterMetadata
 import Environment
-package import KafkaProtocol
+import Gateway
+import GroupCoordinator
+import KafkaMessages
+import KafkaProtocol
 import PeerCalls
 import Replication
 
@@ -8,14 +11,14 @@ import Replication
 /// its core.
 ///
 /// Requests about other topics never wait, and neither do those of a group that has moved, so they do not depend on the source.
-package final class GroupGate {
+final class GroupGate: GroupAdmission {
     private struct Held {
         var links: [String]
         var moves: Bool
         var resume: (Bool) -> Void
     }
 
-    package static let reason = "The group has not moved from the mirror's source yet: see `martlet mirror status`."
+    let reason = "The group has not moved from the mirror's source yet: see `martlet mirror status`."
     /// For matching a subscription's expression. A member that passes because of this limit is held when it fetches its offsets.
     private static let stepsMax = 100_000
     private static let verdictsMax = 10_000
@@ -28,21 +31,17 @@ package final class GroupGate {
     private var held = NameTable<[Held]>()
     private var filters: [String: (patterns: [[String]], filter: LinkFilter, verdicts: NameTable<Bool>)] = [:]
 
-    init(runtime: CoreRuntime, cluster: ClusterState, liveCluster: LiveCluster, peerClient: any PeerClient, limits: LinkLimits) {
-        self.runtime = runtime
-        self.cluster = cluster
-        self.liveCluster = liveCluster
-        self.peerClient = peerClient
-        holdMax = limits.holdMax
+    init(_ core: GatewayCore) {
+        runtime = core.runtime
+        cluster = core.cluster
+        liveCluster = core.shared.liveCluster
+        peerClient = core.shared.peerClient
+        holdMax = core.shared.localNode.limits.links.holdMax
     }
 
-    /// False in a cluster without links, whose handlers skip the gate.
-    package var isActive: Bool { cluster.hasLinks || !held.isEmpty }
+    var isActive: Bool { cluster.hasLinks || !held.isEmpty }
 
-    /// Calls `resume` with whether the request may be served: at once if nothing holds it, and otherwise in order of arrival.
-    /// - Parameter moves: whether the request makes this cluster the group's. Fetching offsets does not: monitoring tools do it too.
-    package func pass(_ request: Request, of group: String, reading topics: [String], moves: Bool = true, resume: @escaping (Bool) -> Void)
-    {
+    func pass(_ request: Request, of group: String, reading topics: [String], moves: Bool = true, resume: @escaping (Bool) -> Void) {
         let image = cluster.metadata
         let mirrored = topics.compactMap { image.topics[$0]?.id }.filter { image.mirrors[$0] != nil }
         let links = links(holding: group, in: mirrored)
@@ -51,21 +50,27 @@ package final class GroupGate {
         hold(Held(links: links, moves: moves) { resume($0 && request.connection.isAwaited) }, of: group)
     }
 
-    /// The same for a group whose protocol names no topics, such as Kafka Connect's. It may use those of any link.
-    package func pass(_ request: Request, of group: String, resume: @escaping (Bool) -> Void) {
+    func pass(_ request: Request, joining message: JoinGroupRequest, resume: @escaping (Bool) -> Void) {
+        let group = message.groupId
+        // A member with an id has passed before, or is older than the link.
+        guard MirroredOffsets.hidesTopics(protocolType: message.protocolType), message.memberId.isEmpty else {
+            let topics = message.protocols.prefix(1).flatMap {
+                MirroredOffsets.subscribedTopics(in: $0.metadata, protocolType: message.protocolType)
+            }
+            return pass(request, of: group, reading: topics, resume: resume)
+        }
+        // A group whose protocol names no topics, such as Kafka Connect's, may use those of any link.
         let image = cluster.metadata
         let unsettled = image.mirrors.links.filter { !image.mirrors.hasMoved(group, from: $0.name) }
         pass(request, of: group, reading: unsettled.flatMap { LinkedTopic.all(of: $0.name, in: image).map(\.record.name) }, resume: resume)
     }
 
-    /// Whether a share group must not get records of the topic yet. If so, this begins the group's move.
-    package func holds(_ group: String, in topic: KafkaUUID) -> Bool {
+    func holds(_ group: String, in topic: KafkaUUID) -> Bool {
         guard cluster.hasLinks, case let links = links(holding: group, in: [topic]), !links.isEmpty else { return false }
         if held[group] == nil { hold(Held(links: links, moves: true) { _ in }, of: group) }
         return true
     }
 
-    /// The mirrored topics that a subscription's regular expression matches.
     func topics(matching expression: String?) -> [String] {
         guard let expression, !expression.isEmpty else { return [] }
         let image = cluster.metadata

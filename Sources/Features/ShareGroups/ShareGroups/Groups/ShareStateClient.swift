@@ -1,12 +1,15 @@
 import ClusterMetadata
 package import Coordination
 import Environment
+package import FeatureInterfaces
+package import Gateway
+package import GroupCoordinator
 package import KafkaProtocol
 import PeerCalls
 import Replication
 
 /// Sends operations on the delivery state of share groups to the partitions' leaders, on any node. Confined to its core.
-package final class ShareStateClient {
+package final class ShareStateClient: ShareStateService {
     package typealias Outcome = Result<ShareStateResult, ErrorCode>
 
     private let runtime: CoreRuntime
@@ -26,10 +29,36 @@ package final class ShareStateClient {
         self.peerClient = peerClient
     }
 
-    /// - Parameter done: gets the outcomes in order. `COORDINATOR_NOT_AVAILABLE` means that no leader has responded within 5 s, and the
-    ///   operation may still take effect.
     package func perform(_ requests: [ShareStateRequest], done: @escaping ([Outcome]) -> Void) {
         attempt(Array(requests.indices), of: requests, until: runtime.now + Self.timeMax, Collector(count: requests.count, done))
+    }
+
+    /// Sends the steps of a coordinator's job to the leaders of their partitions. The shard gets a code for each step, in a later turn.
+    package func perform(_ effect: GroupEffect, of shard: GroupShard) {
+        guard case .changeShareState(let job) = effect else { return }
+        let metadata = cluster.metadata
+        let calls = job.steps.enumerated().compactMap { place, step -> (place: Int, request: ShareStateRequest)? in
+            guard let name = metadata.topicNames[step.partition.topic], let record = metadata.partition(name, step.partition.partition)
+            else { return nil }
+            let operation: ShareStateOperation =
+                switch step.action {
+                case .initialize(let offset): .initialize(epoch: job.stateEpoch, startOffset: offset)
+                case .reset(let offset): .reset(epoch: job.stateEpoch, startOffset: offset)
+                case .delete: .delete(epoch: job.stateEpoch)
+                }
+            return (place, ShareStateRequest(group: job.group, partition: record.group, operation: operation))
+        }
+        perform(calls.map(\.request)) { [weak runtime, weak shard, clock = runtime.environment.clock] results in
+            var codes = Array(repeating: ErrorCode.unknownTopicOrPartition, count: job.steps.count)
+            for (call, result) in zip(calls, results) {
+                codes[call.place] = if case .failure(let code) = result { code } else { ErrorCode.none }
+            }
+            guard let runtime else { return }
+            _ = runtime.setTimer(at: runtime.now) { [weak shard] in
+                shard?.logic.share.keeper.finished(job, codes, at: clock.now)
+                shard?.submit { _, _ in }
+            }
+        }
     }
 
     private func attempt(_ positions: [Int], of requests: [ShareStateRequest], until deadline: Instant, _ outcomes: Collector<Outcome>) {
