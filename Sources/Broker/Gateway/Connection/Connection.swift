@@ -95,7 +95,7 @@ package final class Connection {
     var address: String { GroupSession.address(remote) }
 
     /// The client id of the latest request, if any.
-    var latestClientID: String? { clientID.clientID }
+    package var latestClientID: String? { clientID.clientID }
 
     /// Requests started and not yet answered.
     package var requestsInFlight: Int { responses.count }

@@ -65,12 +65,9 @@ package final class ClusterState {
         return newest
     }
 
-    /// Whether the cluster has the feature level of the consumer protocol, or is about to reach it. A client asks for the API versions once
-    /// for each connection, and fails for good without ConsumerGroupHeartbeat. A node without endpoints has not registered its features
-    /// yet, because the cluster is still bootstrapping.
-    var expectsConsumerProtocol: Bool { expects(.consumerProtocol) }
-
-    /// Whether the cluster has a feature level, or is about to reach it.
+    /// Whether the cluster has a feature level, or is about to reach it. A client asks for the API versions once for each connection, and
+    /// fails for good without its API. A node without endpoints has not registered its features yet, because the cluster is still
+    /// bootstrapping.
     package func expects(_ level: FeatureLevel) -> Bool { Self.expects(level, in: metadata) }
 
     static func expects(_ level: FeatureLevel, in image: MetadataImage) -> Bool {

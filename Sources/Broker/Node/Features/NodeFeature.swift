@@ -14,6 +14,8 @@ package protocol NodeFeature: GatewayFeature {
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
+    /// Whether the partitions must be configured again when the topic gets more.
+    static func needsPartitionCount(of topic: TopicRecord) -> Bool
 
     /// Adds the handlers of the feature's calls between nodes.
     static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes)
@@ -30,6 +32,7 @@ extension NodeFeature {
     package static var archiver: (any PartitionArchiving.Type)? { nil }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
+    package static func needsPartitionCount(of topic: TopicRecord) -> Bool { false }
 
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {}
 

@@ -15,12 +15,12 @@ final class TopicConfigUpdater: CoreService {
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
-        let changed = delta.topicsConfigured.union(Self.grownAndPublished(in: delta, image))
+        let changed = delta.topicsConfigured.union(grownTopics(in: delta, image))
         guard delta.brokersConfigured || !changed.isEmpty else { return }
         for topic in image.topics.values where delta.brokersConfigured || changed.contains(topic.id) {
             var settings = PartitionSettings(of: topic, in: image, on: context)
             if settings.archive != nil { features.usesArchive = true }
-            if settings.published != nil { features.usesPublishing = true }
+            features.include(settings.features)
             if settings.compaction != nil { features.usesCompaction = true }
             for (index, partition) in topic.partitions.enumerated() {
                 settings.place.partition = Int32(index)
@@ -29,11 +29,14 @@ final class TopicConfigUpdater: CoreService {
         }
     }
 
-    /// The published topics that got more partitions. Their other partitions must learn the new count.
-    private static func grownAndPublished(in delta: MetadataDelta, _ image: MetadataImage) -> Set<KafkaUUID> {
+    /// The topics that got more partitions, and whose other partitions must learn the new count.
+    private func grownTopics(in delta: MetadataDelta, _ image: MetadataImage) -> Set<KafkaUUID> {
         let new = delta.created.filter { $0.index == 0 }.map(\.topic)
         let grown = Set(delta.created.map(\.topic)).subtracting(new)
-        return grown.filter { image.topic(id: $0)?.configs[TopicConfigs.seaweedmqTopic.name] != nil }
+        return grown.filter { id in
+            guard let topic = image.topic(id: id) else { return false }
+            return context.features.contains { type(of: $0).needsPartitionCount(of: topic) }
+        }
     }
 }
 

@@ -77,7 +77,7 @@ final class LogRetention: CoreService {
             fullFollowers.runRound()
         }
         pass = nil
-        if features.usesPublishing { features.usesPublishing = !context.engine.published.isEmpty }
+        features.needingTurns = features.needingTurns.filter { !context.engine.partitions(needingTurnsOf: $0).isEmpty }
     }
 
     private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {

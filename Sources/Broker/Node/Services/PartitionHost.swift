@@ -8,7 +8,7 @@ import PeerCalls
 import Raft
 import RecordLog
 import Replication
-import Storage
+package import Storage
 
 /// Opens the replicas of a core's partitions as the metadata assigns them, and drops those of deleted topics.
 final class PartitionHost: CoreService {
@@ -264,12 +264,16 @@ final class PartitionHost: CoreService {
 /// Whether any partition of a core may use an optional feature. While none does, the feature's service returns from its turn at once.
 package final class PartitionFeatures {
     package var usesArchive = false
-    package var usesPublishing = false
+    package var needingTurns: Set<SectionSlot> = []
     var usesCompaction = false
+
+    func include(_ features: [SectionSlot: any FeatureSettings]) {
+        for (slot, settings) in features where settings.needsTurns { needingTurns.insert(slot) }
+    }
 
     func include(_ partition: Partition) {
         if partition.hasArchive { usesArchive = true }
-        if partition.settings.published != nil { usesPublishing = true }
+        include(partition.settings.features)
         if partition.settings.compaction != nil { usesCompaction = true }
     }
 }

@@ -20,12 +20,24 @@ package struct MirrorFeature: NodeFeature, ImportingFeature {
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
     ) {
         guard let mirror = image.mirrors[topic.id] else { return }
-        partition.isLinked = true
         partition.copyEpochMin = mirror.epochMin
-        if mirror.phase.followsSource || mirror.phase.isPromoted { partition.mirroredSince = mirror.mirroredSince }
+        let isMirror = mirror.phase.followsSource || mirror.phase.isPromoted
+        partition.features[.mirroring] = PartitionLink(mirroredSince: isMirror ? mirror.mirroredSince : 0)
     }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates)] }
+}
+
+private struct PartitionLink: FeatureSettings {
+    let mirroredSince: UInt64
+    let needsTurns = false
+}
+
+extension PartitionSettings {
+    /// Whether the topic is or was part of a link to another cluster.
+    var isLinked: Bool { features[.mirroring] != nil }
+    /// The serial of the state with which the topic last became a mirror; 0 if it is none.
+    var mirroredSince: UInt64 { features[.mirroring].flatMap { $0 as? PartitionLink }?.mirroredSince ?? 0 }
 }
 
 /// Creates a core's ``MirrorHost`` when the cluster first has a mirrored topic.

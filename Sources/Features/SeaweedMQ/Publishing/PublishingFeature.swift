@@ -1,5 +1,5 @@
 package import ClusterMetadata
-import Environment
+package import Environment
 package import Gateway
 package import Node
 package import Storage
@@ -14,13 +14,15 @@ package struct PublishingFeature: NodeFeature {
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
     ) {
-        partition.published = settings.published.map {
+        guard settings.published != nil || settings.publishingFormat != .raw else { return }
+        var target = settings.published.map {
             PublishedPartition(namespace: $0.namespace, topic: $0.name, partition: 0, partitionCount: Int32(topic.partitions.count))
         }
-        partition.published?.mapsOffsets = TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs)
-        partition.publishingFormat = settings.publishingFormat
-        partition.publishingReset = settings.publishingReset
+        target?.mapsOffsets = TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs)
+        partition.features[.publishing] = PartitionTarget(place: target, format: settings.publishingFormat, reset: settings.publishingReset)
     }
+
+    package static func needsPartitionCount(of topic: TopicRecord) -> Bool { topic.configs[TopicConfigs.seaweedmqTopic.name] != nil }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         [
@@ -28,4 +30,24 @@ package struct PublishingFeature: NodeFeature {
             context.configuration.publisher.map { CommitPublisher(context, publisher: $0) },
         ]
     }
+}
+
+private struct PartitionTarget: FeatureSettings {
+    var place: PublishedPartition?
+    var format: PublishingFormat
+    var reset: PublishingReset?
+
+    var needsTurns: Bool { place != nil }
+}
+
+extension PartitionSettings {
+    private var target: PartitionTarget? { features[.publishing] as? PartitionTarget }
+    /// The topic in another system that this partition is published to. The partition number is in `place`.
+    package var published: PublishedPartition? { target?.place }
+    var publishingFormat: PublishingFormat { target?.format ?? .raw }
+    var publishingReset: PublishingReset? { target?.reset }
+}
+
+extension EmbeddedEngine {
+    package var published: [Partition] { partitions(needingTurnsOf: .publishing) }
 }

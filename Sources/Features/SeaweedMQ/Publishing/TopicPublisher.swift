@@ -37,12 +37,14 @@ final class TopicPublisher: FeatureObserver {
         permissions = PublishingPermissions(context: context)
     }
 
+    private var isUsed: Bool { features.needingTurns.contains(.publishing) }
+
     var metrics: (any Sendable)? {
-        features.usesPublishing ? PublishingMetrics(replicas: context.engine.published.compactMap(\.publishing.report)) : nil
+        isUsed ? PublishingMetrics(replicas: context.engine.published.compactMap(\.publishing.report)) : nil
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard features.usesPublishing || !partitions.isEmpty else { return nil }
+        guard isUsed || !partitions.isEmpty else { return nil }
         if now >= nextRound { beginRound(at: now) }
         if permissions.isOutdated { permissions.check(partitions) }
         for partition in partitions { publish(partition, at: now) }

@@ -59,8 +59,10 @@ package final class EmbeddedEngine: StorageEngine {
         partitions.values.filter { $0.hasArchive && isWanted($0) }.sorted { $0.group < $1.group }
     }
 
-    /// The partitions that are published to other systems, sorted by Raft group id.
-    package var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
+    /// The partitions that a feature's service must visit, sorted by Raft group id.
+    package func partitions(needingTurnsOf slot: SectionSlot) -> [Partition] {
+        partitions.values.filter { $0.settings.features[slot]?.needsTurns == true }.sorted { $0.group < $1.group }
+    }
 
     /// The total size of the recent records that the partitions cache in memory.
     package var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }

@@ -3,7 +3,7 @@ package import Environment
 import KafkaProtocol
 
 /// The topic settings that a partition applies itself.
-package struct PartitionSettings: Hashable, Sendable {
+package struct PartitionSettings: Sendable {
     /// Whose objects the partition has in the archive. It stays the same if the topic disables tiered storage.
     package enum Objects: Sendable {
         case own
@@ -24,23 +24,17 @@ package struct PartitionSettings: Hashable, Sendable {
     package var compaction: CompactionSettings?
     /// nil if the topic does not use tiered storage.
     package var archive: ArchiveSettings?
-    /// The topic in another system that this partition is published to. The partition number is in `place`.
-    package var published: PublishedPartition?
-    package var publishingFormat = PublishingFormat.raw
-    package var publishingReset: PublishingReset?
     /// The partition's topic and number, which also locate its objects in the archive.
     package var place = ArchivePlace(topic: "", topicID: "", partition: 0)
     package var objects = Objects.own
     /// False for a dead-letter topic, which must recognize a batch that its source sends again after an outage of any length.
     package var expiresProducers = true
-    /// Whether the topic is or was part of a link to another cluster.
-    package var isLinked = false
     /// What leaders of lower epochs have archived may belong to a copy that a mirror has discarded.
     package var copyEpochMin: Int32 = 0
     /// Set if the topic was restored under another name than ``place`` has.
     package var newName: String?
-    /// The serial of the state with which the topic last became a mirror; 0 if it is none.
-    package var mirroredSince: UInt64 = 0
+    /// Empty, and without memory of its own, for a topic that uses no feature.
+    package var features: [SectionSlot: any FeatureSettings] = [:]
 
     package var topicName: String { newName ?? place.topic }
 
@@ -58,4 +52,10 @@ package struct PartitionSettings: Hashable, Sendable {
         self.indexIntervalBytes = indexIntervalBytes
         self.compaction = compaction
     }
+}
+
+/// A feature's part of ``PartitionSettings``.
+package protocol FeatureSettings: Sendable {
+    /// Whether the feature's service must visit the partition in its turns.
+    var needsTurns: Bool { get }
 }

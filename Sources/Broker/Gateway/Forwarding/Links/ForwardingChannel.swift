@@ -48,7 +48,7 @@ package final class ForwardingChannel: ChannelEnd {
         link.send(.open(channel: id, client))
     }
 
-    var isOpen: Bool { link != nil }
+    package var isOpen: Bool { link != nil }
 
     var hasPendingRequests: Bool { !pending.isEmpty }
 
@@ -97,7 +97,7 @@ package final class ForwardingChannel: ChannelEnd {
     }
 
     /// Closes the channel, and drops its pending requests.
-    func close(isByClient: Bool = false, hasFetched: Bool = false) {
+    package func close(isByClient: Bool = false, hasFetched: Bool = false) {
         bytesUnanswered = 0
         unsent = []
         link.take()?.close(id, isByClient: isByClient, hasFetched: hasFetched)
