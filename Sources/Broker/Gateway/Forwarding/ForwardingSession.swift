@@ -58,7 +58,9 @@ package final class ForwardingSession {
         if channel.isOpen, closeReason == nil, idleFetchChannels[node] == nil { idleFetchChannels[node] = channel } else { channel.close() }
     }
 
-    package func openChannel(to node: NodeID) -> ForwardingChannel { ForwardingChannel(on: forwarder.links.link(to: node), for: connection) }
+    package func openChannel(to node: NodeID) -> ForwardingChannel {
+        ForwardingChannel(on: forwarder.links.link(to: node), for: connection)
+    }
 
     // MARK: - Held heartbeats
 

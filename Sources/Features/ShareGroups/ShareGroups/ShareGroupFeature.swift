@@ -25,10 +25,13 @@ package struct ShareGroupFeature: NodeFeature {
             DescribeShareGroupOffsetsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
         },
-        Route(listedFrom: .shareGroups) { ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
+        Route(listedFrom: .shareGroups) {
+            ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+        },
         Route(listedFrom: .shareGroups) {
             ShareGroupHeartbeatHandler(
-                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission, liveCluster: $0.shared.liveCluster
+                coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission,
+                liveCluster: $0.shared.liveCluster
             )
         },
     ]
