@@ -92,7 +92,7 @@ package final class Connection {
     }
 
     /// The client's address without its port.
-    var address: String { GroupSession.address(remote) }
+    package var address: String { GroupSession.address(remote) }
 
     /// The client id of the latest request, if any.
     package var latestClientID: String? { clientID.clientID }

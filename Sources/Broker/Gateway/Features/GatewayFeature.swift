@@ -1,5 +1,4 @@
 package import ClusterMetadata
-package import Coordination
 package import Environment
 package import GroupCoordinator
 

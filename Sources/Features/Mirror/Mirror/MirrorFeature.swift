@@ -1,6 +1,6 @@
 package import ClusterMetadata
 package import Environment
-package import FeatureInterfaces
+import FeatureInterfaces
 package import Gateway
 package import Node
 import Raft

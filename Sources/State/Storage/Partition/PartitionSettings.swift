@@ -1,5 +1,5 @@
 package import ArchiveFormat
-package import Environment
+import Environment
 import KafkaProtocol
 
 /// The topic settings that a partition applies itself.

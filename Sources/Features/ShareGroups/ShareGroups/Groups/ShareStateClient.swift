@@ -1,7 +1,7 @@
 import ClusterMetadata
 package import Coordination
 import Environment
-package import FeatureInterfaces
+import FeatureInterfaces
 package import Gateway
 package import GroupCoordinator
 package import KafkaProtocol
