@@ -73,9 +73,7 @@ package final class Node: Sendable {
         configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
         configuration.limits.fitMemory()
         coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
-        // Uploads and downloads hold several objects in memory at a time, so limit an object's size.
-        let archived = configuration.limits.memory.bytesMax / 32
-        configuration.limits.archive.objectBytesMax = min(configuration.limits.archive.objectBytesMax, archived)
+        for feature in features { feature.fit(&configuration.limits) }
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
@@ -87,9 +85,7 @@ package final class Node: Sendable {
             // A partition syncs its own directory and the parent. The parents' entries in the data directory are synced here.
             try environment.disk.createDirectory(Self.partitionsDirectory)
             try environment.disk.createDirectory(CoordinatorEntry.directory)
-            if try environment.disk.exists(ColdSegments.directory) || environment.archive != nil {
-                try ColdSegments.prepare(environment.disk)
-            }
+            for feature in features { try feature.prepareDirectory(environment) }
             try environment.disk.syncDirectory("")
         } catch {
             throw .disk(error)

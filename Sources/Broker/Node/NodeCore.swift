@@ -106,10 +106,8 @@ package final class NodeCore: CoreBody {
                 window: node.configuration.backgroundWindow,
                 [
                     leftovers,
-                    LogRetention(
-                        context, archive: node.gateway.archiveMonitor, health: node.gateway.health, featureServices: featureServices,
-                        at: now),
-                    LogCompactor(context, troubles: node.gateway.health.compaction, features: features, at: now),
+                    LogRetention(context, health: node.gateway.health, featureServices: featureServices, at: now),
+                    LogCompactor(context, troubles: node.gateway.health.compaction, featureServices: featureServices, at: now),
                     selfRepair,
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
                     featureServices.start(node.features, on: context),
@@ -128,7 +126,6 @@ package final class NodeCore: CoreBody {
         connectionLimits?.applyLimits(of: image)
         try coordinators.openShards(of: image)
         try partitions.openAll(of: image)
-        engine.cold.limit(to: node.configuration.limits.archive, sharedBy: node.environment.cores.coreCount)
         if isHome { node.peers.agreed(featureLevel: image.featureLevel) }
         for observer in featureServices.observers { observer.coreOpened(image) }
     }

@@ -6,8 +6,6 @@ package protocol ArchiveMonitor: AnyObject, Sendable {
     var problems: [NodeProblem] { get }
     /// The progress of the partitions that this node leads, sorted by topic.
     var topics: [DescribeClusterResponse.TopicArchive] { get }
-    /// Whether another cluster may delete the archived objects, so that the local copies must stay.
-    var isBarred: Bool { get }
     /// Begins to upload everything that waits, or continues the flush with this id. Repeat it until no upload is waiting.
     func flush(_ id: Int64) -> (waiting: Int, failing: Int)
 }

@@ -1,4 +1,5 @@
 package import ClusterMetadata
+package import Environment
 package import Raft
 package import Storage
 
@@ -16,6 +17,14 @@ package protocol FeatureObserver: CoreService {
     /// Called for each partition in the periodic rounds of retention.
     func inspect(_ partition: Partition)
 
+    /// Whether ``freeSpace(of:at:)`` may find anything to delete on this core.
+    var canFreeSpace: Bool { get }
+    /// Called for each partition in the rounds of retention while the disk is nearly full.
+    func freeSpace(of partition: Partition, at now: WallTime)
+
+    /// Called with the partitions of compacted topics, before the core chooses the next local log to compact.
+    func compact(_ partitions: [Partition], at now: WallTime, _ budget: CompactionBudget)
+
     /// Called before the replica of a deleted partition is dropped.
     func partitionDeleted(_ partition: Partition)
 
@@ -31,6 +40,11 @@ extension FeatureObserver {
     package func firstTerm(of topic: TopicRecord, in image: MetadataImage) -> Term? { nil }
 
     package func inspect(_ partition: Partition) {}
+
+    package var canFreeSpace: Bool { false }
+    package func freeSpace(of partition: Partition, at now: WallTime) {}
+
+    package func compact(_ partitions: [Partition], at now: WallTime, _ budget: CompactionBudget) {}
 
     package func partitionDeleted(_ partition: Partition) {}
 

@@ -9,13 +9,17 @@ package protocol NodeFeature: GatewayFeature {
     static var metrics: (any FeatureMetrics.Type)? { get }
     /// The feature's part of each partition's state, with its log entries and its admission rules.
     static var partitionSection: (any FeatureSection.Type)? { get }
-    /// What moves records off the nodes' disks. At most one feature has it.
-    static var archiver: (any PartitionArchiving.Type)? { get }
     /// What serves the files of SeaweedMQ to links. Without it, the server connects to no source.
     static var importer: (any ImportServer.Type)? { get }
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
+
+    /// Lowers the feature's limits to what the node's memory allows.
+    static func fit(_ limits: inout Limits)
+
+    /// Prepares the feature's files in the data directory when the node starts. Blocks.
+    static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError)
 
     /// Adds the handlers of the feature's calls between nodes.
     static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes)
@@ -29,10 +33,13 @@ package protocol NodeFeature: GatewayFeature {
 extension NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
-    package static var archiver: (any PartitionArchiving.Type)? { nil }
     package static var importer: (any ImportServer.Type)? { nil }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
+
+    package static func fit(_ limits: inout Limits) {}
+
+    package static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError) {}
 
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {}
 

@@ -3,7 +3,7 @@ import Environment
 import Gateway
 import PeerCalls
 import Replication
-import Storage
+package import Storage
 
 /// Compacts the partitions of a core one at a time, beginning with the one that needs it most.
 final class LogCompactor: CoreService {
@@ -14,13 +14,13 @@ final class LogCompactor: CoreService {
 
     private let context: CoreContext
     private let troubles: CompactionTroubles
-    private let features: PartitionFeatures
+    private let featureServices: FeatureServices
     private var state: State
 
-    init(_ context: CoreContext, troubles: CompactionTroubles, features: PartitionFeatures, at now: Instant) {
+    init(_ context: CoreContext, troubles: CompactionTroubles, featureServices: FeatureServices, at now: Instant) {
         self.context = context
         self.troubles = troubles
-        self.features = features
+        self.featureServices = featureServices
         state = .waiting(until: now)
     }
 
@@ -34,24 +34,16 @@ final class LogCompactor: CoreService {
         let settings = context.configuration.brokerSettings(in: context.gateway.metadata)
         let pause = settings[BrokerConfigs.logCleanerBackoff]
         state = .waiting(until: now + pause)
-        let compacted = features.usesCompaction ? context.engine.compacted : []
+        let compacted = context.partitionFeatures.usesCompaction ? context.engine.compacted : []
         guard !compacted.isEmpty else { return }
         reportProgress(compacted)
         guard settings[BrokerConfigs.logCleanerEnable] else { return }
         let wall = context.environment.clock.wallTime
-        func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
-            compacted.compactMap { partition in urgency(partition).map { (partition, $0) } }.max {
-                ($0.1, $1.0.group) < ($1.1, $0.0.group)
-            }?.0
-        }
         let budget = CompactionBudget(
             keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
             freeBytesMin: 2 * context.limits.journal.freeBytesReserve)
-        // Only one archived log at a time, because each pass keeps a table of keys in memory.
-        if !compacted.contains(where: { $0.archiving?.compaction.isRunning == true }) {
-            mostUrgent { $0.archiving?.compaction.urgency(at: wall) }?.archiving?.compaction.begin(at: wall, budget)
-        }
-        guard let partition = mostUrgent(by: { $0.compactor.urgency(at: wall) }) else { return }
+        for observer in featureServices.observers { observer.compact(compacted, at: wall, budget) }
+        guard let partition = compacted.mostUrgent(by: { $0.compactor.urgency(at: wall) }) else { return }
         state = .compacting
         let compactor = partition.compactor
         let group = partition.group
@@ -79,6 +71,12 @@ final class LogCompactor: CoreService {
             let reported = Array(groups.prefix(CompactedOffsetsReport.partitionsMax))
             context.peerClient.notify(leader, of: CompactedOffsetsReport(voter: context.voter, partitions: reported))
         }
+    }
+}
+
+extension [Partition] {
+    package func mostUrgent(by urgency: (Partition) -> Double?) -> Partition? {
+        compactMap { partition in urgency(partition).map { (partition, $0) } }.max { ($0.1, $1.0.group) < ($1.1, $0.0.group) }?.0
     }
 }
 

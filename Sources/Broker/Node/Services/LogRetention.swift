@@ -15,7 +15,6 @@ final class LogRetention: CoreService {
     private static let firstRetention: Duration = .seconds(30)
 
     private let context: CoreContext
-    private let archive: (any ArchiveMonitor)?
     private let health: NodeHealth
     private let features: PartitionFeatures
     private let featureServices: FeatureServices
@@ -33,9 +32,8 @@ final class LogRetention: CoreService {
         var slices: SlicedPass
     }
 
-    init(_ context: CoreContext, archive: (any ArchiveMonitor)?, health: NodeHealth, featureServices: FeatureServices, at now: Instant) {
+    init(_ context: CoreContext, health: NodeHealth, featureServices: FeatureServices, at now: Instant) {
         self.context = context
-        self.archive = archive
         self.health = health
         self.featureServices = featureServices
         features = context.partitionFeatures
@@ -64,10 +62,12 @@ final class LogRetention: CoreService {
         return pass?.slices.next ?? min(nextRound, nextRetention)
     }
 
+    private var featuresCanFreeSpace: Bool { featureServices.observers.contains { $0.canFreeSpace } }
+
     /// Rounds over very many partitions are rarer, unless they may have to free disk space.
     private var roundStretch: Int {
         let stretch = context.engine.count / Self.partitionsPerInterval
-        return stretch > 1 && !features.usesArchive && context.replication.hasSpaceForRecords ? stretch : 1
+        return stretch > 1 && !featuresCanFreeSpace && context.replication.hasSpaceForRecords ? stretch : 1
     }
 
     private func endPass() {
@@ -86,14 +86,13 @@ final class LogRetention: CoreService {
         let isPressed = isRound && !context.replication.hasSpaceForRecords
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.limits.journal.freeBytesReserve
-        let isNearlyFull = isPressed || isRound && features.usesArchive && health.diskRoomBytes ?? .max < reserve / 2
-        let trustsArchive = archive?.isBarred != true
+        let isNearlyFull = isPressed || isRound && featuresCanFreeSpace && health.diskRoomBytes ?? .max < reserve / 2
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
         for group in groups {
             guard let partition = context.engine.partition(group) else { continue }
-            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed, trustsArchive: trustsArchive) }
-            if isNearlyFull, trustsArchive { partition.retention.dropArchivedCopies(at: wall) }
+            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
+            if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound {
                 partition.producers.expire(silentFor: expiration)
                 hangingTransactions.inspect(partition)

@@ -1,5 +1,6 @@
 import ArchiveFormat
 package import ClusterMetadata
+package import Environment
 package import Gateway
 package import Node
 package import PeerCalls
@@ -12,11 +13,19 @@ package struct ArchiveFeature: NodeFeature {
     package static let adminRoutes = [
         AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
     ]
-    package static var archiver: (any PartitionArchiving.Type)? { PartitionArchiver.self }
 
     package let archiveMonitor: (any ArchiveMonitor)?
 
     package init(_ localNode: LocalNode) { archiveMonitor = ArchiveStanding(localNode.environment, limits: localNode.limits.archive) }
+
+    /// Uploads and downloads hold several objects in memory at a time.
+    package static func fit(_ limits: inout Limits) {
+        limits.archive.objectBytesMax = min(limits.archive.objectBytesMax, limits.memory.bytesMax / 32)
+    }
+
+    package static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError) {
+        if try environment.disk.exists(ColdSegments.directory) || environment.archive != nil { try ColdSegments.prepare(environment.disk) }
+    }
 
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
@@ -34,7 +43,6 @@ package struct ArchiveFeature: NodeFeature {
             partition.newName = topic.name
         }
         partition.objects = origin.isReadOnly ? .borrowed : .adopted
-        partition.archive?.isReadOnly = origin.isReadOnly
         partition.archive?.skipsGaps = origin.skipsGaps
         partition.archive?.recoveryEnds = origin.ends
         partition.archive?.restoredEpoch = origin.epoch
@@ -46,6 +54,8 @@ package struct ArchiveFeature: NodeFeature {
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         let status = context.gateway.shared.archive
+        let reader = ColdSegments(context.limits, sharedBy: context.environment.cores.coreCount)
+        context.engine.register(reader: reader) { [store = status.store] in PartitionArchiver($0, store: store) }
         let homeStore = context.isHome ? status.store : nil
         let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures)
         return [
@@ -55,6 +65,7 @@ package struct ArchiveFeature: NodeFeature {
             context.isHome ? RestoreWatch(context) : nil,
             homeStore.map { ClusterArchiver(context, status: status, store: $0) },
             uploader,
+            ArchiveHousekeeping(store: status.store, features: context.partitionFeatures),
             status.store.map { OffsetExporter(context, status: status, store: $0) },
         ]
     }

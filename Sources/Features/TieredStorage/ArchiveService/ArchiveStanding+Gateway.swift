@@ -1,11 +1,8 @@
-import ArchiveFormat
 package import Environment
 package import Gateway
 package import TieredStorage
 
 extension ArchiveStanding: ArchiveMonitor {
-    package var isBarred: Bool { store?.standing.isBarred == true }
-
     package func flush(_ id: Int64) -> (waiting: Int, failing: Int) {
         let progress = flushes.request(id)
         return (progress.waiting, progress.failing)

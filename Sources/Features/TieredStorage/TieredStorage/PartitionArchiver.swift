@@ -1,3 +1,4 @@
+package import ArchiveFormat
 package import Environment
 import RecordLog
 import Replication
@@ -35,6 +36,7 @@ package final class PartitionArchiver: PartitionArchiving {
     package static let interval: Duration = .seconds(1)
 
     private let partition: ArchiveSource
+    private let store: OwnedArchive?
     private let ledger = ObjectLedger()
     private let generations = ObjectGenerations()
     private let uploads: ArchiveUploads
@@ -54,8 +56,9 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The latest flush that the partition takes part in, and the offset that it has to reach.
     private var flushing = (serial: 0, end: Int64(0))
 
-    package init(_ partition: ArchiveSource) {
+    package init(_ partition: ArchiveSource, store: OwnedArchive?) {
         self.partition = partition
+        self.store = store
         audit = ObjectAudit(partition)
         refiller = ArchiveRefiller(partition, ledger: ledger, audit: audit)
         manifest = ManifestUpdater(partition, ledger: ledger, refiller: refiller)
@@ -111,8 +114,6 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
 
-    package var compaction: any ArchiveCompacting { compactor }
-
     package var mayHaveLeftovers: Bool { ledger.needsListing }
 
     /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
@@ -122,8 +123,10 @@ package final class PartitionArchiver: PartitionArchiving {
     package var isRefilling: Bool { storeCheck == .refilling }
 
     package func permitsLocalDeletion(isPressed: Bool) -> Bool {
+        // Another cluster may delete the objects of a barred archive.
+        guard store?.standing.isBarred != true else { return false }
         // A full disk does not wait for a store that is down.
-        !partition.usesManifest || storeCheck == .passed || isPressed && storeCheck == .pending
+        return !partition.usesManifest || storeCheck == .passed || isPressed && storeCheck == .pending
     }
 
     // MARK: - Flushing

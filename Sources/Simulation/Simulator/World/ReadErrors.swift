@@ -2,6 +2,7 @@ import Environment
 import Node
 import Replication
 import Storage
+import TieredStorage
 
 /// Gives the disk of ``BitRot``'s node bad and flaky sectors: in segments, indexes, manifests and downloaded objects.
 struct ReadErrors {

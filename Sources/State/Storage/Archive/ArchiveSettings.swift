@@ -10,8 +10,6 @@ package struct ArchiveSettings: Hashable, Sendable {
     package var localBytes: Int64?
     /// Whether the topic begins with the records that an earlier cluster archived (`archive.origin`).
     package var isRestored = false
-    /// The objects belong to another topic, and this one only reads them.
-    package var isReadOnly = false
     /// Whether a restored partition begins after its last missing object. Otherwise it waits until the object is back.
     package var skipsGaps = false
     /// By partition: its end offset at the recovery point that it is restored to. Without one, it is restored whole.

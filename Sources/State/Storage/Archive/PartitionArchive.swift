@@ -1,6 +1,6 @@
 import Algorithms
 package import ArchiveFormat
-import Environment
+package import Environment
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
@@ -12,7 +12,7 @@ package struct PartitionArchive: Hashable, Sendable {
     /// The first offset that can be read. After a deletion of records, it may be in the middle of a segment.
     package private(set) var startOffset: Int64 = 0
     /// Whether the partition has been restored from an earlier cluster's archive.
-    var isRestored = false
+    package var isRestored = false
     /// No two archived records below this offset have the same key.
     package private(set) var cleanedUpTo: Int64 = 0
 
@@ -27,7 +27,7 @@ package struct PartitionArchive: Hashable, Sendable {
     /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
     /// the same records, or the records may have been deleted meanwhile.
     /// - Parameter logStart: the partition's log start offset, which becomes ``startOffset`` if the archive is empty.
-    mutating func append(_ segment: ArchivedSegment, logStart: Int64) {
+    package mutating func append(_ segment: ArchivedSegment, logStart: Int64) {
         let next = endOffset ?? logStart
         guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
         if segments.isEmpty { startOffset = logStart }
@@ -72,7 +72,7 @@ package struct PartitionArchive: Hashable, Sendable {
             .map(\.name)
     }
 
-    func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
+    package func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
 
     /// The index of the first segment that ends after an offset; nil if there is none.
     private func number(of offset: Int64) -> Int? {
@@ -127,7 +127,7 @@ extension PartitionArchive {
 
 extension ArchivedSegment {
     /// The feature level that the cluster needs before this segment can be logged.
-    var featureLevel: FeatureLevel { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
+    package var featureLevel: FeatureLevel { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
 
     /// Whether compaction has left only one batch, which has no records.
     var isEmpty: Bool { size == RecordBatchHeader.byteCount }

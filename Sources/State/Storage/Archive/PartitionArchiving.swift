@@ -1,14 +1,10 @@
 package import ArchiveFormat
-package import Environment
 
 /// What a partition needs from tiered storage. TieredStorage's `PartitionArchiver` implements it.
 ///
 /// An instance lasts until the replica's role changes. A leader that has archived objects always has one.
 package protocol PartitionArchiving: AnyObject {
-    init(_ partition: ArchiveSource)
-
     var report: ArchiveReport { get }
-    var compaction: any ArchiveCompacting { get }
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     var manifestEnd: Int64? { get }
     /// Whether the store may still have objects to delete, even if the topic has disabled tiered storage.
@@ -20,14 +16,6 @@ package protocol PartitionArchiving: AnyObject {
 
     /// May be called during replay, so it must not propose anything.
     func handle(_ event: ArchiveEvent)
-}
-
-/// Compacts a partition's archived records.
-package protocol ArchiveCompacting: AnyObject {
-    var isRunning: Bool { get }
-    /// nil if no compaction is due.
-    func urgency(at now: WallTime) -> Double?
-    func begin(at now: WallTime, _ budget: CompactionBudget)
 }
 
 /// What a partition reports to its leader's archiver.

@@ -7,18 +7,23 @@ import Replication
 package final class EmbeddedEngine: StorageEngine {
     private(set) var partitions: [RaftGroupID: Partition] = [:]
 
-    /// The local cache of archived segments.
-    package let cold = ColdSegments()
     package let futureEpochs = FutureLeaderEpochs()
 
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    private let archiverType: (any PartitionArchiving.Type)?
+    private var cold: (any ArchiveReading)?
+    private var makeArchiver: ((ArchiveSource) -> any PartitionArchiving)?
     private let observer = PartitionObserver()
 
-    /// - Parameter archiver: the implementation of tiered storage; nil if the node has none.
-    package init(archiver: (any PartitionArchiving.Type)?) { archiverType = archiver }
+    package init() {}
+
+    /// Registers the feature that keeps the part of each log that is not on this disk.
+    package func register(reader: any ArchiveReading, makeArchiver: @escaping (ArchiveSource) -> any PartitionArchiving) {
+        invariant(cold == nil && partitions.isEmpty, "at most one feature may register, before the first partition opens")
+        cold = reader
+        self.makeArchiver = makeArchiver
+    }
 
     package var count: Int { partitions.count }
 
@@ -26,7 +31,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
-        partition.archiverType = archiverType
+        partition.makeArchiver = makeArchiver
         partition.state.observer = observer
         partition.state.countFollowerBytes()
         partitions[partition.group] = partition
@@ -67,7 +72,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.
     package func dropDeletedCopies() {
-        cold.dropCopies { group, segment in
+        cold?.dropCopies { group, segment in
             guard let partition = partitions[group] else { return true }
             return !partition.state.image.archive.has(segment) || segment.baseOffset < partition.logStart
         }

@@ -146,7 +146,7 @@ package struct ReadOutcome: Sendable {
     package enum Availability: Sendable {
         case local
         /// The archived segment with that offset is being downloaded, and `records` is empty. Wait for data at the same offset, and
-        /// read again: `ColdSegments.finishDownload` ends the wait.
+        /// read again: the end of the download ends the wait.
         case downloading
     }
 

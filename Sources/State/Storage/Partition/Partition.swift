@@ -17,7 +17,7 @@ package final class Partition {
     private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
     package private(set) lazy var compactor = PartitionCompactor(state.view, aborts: abortLookup)
     /// Set by the engine.
-    var archiverType: (any PartitionArchiving.Type)?
+    var makeArchiver: ((ArchiveSource) -> any PartitionArchiving)?
     /// Every change of role discards it. See ``archiving``.
     var activeArchiver: (any PartitionArchiving)?
     /// The terms up to this one may have been used in a history that a restore has discarded.
@@ -64,7 +64,7 @@ package final class Partition {
 
     func startArchiverIfNeeded() {
         guard activeArchiver == nil, hasArchive else { return }
-        activeArchiver = archiverType?.init(ArchiveSource(state, aborts: abortIndexer))
+        activeArchiver = makeArchiver?(ArchiveSource(state, aborts: abortIndexer))
         state.leadership?.setArchiver(activeArchiver, WriteKey())
     }
 

@@ -1,5 +1,5 @@
 package import Environment
-import KafkaRecords
+package import KafkaRecords
 package import NIOCore
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
@@ -7,9 +7,9 @@ package import NIOCore
 ///
 /// A restarted replica reads the image from its checkpoint, and replays the entries after it.
 package struct PartitionImage: Hashable, Sendable {
-    package internal(set) var producers = ProducerTable()
+    package var producers = ProducerTable()
     package internal(set) var transactions = PartitionTransactions()
-    package internal(set) var archive = PartitionArchive()
+    package var archive = PartitionArchive()
     var compaction = CompactionProgress()
     var arrivals = ArrivalTimes()
     var features = FeatureSections()
@@ -19,7 +19,7 @@ package struct PartitionImage: Hashable, Sendable {
 
     package init() {}
 
-    mutating func requireFeatureLevel(_ level: FeatureLevel) { featureLevel = max(featureLevel, level) }
+    package mutating func requireFeatureLevel(_ level: FeatureLevel) { featureLevel = max(featureLevel, level) }
 
     /// The first offset that can be read.
     /// - Parameter localStart: the first offset on the nodes' own disks.
@@ -28,7 +28,7 @@ package struct PartitionImage: Hashable, Sendable {
     // MARK: - Changes that span sections
 
     /// Records a batch of an idempotent producer, and the transaction that it may begin.
-    mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool, number: UInt64? = nil) {
+    package mutating func note(_ batch: ProducerState.Batch, producer: Int64, epoch: Int16, isTransactional: Bool, number: UInt64? = nil) {
         producers.note(batch, producer: producer, epoch: epoch)
         guard isTransactional, producers.beginTransaction(of: producer, at: batch.firstOffset, number: number ?? 0) else { return }
         transactions.begin(at: batch.firstOffset)
@@ -36,7 +36,7 @@ package struct PartitionImage: Hashable, Sendable {
     }
 
     /// Records a transaction marker.
-    mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool) {
+    package mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool) {
         if let start = producers[marker.producerID]?.transactionStart {
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
@@ -46,7 +46,7 @@ package struct PartitionImage: Hashable, Sendable {
     }
 
     /// See ``AbortIndexCommand/indexAborted``.
-    mutating func indexAborted(nextAt offset: Int64) {
+    package mutating func indexAborted(nextAt offset: Int64) {
         transactions.index(nextAt: offset, archive: archive)
         requireFeatureLevel(FeatureLevel.abortIndex)
     }

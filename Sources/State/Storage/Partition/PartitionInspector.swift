@@ -1,3 +1,4 @@
+import ArchiveFormat
 package import Environment
 package import KafkaProtocol
 import KafkaRecords
@@ -39,15 +40,15 @@ package struct PartitionInspector {
     package func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         guard offset < partition.highWatermark else { return .empty }
         if offset < localStart, let segment = partition.image.archive.segment(holding: offset), let store = partition.environment.archive {
-            var batches = try ColdSegments.object(segment, of: partition.settings.place, in: store).batches
-            do throws(RecordsError) {
+            do {
+                var batches = try ArchiveObject(segment, of: partition.settings.place, in: store).batches
                 while case let header = try RecordBatchHeader(parsing: batches), header.nextOffset <= offset {
                     batches.moveReaderIndex(forwardBy: header.sizeInBytes)
                 }
+                return .bytes(batches)
             } catch {
-                throw .corrupt("\(error)")
+                throw error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)")
             }
-            return .bytes(batches)
         }
         do throws(RecordLogError) {
             return try partition.log.read(from: offset, upTo: partition.highWatermark, maxBytes: bytesMax, minOneBatch: true).records()

@@ -33,8 +33,8 @@ package final class PartitionState {
     package var attachments: [SectionSlot: AnyObject] = [:]
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
-    /// Shared by all partitions of the core.
-    var cold = ColdSegments()
+    /// Shared by all partitions of the core; nil if no feature provides it.
+    var cold: (any ArchiveReading)?
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
@@ -280,7 +280,7 @@ package final class PartitionState {
             return (search, found)
         } done: { [self] search, found in
             log.adopt(search)
-            if case .failure(let error) = found { cold.dropCopy(damagedBy: error) }
+            if case .failure(let error) = found { cold?.dropCopy(damagedBy: error) }
             done(found)
         }
     }

@@ -18,7 +18,7 @@ struct PartitionView: Equatable {
     var mutant: Mutant? { state.mutant }
     var replica: Replica { state.replica }
     var log: PartitionLog { state.log }
-    var cold: ColdSegments { state.cold }
+    var cold: (any ArchiveReading)? { state.cold }
     // These three are large, so they are borrowed instead of copied.
     var limits: Limits { _read { yield state.limits } }
     var settings: PartitionSettings { _read { yield state.settings } }
@@ -46,9 +46,10 @@ struct PartitionView: Equatable {
 
     func search(in copy: ColdSegment) -> LogSearch { state.search(in: copy) }
 
-    /// Passes a local copy of a whole archived object to `done`, on this core.
-    func findOrDownload(_ segment: ArchivedSegment, done: @escaping ColdSegments.Completion) {
-        state.cold.findOrDownload(segment, of: state, done: done)
+    /// See ``ArchiveReading/findOrDownload(_:at:of:done:)``.
+    func findOrDownload(_ segment: ArchivedSegment, at offset: Int64? = nil, done: @escaping ArchiveReading.Completion) {
+        guard let cold else { return done(.failure(.archiveUnavailable(ArchiveReport.withoutArchive))) }
+        cold.findOrDownload(segment, at: offset, of: state, done: done)
     }
 }
 

@@ -8,7 +8,7 @@ package import Storage
 ///
 /// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can
 /// therefore begin in one copy and continue in another.
-package final class ArchiveCompactor: ArchiveCompacting {
+package final class ArchiveCompactor {
     private let partition: ArchiveSource
     private let ledger: ObjectLedger
     private var cleaning: ArchiveCleaning?

@@ -1,5 +1,5 @@
 import Environment
-import KafkaRecords
+package import KafkaRecords
 import Replication
 
 /// Validates the batches of idempotent and transactional producers, and decides when a partition forgets a producer.
@@ -271,7 +271,7 @@ extension ProducerState {
 }
 
 extension ProducerState.Batch {
-    init(_ header: RecordBatchHeader) {
+    package init(_ header: RecordBatchHeader) {
         self.init(
             firstSequence: header.baseSequence, lastSequence: header.lastSequence, firstOffset: header.baseOffset,
             lastOffset: header.lastOffset, timestamp: header.maxTimestamp)

@@ -35,12 +35,14 @@ enum ProducerCommand: PartitionCommand {
 package struct ProducerTable: Hashable, Sendable {
     private(set) var byID: [Int64: ProducerState] = [:]
 
+    package init() {}
+
     package var count: Int { byID.count }
 
     /// In no defined order.
     var states: Dictionary<Int64, ProducerState>.Values { byID.values }
 
-    var sortedByID: [(key: Int64, value: ProducerState)] { byID.sorted { $0.key < $1.key } }
+    package var sortedByID: [(key: Int64, value: ProducerState)] { byID.sorted { $0.key < $1.key } }
 
     subscript(id: Int64) -> ProducerState? { byID[id] }
 

@@ -115,13 +115,13 @@ struct ReplicaReader {
     private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
         // Only the whole object tells which of its transactions were aborted.
         let offset = needsAbortIndex(request) ? nil : request.offset
-        partition.cold.noteConsumer(at: request.offset, of: partition)
-        if !request.waitsForArchive, partition.cold.startDownload(segment, at: offset, of: partition) {
+        partition.cold?.noteConsumer(at: request.offset, of: partition)
+        if !request.waitsForArchive, partition.cold?.startDownload(segment, at: offset, of: partition) == true {
             var outcome = admission.emptyOutcome
             outcome.availability = .downloading
             return done(.success(outcome))
         }
-        partition.cold.findOrDownload(segment, at: offset, of: partition) { copy in
+        partition.view.findOrDownload(segment, at: offset) { copy in
             // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
             guard partition.image.archive.has(segment) else { return read(request, done: done) }
             if offset != nil, needsAbortIndex(request) { return read(request, done: done) }
@@ -129,7 +129,7 @@ struct ReplicaReader {
             case .failure(let error): done(.failure(error))
             case .success(let copy):
                 findAborted(for: FileRead(request, by: partition.search(in: copy), of: partition, mayRepeat: false, done: done), in: copy)
-                partition.cold.readAhead(of: request.offset, in: segment, of: partition)
+                partition.cold?.readAhead(of: request.offset, in: segment, of: partition)
             }
         }
     }
@@ -141,7 +141,7 @@ struct ReplicaReader {
 
     /// Whether the object with the record at an offset is being downloaded.
     private func isDownloading(_ offset: Int64) -> Bool {
-        archivedSegment(holding: offset).map { partition.cold.isDownloading($0, of: partition) } ?? false
+        archivedSegment(holding: offset).flatMap { partition.cold?.isDownloading($0, of: partition) } ?? false
     }
 
     // MARK: - The steps of a read from a file

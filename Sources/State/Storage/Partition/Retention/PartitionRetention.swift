@@ -77,10 +77,8 @@ package struct PartitionRetention {
     }
 
     /// Proposes the deletions that the retention settings require now. The core calls it periodically.
-    /// - Parameters:
-    ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    ///   - trustsArchive: false if the archived objects may be deleted by another cluster, so that the local copies must stay.
-    package func enforce(at now: WallTime, isPressed: Bool, trustsArchive: Bool = true) {
+    /// - Parameter isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
+    package func enforce(at now: WallTime, isPressed: Bool) {
         guard let leadership = partition.leadership, leadership.commands.areSettled else { return }
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
@@ -92,7 +90,7 @@ package struct PartitionRetention {
         }
         if let archive = partition.settings.archive {
             let isChecked = leadership.archiver?.permitsLocalDeletion(isPressed: isPressed) ?? false
-            if trustsArchive, isChecked { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
+            if isChecked { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
         } else if !partition.image.archive.segments.isEmpty {
             leaveArchive()
         }

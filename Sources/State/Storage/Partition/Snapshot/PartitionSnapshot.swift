@@ -1,10 +1,10 @@
 import Environment
 import NIOCore
-import RecordLog
+package import RecordLog
 
 /// A partition's state at one entry, without its records. A lagging replica receives it before the records. It is identical on all replicas
 /// that have applied the same entries.
-struct PartitionSnapshot: Hashable, Sendable {
+package struct PartitionSnapshot: Hashable, Sendable {
     var startOffset: Int64
     var endOffset: Int64
     var epochs: EpochTable
@@ -12,7 +12,7 @@ struct PartitionSnapshot: Hashable, Sendable {
 
     private static let formatVersion: Int16 = 1
 
-    init(startOffset: Int64, endOffset: Int64, epochs: EpochTable, image: PartitionImage) {
+    package init(startOffset: Int64, endOffset: Int64, epochs: EpochTable, image: PartitionImage) {
         self.startOffset = startOffset
         self.endOffset = endOffset
         self.epochs = epochs

@@ -50,7 +50,7 @@ final class AbortIndexLookup {
         runOnWorker(for: partition.directory) { () throws(RecordLogError) in
             try copy.abortIndex()
         } done: { [cold = partition.cold] result in
-            if case .failure(let error) = result { cold.dropCopy(damagedBy: error) }
+            if case .failure(let error) = result { cold?.dropCopy(damagedBy: error) }
             done(result)
         }
     }

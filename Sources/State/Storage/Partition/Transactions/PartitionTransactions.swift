@@ -85,7 +85,7 @@ package struct PartitionTransactions: Hashable, Sendable {
     }
 
     /// Whether enough transactions have been aborted to start another segment. The second condition works off a long list after an upgrade.
-    func isDueForIndexing(perSegment count: Int) -> Bool {
+    package func isDueForIndexing(perSegment count: Int) -> Bool {
         guard aborted.count >= count else { return false }
         return aborted.count - firstAborted(endingAtOrAfter: nextIndexedBelow) >= count
             || firstAborted(endingAtOrAfter: nextIndexedBelow) - firstAborted(endingAtOrAfter: indexedBelow) > 4 * count

@@ -1,12 +1,13 @@
-import ArchiveFormat
+package import ArchiveFormat
 package import Environment
 import KafkaProtocol
 import NIOCore
-import RecordLog
+package import RecordLog
+import Replication
+package import Storage
 
 /// Downloads archived records for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
-package final class ColdSegments {
-    typealias Completion = (Result<ColdSegment, StorageError>) -> Void
+package final class ColdSegments: ArchiveReading {
     private typealias Key = ColdCache.Key
 
     private struct Download {
@@ -24,7 +25,8 @@ package final class ColdSegments {
         var defects: Int
     }
 
-    private let cache = ColdCache()
+    private let cache: ColdCache
+    private let freeBytesMin: Int64
     /// At most one for each object.
     private var downloads: [Key: Download] = [:]
     private var failures: [Key: Failure] = [:]
@@ -45,7 +47,10 @@ package final class ColdSegments {
     /// Relative to the data directory. Its files are useless after a restart.
     package static let directory = "cold"
 
-    init() {}
+    package init(_ limits: Limits, sharedBy cores: Int) {
+        freeBytesMin = 2 * limits.journal.freeBytesReserve
+        cache = ColdCache(bytesMax: limits.archive.copiesBytesMax / Int64(cores), countMax: limits.archive.copiesMax)
+    }
 
     /// Creates the directory, and removes the files of the previous run.
     package static func prepare(_ disk: any Disk) throws(DiskError) {
@@ -53,16 +58,9 @@ package final class ColdSegments {
         for name in try disk.list(directory) { try disk.remove("\(directory)/\(name)") }
     }
 
-    package func limit(to limits: ArchiveLimits, sharedBy cores: Int) {
-        cache.bytesMax = limits.copiesBytesMax / Int64(cores)
-        cache.countMax = limits.copiesMax
-    }
-
     // MARK: - Reads
 
-    /// Passes a local copy to `done`, on this core. Downloads it first if necessary.
-    /// - Parameter offset: the copy holds this offset, and may be a part of the object. Nil asks for the whole object.
-    func findOrDownload(_ segment: ArchivedSegment, at offset: Int64? = nil, of partition: PartitionState, done: @escaping Completion) {
+    package func findOrDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState, done: @escaping Completion) {
         let key = Key(group: partition.group, segment: segment)
         if let entry = cache.entry(of: key, at: offset.map { max($0, segment.baseOffset) }) { return done(open(entry, of: partition)) }
         guard startDownload(segment, at: offset, of: partition) else {
@@ -72,22 +70,22 @@ package final class ColdSegments {
         downloads[key]?.waiting.append { [self] in findOrDownload(segment, at: offset, of: partition, done: done) }
     }
 
-    func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
+    package func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         downloads[Key(group: partition.group, segment: segment)] != nil
     }
 
     /// Notes a consumer's position. This frees the space of the copy that it has finished.
-    func noteConsumer(at offset: Int64, of partition: PartitionState) {
+    package func noteConsumer(at offset: Int64, of partition: PartitionState) {
         cache.noteReader(of: partition.group, reaching: offset, at: partition.environment.clock.now)
     }
 
     /// Downloads the objects that a consumer at this offset will probably read next, while there is space for whole objects.
-    func readAhead(of offset: Int64, in segment: ArchivedSegment, of partition: PartitionState) {
+    package func readAhead(of offset: Int64, in segment: ArchivedSegment, of partition: PartitionState) {
         guard let copy = cache.entry(of: Key(group: partition.group, segment: segment), at: nil)?.copy else { return }
         let hasReadQuarter = offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4
         var last = segment
         for _ in 0..<(cache.hasPredecessor(of: copy, in: partition.group) ? Self.readAheadMax : hasReadQuarter ? 1 : 0) {
-            guard last.endOffset < partition.log.startOffset, let next = partition.image.archive.segment(after: last) else { return }
+            guard last.endOffset < partition.log.startOffset, let next = partition.archive.segment(after: last) else { return }
             let key = Key(group: partition.group, segment: next)
             if downloads[key] == nil, cache.entry(of: key, at: next.baseOffset) == nil {
                 guard next.size <= min(share(at: partition.environment.clock.now), cache.bytesMax) else { return }
@@ -113,11 +111,8 @@ package final class ColdSegments {
 
     // MARK: - Downloads
 
-    /// Starts a download on a worker thread, unless the records are cached, or a download of the object is running or has just failed.
-    /// - Parameter offset: as for ``findOrDownload(_:at:of:done:)``.
-    /// - Returns: whether the records must wait for a download. If not, ``findOrDownload(_:at:of:done:)`` calls back at once.
     @discardableResult
-    func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
+    package func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
         let key = Key(group: partition.group, segment: segment)
         let now = partition.environment.clock.now
         let offset = offset.map { max($0, segment.baseOffset) }
@@ -128,8 +123,7 @@ package final class ColdSegments {
         downloadCount += 1
         var job = ColdDownload(
             segment: segment, place: partition.settings.place, store: store, disk: partition.environment.disk,
-            path: "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(downloadCount)",
-            freeBytesMin: 2 * partition.limits.journal.freeBytesReserve)
+            path: "\(Self.directory)/\(partition.group)-\(segment.baseOffset)-\(downloadCount)", freeBytesMin: freeBytesMin)
         if let offset {
             let known = cache.boundary(of: key, before: offset)
             let bytes = min(share(at: now), segment.size)
@@ -156,20 +150,19 @@ package final class ColdSegments {
             failures[key] = nil
             lastFailureCause = nil
         case .missing:
-            partition.leadership?.archiver?.handle(.readMissed(key.segment.name))
+            partition.leadingArchiver?.handle(.readMissed(key.segment.name))
             noteFailure(of: key, in: partition, StorageError(ofArchive: ObjectStoreError.notFound), isDefect: true)
         case .damaged(let cause): noteFailure(of: key, in: partition, .corrupt(cause), isDefect: true)
         case .failed(let error): noteFailure(of: key, in: partition, error, isDefect: false)
         }
         for resumeRead in downloads.removeValue(forKey: key)?.waiting ?? [] { resumeRead() }
-        // A fetch whose read returned `.downloading` waits in this list, and reads again when it is woken.
-        partition.waiters.wake(below: key.segment.endOffset, stable: key.segment.endOffset)
+        partition.wakeConsumers(of: key.segment)
     }
 
     private func noteFailure(of key: Key, in partition: PartitionState, _ error: StorageError, isDefect: Bool) {
         let segment = key.segment
         let now = partition.environment.clock.now
-        let isListed = partition.image.archive.has(segment)
+        let isListed = partition.archive.has(segment)
         failures = failures.filter { $0.value.until + Self.failureMemory > now }
         var failure = Failure(error: error, until: now + Self.failurePause, defects: isDefect ? (failures[key]?.defects ?? 0) + 1 : 0)
         if failure.defects >= Self.defectsMax, isListed {
@@ -183,20 +176,13 @@ package final class ColdSegments {
         lastFailureCause = error.cause
     }
 
-    /// Blocks.
-    static func object(_ segment: ArchivedSegment, of place: ArchivePlace, in store: any ObjectStore) throws(StorageError) -> ArchiveObject
-    {
-        do { return try ArchiveObject(segment, of: place, in: store) } catch { throw StorageError(ofArchive: error) }
-    }
-
     // MARK: - Removing copies
 
-    func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
+    package func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
         removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })
     }
 
-    /// Drops the copy that an error shows to be damaged, if any. The next read downloads it again.
-    func dropCopy(damagedBy error: RecordLogError) {
+    package func dropCopy(damagedBy error: RecordLogError) {
         guard let path = error.damagedFile else { return }
         let damaged = cache.removeAll { $1.path == path }
         if !damaged.isEmpty { environment?.log(.warning, "a copy of archived records cannot be read, and is downloaded again: \(error)") }
@@ -259,5 +245,5 @@ private struct ColdDownload: Sendable {
 
 extension StorageError {
     /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
-    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
+    init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
 }

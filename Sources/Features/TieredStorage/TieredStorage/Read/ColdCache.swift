@@ -22,8 +22,8 @@ final class ColdCache {
     }
 
     /// This core's share of ``ArchiveLimits/copiesBytesMax``. The newest copy is kept even if it exceeds the limit.
-    var bytesMax: Int64 = 0
-    var countMax = ArchiveLimits().copiesMax
+    let bytesMax: Int64
+    private let countMax: Int
     private(set) var byteCount: Int64 = 0
     private(set) var count = 0
     private var entries: [RaftGroupID: [Entry]] = [:]
@@ -33,6 +33,11 @@ final class ColdCache {
     /// A copy that nobody has read for this long is no longer needed.
     private static let idleTime: Duration = .seconds(60)
     private static let boundariesPerObject = 16
+
+    init(bytesMax: Int64, countMax: Int) {
+        self.bytesMax = bytesMax
+        self.countMax = countMax
+    }
 
     /// The copy that holds an offset.
     /// - Parameter offset: nil for a copy of the whole object.
