@@ -1,5 +1,6 @@
 package import ClusterMetadata
 package import Environment
+import FeatureInterfaces
 package import Gateway
 package import Node
 package import PeerCalls
@@ -16,7 +17,7 @@ package struct RegistryFeature: NodeFeature {
 
     package init(_ localNode: LocalNode) {}
 
-    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? {
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         RegistryGate(localNode, metadata: metadata, refusals: refusals)
     }
 
