@@ -1,4 +1,4 @@
-package import Environment
+import Environment
 import RecordFormats
 import Synchronization
 
