@@ -91,7 +91,7 @@ extension AdminRoute {
     package static let describeNode = AdminRoute {
         DescribeNodeHandler(
             localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
-            archive: $0.shared.archiveMonitor, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
+            featureParts: $0.shared.featureParts, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
     }
 }
 

@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import FeatureInterfaces
 import Gateway
 import Logging
 import Node
@@ -32,7 +33,8 @@ struct FinalFlush {
     mutating func flushNode() async { await flush(with: []) }
 
     private mutating func flush(with peers: [NodeID]) async {
-        guard let archive = node.gateway.archiveMonitor, node.environment.archive != nil, timeLeft > .zero,
+        let archive = node.gateway.featureParts.compactMap { $0 as? any ArchiveFlushing }.first
+        guard let archive, node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
         let id = Int64.random(in: 1 ... .max)

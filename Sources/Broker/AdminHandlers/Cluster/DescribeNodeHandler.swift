@@ -15,7 +15,7 @@ struct DescribeNodeHandler: AdminHandler {
     let liveCluster: LiveCluster
     let meter: QuotaMeter
     let refusals: Refusals
-    let archive: (any ArchiveMonitor)?
+    let featureParts: [any SharedPart]
     let health: NodeHealth
     let cluster: ClusterState
     let accessControl: AccessControl
@@ -46,7 +46,7 @@ struct DescribeNodeHandler: AdminHandler {
             }
         }
         response.compactionTroubles = health.compactionFailures(image)
-        response.archives = archive?.topics ?? []
+        for part in featureParts { part.describe(in: &response) }
         describeHealth(image, in: &response)
         response.refusals = refusals.all.map { refusal, count in
             .with {

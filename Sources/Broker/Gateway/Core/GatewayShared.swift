@@ -21,8 +21,6 @@ package final class GatewayShared: Sendable {
     package let recovery = RecoveryGate()
     package let forwardingPeers = ForwardingPeers()
     package let pauses: PauseWatch
-    /// nil if no feature provides it.
-    package let archiveMonitor: (any ArchiveMonitor)?
     package let health: NodeHealth
     /// Enforces the connection limits.
     package let connections: ConnectionRegistry
@@ -59,7 +57,6 @@ package final class GatewayShared: Sendable {
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
         self.featureParts = features.compactMap { [refusals] in $0.makeSharedPart(localNode, metadata: metadata, refusals: refusals) }
         self.servesRegistry = servesRegistry
-        self.archiveMonitor = features.compactMap { $0.archiveMonitor }.first
         self.validationWorkers = FairWorkers(environment.validationLanes)
         self.largeBatchWorker = FairWorkers([environment.largeBatchLane])
         self.connections = ConnectionRegistry(limits.connections)
@@ -69,7 +66,7 @@ package final class GatewayShared: Sendable {
         ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.problems = problems
         self.health = NodeHealth(
-            release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster, archive: archiveMonitor,
+            release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster,
             problems: problems, sources: [forwardingPeers, connections, limitRejections], featureParts: featureParts)
     }
 

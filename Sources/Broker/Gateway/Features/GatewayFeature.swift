@@ -1,6 +1,8 @@
+package import ClusterHealth
 package import ClusterMetadata
 package import Environment
 package import GroupCoordinator
+package import KafkaMessages
 
 /// What a feature adds to the gateway. A node has one value of each feature, which holds the state that all cores share.
 package protocol GatewayFeature: Sendable {
@@ -15,8 +17,7 @@ package protocol GatewayFeature: Sendable {
     func makeParts(of core: GatewayCore) -> [any FeaturePart]
     func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)?
 
-    // What the rest of the node asks of a feature. At most one feature provides each.
-    var archiveMonitor: (any ArchiveMonitor)? { get }
+    /// At most one feature provides it.
     func makeGroupAdmission(of core: GatewayCore) -> (any GroupAdmission)?
 }
 
@@ -26,8 +27,6 @@ extension GatewayFeature {
 
     package func makeParts(of core: GatewayCore) -> [any FeaturePart] { [] }
     package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? { nil }
-
-    package var archiveMonitor: (any ArchiveMonitor)? { nil }
     package func makeGroupAdmission(of core: GatewayCore) -> (any GroupAdmission)? { nil }
 }
 
@@ -43,7 +42,7 @@ extension FeaturePart {
     package func perform(_ effect: GroupEffect, of shard: GroupShard) {}
 }
 
-/// A feature's part of ``GatewayShared``, which says what the metadata means for the feature. Any thread.
+/// A feature's part of ``GatewayShared``, which says what the metadata means for the feature, and reports its status. Any thread.
 package protocol SharedPart: Sendable {
     /// Each core keeps the result until the metadata changes.
     func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage)
@@ -51,10 +50,19 @@ package protocol SharedPart: Sendable {
     func reservedTopics(among names: [String], in image: MetadataImage) -> [String]
     /// Only the controller reports these.
     func problems(in image: MetadataImage) -> [NodeProblem]
+    /// Each node reports these.
+    var localProblems: [NodeProblem] { get }
+    /// Adds the feature's figures for this node's own health verdict.
+    func describe(in report: inout NodeReport, diskRoomBytes: Int64?)
+    /// Adds the same for commands.
+    func describe(in status: inout DescribeClusterResponse)
 }
 
 extension SharedPart {
     package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {}
     package func reservedTopics(among names: [String], in image: MetadataImage) -> [String] { [] }
     package func problems(in image: MetadataImage) -> [NodeProblem] { [] }
+    package var localProblems: [NodeProblem] { [] }
+    package func describe(in report: inout NodeReport, diskRoomBytes: Int64?) {}
+    package func describe(in status: inout DescribeClusterResponse) {}
 }

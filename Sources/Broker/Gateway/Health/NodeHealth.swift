@@ -20,23 +20,23 @@ package final class NodeHealth: Sendable {
     private let localNode: LocalNode
     private let metadata: MetadataCell
     private let liveCluster: LiveCluster
-    private let archive: (any ArchiveMonitor)?
+    private let featureParts: [any SharedPart]
     private let sources: [any ProblemSource]
     private let metadataHeard = Mutex<Instant?>(nil)
 
     init(
-        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: (any ArchiveMonitor)?,
+        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster,
         problems: NodeProblems, sources: [any ProblemSource], featureParts: [any SharedPart]
     ) {
         self.release = release
         self.localNode = localNode
         self.metadata = metadata
         self.liveCluster = liveCluster
-        self.archive = archive
+        self.featureParts = featureParts
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
         let settings = SettingProblems(localNode: localNode, liveCluster: liveCluster, featureParts: featureParts)
-        self.sources = [problems, ArchiveProblems(archive: archive), settings, cores] + sources
+        self.sources = [problems, settings, cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }
@@ -98,12 +98,7 @@ package final class NodeHealth: Sendable {
         report.metadataAge = metadataAge
         report.certificates = certificates.ends.sorted { $0.key < $1.key }.map { .init(file: $0.key, end: $0.value) }
         report.compactionFailures = compactionFailures(image).map { ("\($0.topic)-\($0.partition)", $0.cause) }
-        let archives = archive?.topics ?? []
-        if !archives.isEmpty {
-            report.archive = .init(
-                waitingBytes: archives.reduce(0) { $0 + $1.waitingBytes }, diskRoomBytes: diskRoom,
-                failure: archives.compactMap(\.trouble).first)
-        }
+        for part in featureParts { part.describe(in: &report, diskRoomBytes: diskRoom) }
         report.problems = localProblems(image, diskRoomBytes: diskRoom)
         return report
     }

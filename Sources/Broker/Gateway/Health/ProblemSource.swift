@@ -29,9 +29,3 @@ extension NodeProblems: ProblemSource {
         }
     }
 }
-
-struct ArchiveProblems: ProblemSource {
-    let archive: (any ArchiveMonitor)?
-
-    func problems(given inputs: HealthInputs) -> [NodeProblem] { archive?.problems ?? [] }
-}

@@ -5,7 +5,7 @@ import Environment
 import KafkaProtocol
 import Quotas
 
-/// The problems that follow from comparing the node's settings and limits with the metadata and the disk.
+/// The features' problems, and those that follow from comparing the node's settings and limits with the metadata and the disk.
 struct SettingProblems: ProblemSource {
     /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.
     private static let diskRoomMin: Int64 = 2 << 20
@@ -16,7 +16,7 @@ struct SettingProblems: ProblemSource {
 
     func problems(given inputs: HealthInputs) -> [NodeProblem] {
         let image = inputs.image
-        var problems: [NodeProblem] = []
+        var problems = featureParts.flatMap { $0.localProblems }
         if let warning = localNode.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
         if let diskRoomBytes = inputs.diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
             let reserve = roundedSize(localNode.limits.journal.freeBytesReserve)

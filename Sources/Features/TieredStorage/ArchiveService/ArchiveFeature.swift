@@ -14,9 +14,11 @@ package struct ArchiveFeature: NodeFeature {
         AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
     ]
 
-    package let archiveMonitor: (any ArchiveMonitor)?
+    package init(_ localNode: LocalNode) {}
 
-    package init(_ localNode: LocalNode) { archiveMonitor = ArchiveStanding(localNode.environment, limits: localNode.limits.archive) }
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
+        ArchiveStanding(localNode.environment, limits: localNode.limits.archive)
+    }
 
     /// Uploads and downloads hold several objects in memory at a time.
     package static func fit(_ limits: inout Limits) {

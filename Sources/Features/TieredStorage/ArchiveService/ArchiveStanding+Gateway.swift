@@ -1,14 +1,26 @@
+package import ClusterHealth
 package import Environment
+import FeatureInterfaces
 package import Gateway
+package import KafkaMessages
 package import TieredStorage
 
-extension ArchiveStanding: ArchiveMonitor {
+extension ArchiveStanding: SharedPart, ArchiveFlushing {
     package func flush(_ id: Int64) -> (waiting: Int, failing: Int) {
         let progress = flushes.request(id)
         return (progress.waiting, progress.failing)
     }
 
-    package var problems: [NodeProblem] {
+    package func describe(in report: inout NodeReport, diskRoomBytes: Int64?) {
+        let topics = topics
+        guard !topics.isEmpty else { return }
+        let waiting = topics.reduce(0) { $0 + $1.waitingBytes }
+        report.archive = .init(waitingBytes: waiting, diskRoomBytes: diskRoomBytes, failure: topics.compactMap(\.trouble).first)
+    }
+
+    package func describe(in status: inout DescribeClusterResponse) { status.archives = topics }
+
+    package var localProblems: [NodeProblem] {
         troubles.map {
             .init(
                 .notArchived, $0,
@@ -20,7 +32,7 @@ extension ArchiveStanding: ArchiveMonitor {
 
 extension GatewayShared {
     package var archive: ArchiveStanding {
-        guard let standing = archiveMonitor as? ArchiveStanding else { violated("a node with tiered storage must have its status") }
-        return standing
+        for case let standing as ArchiveStanding in featureParts { return standing }
+        violated("a node with tiered storage must have its status")
     }
 }
