@@ -11,7 +11,9 @@ extension Metric {
     static func sections(with features: [any NodeFeature.Type]) -> [Section] {
         let ofFeatures = features.compactMap { $0.metrics }.map { Section(title: $0.title, metrics: $0.all) }
         let ofTopics: [Metric] = features.flatMap { $0.topicMetrics?.all ?? [] }
-        let middle = [Section(title: "Transactions", metrics: transactions), Section(title: "Topics", metrics: topics + ofTopics + [segments])]
+        let middle = [
+            Section(title: "Transactions", metrics: transactions), Section(title: "Topics", metrics: topics + ofTopics + [segments]),
+        ]
         return firstSections + ofFeatures + middle + lastSections
     }
 
