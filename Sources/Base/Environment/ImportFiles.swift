@@ -40,13 +40,20 @@ package struct ImportFile: Sendable {
         /// By the broker's clock, in nanoseconds since 1970.
         package var writtenAt: Int64
 
-        package init(id: String, size: Int, writtenAt: Int64) { (self.id, self.size, self.writtenAt) = (id, size, writtenAt) }
+        package init(id: String, size: Int, writtenAt: Int64) {
+            self.id = id
+            self.size = size
+            self.writtenAt = writtenAt
+        }
     }
 
     package var name: String
     package var chunks: [Chunk]
 
-    package init(name: String, chunks: [Chunk] = []) { (self.name, self.chunks) = (name, chunks) }
+    package init(name: String, chunks: [Chunk] = []) {
+        self.name = name
+        self.chunks = chunks
+    }
 }
 
 /// The current partitions of a topic in SeaweedMQ.

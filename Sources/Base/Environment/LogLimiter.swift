@@ -56,7 +56,10 @@ package final class LogLimiter<Key: Hashable & Sendable>: Sendable {
                 return nil
             }
             var current = known.flatMap { now < $0.end ? $0 : nil } ?? Period(end: now + period, omitted: known?.omitted ?? 0)
-            defer { (state.periods[key], state.firstEnd) = (current, min(state.firstEnd, current.end)) }
+            defer {
+                state.periods[key] = current
+                state.firstEnd = min(state.firstEnd, current.end)
+            }
             guard current.lines < linesMax, text.map({ current.texts.insert($0).inserted }) ?? true else {
                 current.omitted += 1
                 return nil

@@ -5,7 +5,10 @@ public struct PublishingReset: Hashable, Sendable, CustomStringConvertible {
     /// By partition.
     public var offsets: [Int32: Int64]
 
-    public init(id: Int64, offsets: [Int32: Int64]) { (self.id, self.offsets) = (id, offsets) }
+    public init(id: Int64, offsets: [Int32: Int64]) {
+        self.id = id
+        self.offsets = offsets
+    }
 
     /// - Returns: nil if the text is invalid.
     public init?(_ text: String) {

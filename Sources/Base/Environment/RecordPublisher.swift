@@ -103,7 +103,10 @@ public struct PublishedColumn: Hashable, Sendable {
     public var name: String
     public var kind: Kind
 
-    public init(_ name: String, _ kind: Kind) { (self.name, self.kind) = (name, kind) }
+    public init(_ name: String, _ kind: Kind) {
+        self.name = name
+        self.kind = kind
+    }
 }
 
 /// A row's value in one ``PublishedColumn``.
@@ -119,7 +122,10 @@ public struct PublishedField: Hashable, Sendable {
     public var name: String
     public var value: Value
 
-    public init(_ name: String, _ value: Value) { (self.name, self.value) = (name, value) }
+    public init(_ name: String, _ value: Value) {
+        self.name = name
+        self.value = value
+    }
 }
 
 /// Reports the progress of a stream.

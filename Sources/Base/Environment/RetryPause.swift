@@ -5,13 +5,19 @@ package struct RetryPause: Sendable {
     /// Since the last ``reset()``.
     package private(set) var failures = 0
 
-    package init(_ range: ClosedRange<Duration>) { (self.range, next) = (range, range.lowerBound) }
+    package init(_ range: ClosedRange<Duration>) {
+        self.range = range
+        next = range.lowerBound
+    }
 
     package var isAtLongest: Bool { next == range.upperBound }
 
     /// - Returns: how long to wait now.
     package mutating func failed() -> Duration {
-        defer { (next, failures) = (min(next * 2, range.upperBound), failures + 1) }
+        defer {
+            next = min(next * 2, range.upperBound)
+            failures = failures + 1
+        }
         return next
     }
 

@@ -27,7 +27,10 @@ package struct SourceAddress: Hashable, Sendable, CustomStringConvertible {
     package var host: String
     package var port: Int
 
-    package init(host: String, port: Int) { (self.host, self.port) = (host, port) }
+    package init(host: String, port: Int) {
+        self.host = host
+        self.port = port
+    }
 
     /// Parses `HOST:PORT` or `[IPv6]:PORT`.
     package init?(_ text: some StringProtocol) {
@@ -79,5 +82,8 @@ package struct SourceFailure: Error, Hashable, Sendable, CustomStringConvertible
     /// Whether the request may have reached the source, which may then process it even after this failure.
     package var wasSent = false
 
-    package init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
+    package init(_ kind: Kind, _ description: String) {
+        self.kind = kind
+        self.description = description
+    }
 }

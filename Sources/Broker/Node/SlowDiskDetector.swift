@@ -115,10 +115,18 @@ struct SlowDiskDetector {
         recent.removeAll { now - $0.at > Self.window }
         if let worst = [activity.completed, activity.pending].compactMap({ $0 }).max() { recent.append((worst, now)) }
         guard let latency = activity.completed ?? activity.pending.flatMap({ $0 >= limits.slowSync ? $0 : nil }) else {
-            if now - slowAt > Self.reportKept { (slowFor, outlierFor) = (.zero, (.zero, .zero)) }
+            if now - slowAt > Self.reportKept {
+                slowFor = .zero
+                outlierFor = (.zero, .zero)
+            }
             return nil
         }
-        if latency >= limits.slowSync { (slowFor, slowAt) = (slowFor + elapsed, now) } else { slowFor = .zero }
+        if latency >= limits.slowSync {
+            slowFor = slowFor + elapsed
+            slowAt = now
+        } else {
+            slowFor = .zero
+        }
         // The last completed slow write is a better measure than the age of one that has just begun.
         return activity.completed == nil ? recent.map(\.latency).max() : latency
     }
@@ -156,7 +164,10 @@ struct SlowDiskDetector {
             if isHanging || latency >= others * Self.ratio.healthy { healthyFor = .zero }
         }
         healthyFor += elapsed
-        if healthyFor >= max(recovery, Self.window) { (finding, recoveredAt) = (nil, now) }
+        if healthyFor >= max(recovery, Self.window) {
+            finding = nil
+            recoveredAt = now
+        }
     }
 
     private mutating func actions(isIdle: Bool, living: [NodeID], at now: Instant) -> Actions {

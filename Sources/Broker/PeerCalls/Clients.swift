@@ -19,7 +19,10 @@ package struct ClientPlace: Hashable, Sendable {
     package var clientID: String
     package var address: String
 
-    package init(clientID: String, address: String) { (self.clientID, self.address) = (clientID, address) }
+    package init(clientID: String, address: String) {
+        self.clientID = clientID
+        self.address = address
+    }
 
     package static func == (one: ClientPlace, other: ClientPlace) -> Bool {
         one.clientID.hasSameBytes(as: other.clientID) && one.address == other.address
@@ -32,7 +35,10 @@ package struct LostClient: Sendable {
     /// The time since the connection was lost.
     package var ago: Duration
 
-    package init(_ client: ClientPlace, ago: Duration) { (self.client, self.ago) = (client, ago) }
+    package init(_ client: ClientPlace, ago: Duration) {
+        self.client = client
+        self.ago = ago
+    }
 }
 
 /// What a node has seen of a ``LostClient``.
@@ -42,5 +48,8 @@ package struct ClientTrace: Sendable {
     /// The client has connected again since.
     package var isBack: Bool
 
-    package init(hasLostOthers: Bool = false, isBack: Bool = false) { (self.hasLostOthers, self.isBack) = (hasLostOthers, isBack) }
+    package init(hasLostOthers: Bool = false, isBack: Bool = false) {
+        self.hasLostOthers = hasLostOthers
+        self.isBack = isBack
+    }
 }

@@ -69,7 +69,10 @@ package struct BrowsedRecord: Sendable, Encodable {
     /// - Parameter bytesMax: the size limit for the key, for the value, and for all headers together.
     init(_ record: RecordView, in batch: RecordBatchHeader, partition: Int32, bytesMax: Int, _ decoder: PageDecoder) throws {
         self.partition = partition
-        if batch.isTransactional { (transactionalProducer, transaction) = (batch.producerID, .unknown) }
+        if batch.isTransactional {
+            transactionalProducer = batch.producerID
+            transaction = .unknown
+        }
         offset = record.offset
         timestamp = record.timestamp
         headerCount = record.headerCount

@@ -15,7 +15,11 @@ package enum CleanupPolicies {
         for first in stride(from: 0, to: topics.count, by: batch) {
             var request = DescribeConfigsRequest()
             request.resources = topics[first...].prefix(batch).map { name in
-                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (topicResource, name, ["cleanup.policy"]) }
+                .with {
+                    $0.resourceType = topicResource
+                    $0.resourceName = name
+                    $0.configurationKeys = ["cleanup.policy"]
+                }
             }
             for result in try await client.send(request, to: .any).results {
                 guard [ErrorCode.none, .topicAuthorizationFailed, .unknownTopicOrPartition].contains(result.errorCode) else {

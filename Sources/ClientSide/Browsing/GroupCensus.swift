@@ -225,7 +225,12 @@ package struct GroupCensus: Sendable {
                 for first in stride(from: 0, to: indices.count, by: Self.batch) {
                     let asked = indices[first...].prefix(Self.batch)
                     var request = OffsetFetchRequest()
-                    request.groups = asked.map { index in .with { ($0.groupId, $0.topics) = (groups[index].name, nil) } }
+                    request.groups = asked.map { index in
+                        .with {
+                            $0.groupId = groups[index].name
+                            $0.topics = nil
+                        }
+                    }
                     // Later versions identify topics by id instead of by name.
                     let responses = try await client.send(request, to: .node(node), newest: 9).groups
                     guard responses.count == asked.count else {

@@ -20,7 +20,10 @@ package struct PageDecoder: Sendable {
     private var lookupTime = Duration.zero
     private(set) var work = 0
 
-    package init(topic: String, registry: (any SchemaSource)?) { (self.topic, self.registry) = (topic, registry) }
+    package init(topic: String, registry: (any SchemaSource)?) {
+        self.topic = topic
+        self.registry = registry
+    }
 
     /// Nil if there is nothing to decode.
     func field(of record: RecordView, isKey: Bool) throws -> EncodedField? {

@@ -52,7 +52,11 @@ package actor RecordAges {
         /// Whether the log ends after this offset.
         var isLast: Bool
 
-        init(_ backlog: Backlog) { (place, offset, isLast) = (backlog.place, backlog.offset, backlog.records == 1) }
+        init(_ backlog: Backlog) {
+            place = backlog.place
+            offset = backlog.offset
+            isLast = backlog.records == 1
+        }
     }
 
     /// A record to look up. The topic id tells a topic from a deleted one of the same name.
@@ -200,7 +204,13 @@ package actor RecordAges {
         var topic = FetchRequest.FetchTopic()
         topic.topic = place.topic
         topic.topicId = probe.topicID
-        topic.partitions = [.with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, bytesMax) }]
+        topic.partitions = [
+            .with {
+                $0.partition = place.partition
+                $0.fetchOffset = offset
+                $0.partitionMaxBytes = bytesMax
+            }
+        ]
         var request = FetchRequest()
         request.topics = [topic]
         request.minBytes = 1

@@ -79,7 +79,11 @@ struct TransactionLookup {
             .with { topic in
                 topic.topic = place.topic
                 topic.partitions = [
-                    .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (place.partition, offset, Self.fetchBytes) }
+                    .with {
+                        $0.partition = place.partition
+                        $0.fetchOffset = offset
+                        $0.partitionMaxBytes = Self.fetchBytes
+                    }
                 ]
             }
         ]
@@ -96,7 +100,12 @@ struct TransactionLookup {
     /// The first offset of each open transaction, by producer id.
     private func openTransactions() async throws -> [Int64: Int64] {
         var request = DescribeProducersRequest()
-        request.topics = [.with { ($0.name, $0.partitionIndexes) = (place.topic, [place.partition]) }]
+        request.topics = [
+            .with {
+                $0.name = place.topic
+                $0.partitionIndexes = [place.partition]
+            }
+        ]
         var starts: [Int64: Int64] = [:]
         for partition in try await client.send(request, to: .node(leader)).topics.flatMap(\.partitions) {
             try check(partition.errorCode)

@@ -11,7 +11,10 @@ extension Journal {
         let (batches, step, wantsProbe) = shared.withLock { shared in
             let batches = shared.take(bytesMax: limits.syncBytesMax)
             shared.meter.allow(bytes: batches.reduce(0) { $0 + $1.bytes })
-            defer { (shared.erasureStep, shared.wantsProbe) = (nil, false) }
+            defer {
+                shared.erasureStep = nil
+                shared.wantsProbe = false
+            }
             return (batches, shared.erasureStep, shared.wantsProbe)
         }
         let flushed: Bool

@@ -47,7 +47,10 @@ final class Checkpointer {
 
     private func beginWaiting(after begun: [@Sendable () -> Void] = [], on core: ReplicationCore) {
         var jobs = begun
-        if !waiting.isEmpty, core.environment.clock.now >= deadline { (waiting, isForced) = ([], [:]) }
+        if !waiting.isEmpty, core.environment.clock.now >= deadline {
+            waiting = []
+            isForced = [:]
+        }
         while running < runningMax, let group = waiting.popFirst() {
             if let job = begin(group, always: isForced.removeValue(forKey: group) ?? false, on: core) { jobs.append(job) }
         }

@@ -12,7 +12,10 @@ package struct StoreSettings: Hashable, Sendable {
     package var kmsKey: String?
     package var proxy: StoreProxy?
 
-    package init(_ address: StoreAddress, _ credentials: CredentialSource) { (self.address, self.credentials) = (address, credentials) }
+    package init(_ address: StoreAddress, _ credentials: CredentialSource) {
+        self.address = address
+        self.credentials = credentials
+    }
 }
 
 /// The values of `x-amz-server-side-encryption`.

@@ -25,7 +25,10 @@ final class WatchedTransfer: HTTPClientResponseDelegate {
     private let response: ResponseAccumulator
     private let lastProgress = Mutex(DispatchTime.now())
 
-    init(_ request: HTTPClient.Request) { (self.request, response) = (request, ResponseAccumulator(request: request)) }
+    init(_ request: HTTPClient.Request) {
+        self.request = request
+        response = ResponseAccumulator(request: request)
+    }
 
     /// Blocks until the response has arrived.
     func run(on client: HTTPClient, stallMax: Duration) throws -> Response {

@@ -45,7 +45,10 @@ private final class StreamHandle: PublishingStream {
     private let loop: any EventLoop
     private let stream: NIOLoopBoundBox<PartitionStream?>
 
-    init(_ stream: NIOLoopBoundBox<PartitionStream?>, on loop: any EventLoop) { (self.stream, self.loop) = (stream, loop) }
+    init(_ stream: NIOLoopBoundBox<PartitionStream?>, on loop: any EventLoop) {
+        self.stream = stream
+        self.loop = loop
+    }
 
     func send(_ records: [PublishedRecord]) {
         loop.execute { [stream] in stream.value?.send(records) }

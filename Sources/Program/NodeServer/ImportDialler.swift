@@ -40,7 +40,10 @@ private final class ImportConnectionHandle: SourceConnection {
     private let loop: any EventLoop
     private let connection: NIOLoopBoundBox<(any ImportSession)?>
 
-    init(_ connection: NIOLoopBoundBox<(any ImportSession)?>, on loop: any EventLoop) { (self.connection, self.loop) = (connection, loop) }
+    init(_ connection: NIOLoopBoundBox<(any ImportSession)?>, on loop: any EventLoop) {
+        self.connection = connection
+        self.loop = loop
+    }
 
     func send(_ frame: ByteBuffer, response: @escaping @Sendable (ByteBuffer) -> Void) {
         loop.execute { [connection] in connection.value?.send(frame, response: response) }

@@ -83,17 +83,27 @@ extension ConsolePages {
         if let problem = lags?.ages.problem { notes.append(problem) }
         var rows = lags?.partitions ?? PartitionLag.rows(of: group, committed: [:], starts: [:], ends: [:])
         // Keep the response small: the members are listed separately, and commit metadata may be long.
-        for index in rows.indices { (rows[index].client, rows[index].host, rows[index].metadata) = (nil, nil, nil) }
+        for index in rows.indices {
+            rows[index].client = nil
+            rows[index].host = nil
+            rows[index].metadata = nil
+        }
         let ends = rows.compactMap { row in row.logEnd.map { (TopicPartition(row.topic, row.partition), $0) } }
         let held = await part("blocking transactions cannot be shown", &notes) {
             try await client.heldBack(in: Dictionary(ends, uniquingKeysWith: { $1 }))
         }
         let may = try await allowed {
             if group.type == "consumer" {
-                let request = ConsumerGroupDescribeRequest.with { ($0.groupIds, $0.includeAuthorizedOperations) = ([group.id], true) }
+                let request = ConsumerGroupDescribeRequest.with {
+                    $0.groupIds = [group.id]
+                    $0.includeAuthorizedOperations = true
+                }
                 return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
             }
-            let request = DescribeGroupsRequest.with { ($0.groups, $0.includeAuthorizedOperations) = ([group.id], true) }
+            let request = DescribeGroupsRequest.with {
+                $0.groups = [group.id]
+                $0.includeAuthorizedOperations = true
+            }
             return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
         }
         let stories = RebalanceSummary.stories(of: group) ?? []

@@ -28,7 +28,10 @@ struct QueuePage: Encodable {
         if let outage = rows.outage { notes.append("the lag is incomplete: \(outage)") }
         let each = max(1, Self.unfinishedMax.total / max(1, rows.count { $0.unfinished != nil }))
         for index in rows.indices { rows[index].unfinished = rows[index].unfinished.map { Array($0.prefix(each)) } }
-        let request = ShareGroupDescribeRequest.with { ($0.groupIds, $0.includeAuthorizedOperations) = ([group.id], true) }
+        let request = ShareGroupDescribeRequest.with {
+            $0.groupIds = [group.id]
+            $0.includeAuthorizedOperations = true
+        }
         may = try await pages.allowed { try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations }
         settings = await pages.part("the settings cannot be shown", &notes) {
             let own = try await GroupConfigAdmin(client, group: group.id).all().filter { $0.configSource == GroupConfigAdmin.ownSource }

@@ -30,7 +30,10 @@ struct RecordPages {
         search.decoder = PageDecoder(topic: topic.name, registry: guest.schemas(client))
         search.decoder.keyFormat = try format("keyFormat")
         search.decoder.valueFormat = try format("valueFormat")
-        if query["whole"] != nil { (search.count, search.shownBytesMax) = (1, Self.wholeBytesMax) }
+        if query["whole"] != nil {
+            search.count = 1
+            search.shownBytesMax = Self.wholeBytesMax
+        }
         var lookup = AvailableOffsets(client)
         let starts = try await lookup.offsets(of: .earliest, in: places)
         let ends = try await lookup.offsets(of: .latest, in: places)

@@ -28,7 +28,11 @@ struct SchemaPages {
             var id: Int
             var references: [RegisteredVersion.Reference]
 
-            init(_ version: RegisteredVersion) { (number, id, references) = (version.number, version.id, version.references) }
+            init(_ version: RegisteredVersion) {
+                number = version.number
+                id = version.id
+                references = version.references
+            }
         }
 
         var subject: Row

@@ -52,7 +52,10 @@ final class StepBudget {
     private let activity: String
 
     /// - Parameter activity: the subject of the error's sentence.
-    init(_ steps: Int, for activity: String) { (left, self.activity) = (steps, activity) }
+    init(_ steps: Int, for activity: String) {
+        left = steps
+        self.activity = activity
+    }
 
     var remaining: Int { left }
 

@@ -11,7 +11,10 @@ package struct SchemaImport: Hashable, Sendable {
     package var name: String
     package var text: String
 
-    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+    package init(name: String, text: String) {
+        self.name = name
+        self.text = text
+    }
 }
 
 /// Past a limit, an operation fails with an error that `isOverLimit`.

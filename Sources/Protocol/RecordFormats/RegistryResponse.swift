@@ -23,7 +23,10 @@ package struct RegistryResponse: Sendable {
     package var status: Int
     package var body: String
 
-    package init(status: Int = 200, _ body: String) { (self.status, self.body) = (status, body) }
+    package init(status: Int = 200, _ body: String) {
+        self.status = status
+        self.body = body
+    }
 
     package init(_ code: Code, _ message: String) {
         let number = code.rawValue

@@ -50,7 +50,10 @@ struct DiskImage: Sendable {
     private mutating func isLastChange(to path: String) -> Bool {
         if let left = faults.changesUntilKill {
             faults.changesUntilKill = left - 1
-            if left <= 0 { (dead, killedAt) = (true, path) }
+            if left <= 0 {
+                dead = true
+                killedAt = path
+            }
             return dead
         }
         guard let left = changesLeft else { return false }

@@ -102,7 +102,12 @@ package final class SimulatedDisk: Disk {
 
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
     /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk. It replaces a scheduled kill.
-    package func stop(afterChanges count: Int) { image.withLock { ($0.changesLeft, $0.faults.changesUntilKill) = (count, nil) } }
+    package func stop(afterChanges count: Int) {
+        image.withLock {
+            $0.changesLeft = count
+            $0.faults.changesUntilKill = nil
+        }
+    }
 
     /// The path that the process was changing when ``DiskFaults/changesUntilKill`` ran out; nil if that has not happened.
     package var killedAt: String? { image.withLock { $0.killedAt } }

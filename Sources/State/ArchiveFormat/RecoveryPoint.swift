@@ -25,7 +25,11 @@ package struct RecoveryPoint: Equatable, Sendable {
         /// Each partition's high watermark.
         package var ends: [Int64]
 
-        package init(name: String, id: String, ends: [Int64]) { (self.name, self.id, self.ends) = (name, id, ends) }
+        package init(name: String, id: String, ends: [Int64]) {
+            self.name = name
+            self.id = id
+            self.ends = ends
+        }
     }
 
     /// What one group has committed for one topic.
@@ -36,7 +40,11 @@ package struct RecoveryPoint: Equatable, Sendable {
         /// Whether these are the start offsets of a share group.
         package var isShareGroup = false
 
-        package init(group: String, topic: String, offsets: [Offset]) { (self.group, self.topic, self.offsets) = (group, topic, offsets) }
+        package init(group: String, topic: String, offsets: [Offset]) {
+            self.group = group
+            self.topic = topic
+            self.offsets = offsets
+        }
     }
 
     package struct Offset: Equatable, Sendable {

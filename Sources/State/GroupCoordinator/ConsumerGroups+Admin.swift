@@ -69,7 +69,13 @@ extension ConsumerGroups {
         case .classic, .share, nil:
             let problem = state.membership(of: group) == nil ? "not found" : "is not a consumer group"
             let message = "Group \(group.prefix(bytesMax: 1024)) \(problem)."
-            decision.respond(reply, .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (group, .groupIdNotFound, message) })
+            decision.respond(
+                reply,
+                .with {
+                    $0.groupId = group
+                    $0.errorCode = .groupIdNotFound
+                    $0.errorMessage = message
+                })
         }
     }
 

@@ -30,7 +30,10 @@ package final class CommitHold {
         }
         let oldest = decision.wallTime.milliseconds - Self.holdMax.components.seconds * 1000
         guard !committing.contains(where: { $0.changedAt.milliseconds < oldest }) else { return nil }
-        if attempt != self.attempt { (self.attempt, deadline) = (attempt, deadline ?? decision.now + Self.holdMax) }
+        if attempt != self.attempt {
+            self.attempt = attempt
+            deadline = deadline ?? decision.now + Self.holdMax
+        }
         return deadline == nil ? nil : committing.count
     }
 
@@ -63,7 +66,10 @@ package final class CommitHold {
     }
 
     private func end() -> [Parked] {
-        defer { (deadline, parked) = (nil, []) }
+        defer {
+            deadline = nil
+            parked = []
+        }
         return parked
     }
 }

@@ -44,6 +44,26 @@ def test_squeezing_code_does_not_shrink_a_type(tmp_path: pathlib.Path, two_state
     assert status == 1 and output.startswith("Core has 401 statements")
 
 
+@pytest.mark.parametrize(
+    ("statement", "is_refused"),
+    [
+        ("(a, b) = (first(1, 2), 3)", True),
+        ("var (a, b): (Int, Int) = (1, 2)", True),
+        ("send(.with { ($0.name, $0.value) = (name, value) })", True),
+        ("case .some(let c): (a, b) = (\n        a + 1, c\n    )", True),
+        ("(a, b) = (b, a)", False),
+        ("(all[i], all[j]) = (all[j], all[i])", False),
+        ("let (a, b) = (c + 1).quotientAndRemainder(dividingBy: 2)", False),
+        ("let pair: (Int, Int) = (1, 2)", False),
+        ("if case (.record, .record) = (a, b) {}", False),
+        ("// (a, b) = (1, 2)", False),
+    ],
+)
+def test_a_tuple_may_not_join_independent_assignments(tmp_path: pathlib.Path, statement: str, is_refused: bool) -> None:
+    expected = (1, "Sources/A/Run.swift:2: assign one value a line\n") if is_refused else (0, "")
+    assert check(tmp_path, {"Sources/A/Run.swift": f"func run() {{\n    {statement}\n}}\n"}) == expected
+
+
 def test_two_types_may_share_a_name_only_if_one_is_private(tmp_path: pathlib.Path) -> None:
     first = {"Sources/A/Place.swift": "struct Place {}\n"}
     assert check(tmp_path, first | {"Sources/B/Other.swift": "private struct Place {}\n"}) == (0, "")

@@ -70,6 +70,9 @@ struct DeleteAclsHandler: RequestHandler {
     }
 
     private static func failure(_ code: ErrorCode, _ text: String) -> FilterResult {
-        .with { ($0.errorCode, $0.errorMessage) = (code, text) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = text
+        }
     }
 }

@@ -15,7 +15,12 @@ struct DescribeAclsHandler: RequestHandler {
     let accessControl: AccessControl
 
     static func admit(_ message: inout DescribeAclsRequest, for access: Access) -> Admission<DescribeAclsResponse> {
-        access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+        access.toCluster(.describe) { code in
+            .with {
+                $0.errorCode = code
+                $0.errorMessage = code.message
+            }
+        }
     }
 
     func handle(_ message: DescribeAclsRequest, _ request: Request) {

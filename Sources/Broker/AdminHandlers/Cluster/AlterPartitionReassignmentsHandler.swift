@@ -29,7 +29,11 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
                     .with {
                         $0.name = topic.name
                         $0.partitions = topic.partitions.map { partition in
-                            .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (partition.partitionIndex, code, code.message) }
+                            .with {
+                                $0.partitionIndex = partition.partitionIndex
+                                $0.errorCode = code
+                                $0.errorMessage = code.message
+                            }
                         }
                     }
                 }
@@ -64,7 +68,9 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
             response.allowReplicationFactorChange = changesFactor
             response.errorMessage = nil
             switch result {
-            case .failure(let error): (response.errorCode, response.errorMessage) = (ErrorCode(error), ErrorCode(error).message)
+            case .failure(let error):
+                response.errorCode = ErrorCode(error)
+                response.errorMessage = ErrorCode(error).message
             case .success(let outcomes):
                 var next = outcomes.makeIterator()
                 response.responses = message.topics.map { topic in

@@ -63,7 +63,11 @@ struct DescribeNodeHandler: AdminHandler {
         response.refusalsDropped = Int64(refusals.dropped)
         response.metadataAgeMs = health.metadataAge.milliseconds
         response.quotaRests = meter.rests.prefix(Self.throttledMax).map { rest in
-            .with { ($0.quota, $0.who, $0.timeMs) = (rest.quota.rawValue, "\(rest.entity)", rest.time.milliseconds) }
+            .with {
+                $0.quota = rest.quota.rawValue
+                $0.who = "\(rest.entity)"
+                $0.timeMs = rest.time.milliseconds
+            }
         }
         response.memory = health.memory.shares.map { share in
             .with {
@@ -80,10 +84,17 @@ struct DescribeNodeHandler: AdminHandler {
         response.diskRoomBytes = diskRoom ?? -1
         response.release = health.release
         response.problems = health.localProblems(image, diskRoomBytes: diskRoom).map { problem in
-            .with { ($0.kind, $0.text, $0.remedy) = (problem.kind.rawValue, problem.text, problem.remedy) }
+            .with {
+                $0.kind = problem.kind.rawValue
+                $0.text = problem.text
+                $0.remedy = problem.remedy
+            }
         }
         response.nodeStates = image.nodesInOrder.map { record in
-            .with { ($0.nodeId, $0.state) = (record.id.rawValue, image.state(of: record.id).rawValue) }
+            .with {
+                $0.nodeId = record.id.rawValue
+                $0.state = image.state(of: record.id).rawValue
+            }
         }
         let findings = SecurityFindings(image)
         response.securityProblems = image.nodesInOrder.flatMap { record in
@@ -103,7 +114,13 @@ struct DescribeNodeHandler: AdminHandler {
             let partitions = image.topics[name]?.partitions ?? []
             let moving = partitions.indices.filter { image.moves[partitions[$0].group] != nil }.prefix(left).map { Int32($0) }
             left -= moving.count
-            if !moving.isEmpty { response.moves.append(.with { ($0.topic, $0.partitions) = (name, moving) }) }
+            if !moving.isEmpty {
+                response.moves.append(
+                    .with {
+                        $0.topic = name
+                        $0.partitions = moving
+                    })
+            }
         }
     }
 }

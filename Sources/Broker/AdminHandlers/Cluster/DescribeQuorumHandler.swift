@@ -29,7 +29,12 @@ struct DescribeQuorumHandler: RequestHandler {
     private static let topic = LostMajority.metadataTopic
 
     static func admit(_ message: inout DescribeQuorumRequest, for access: Access) -> Admission<DescribeQuorumResponse> {
-        access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+        access.toCluster(.describe) { code in
+            .with {
+                $0.errorCode = code
+                $0.errorMessage = code.message
+            }
+        }
     }
 
     func handle(_ message: DescribeQuorumRequest, _ request: Request) {
@@ -59,7 +64,11 @@ struct DescribeQuorumHandler: RequestHandler {
                 .with {
                     $0.nodeId = node.record.id.rawValue
                     $0.listeners = [
-                        .with { ($0.name, $0.host, $0.port) = (node.endpoint.listener, node.endpoint.host, node.endpoint.port) }
+                        .with {
+                            $0.name = node.endpoint.listener
+                            $0.host = node.endpoint.host
+                            $0.port = node.endpoint.port
+                        }
                     ]
                 }
             }
@@ -74,7 +83,11 @@ struct DescribeQuorumHandler: RequestHandler {
             DescribeQuorumResponse.TopicData.with {
                 $0.topicName = topic.topicName
                 $0.partitions = topic.partitions.map { partition in
-                    .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (partition.partitionIndex, code, code.message) }
+                    .with {
+                        $0.partitionIndex = partition.partitionIndex
+                        $0.errorCode = code
+                        $0.errorMessage = code.message
+                    }
                 }
             }
         }

@@ -84,7 +84,11 @@ struct ElectLeadersHandler: RequestHandler {
                 .with {
                     $0.topic = topic.topic
                     $0.partitionResult = topic.partitions.map { index in
-                        .with { ($0.partitionId, $0.errorCode, $0.errorMessage) = (index, code, text) }
+                        .with {
+                            $0.partitionId = index
+                            $0.errorCode = code
+                            $0.errorMessage = text
+                        }
                     }
                 }
             }

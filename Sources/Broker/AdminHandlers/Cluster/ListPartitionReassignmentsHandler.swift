@@ -14,7 +14,12 @@ struct ListPartitionReassignmentsHandler: RequestHandler {
     static func admit(_ message: inout ListPartitionReassignmentsRequest, for access: Access) -> Admission<
         ListPartitionReassignmentsResponse
     > {
-        access.toCluster(.describe) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+        access.toCluster(.describe) { code in
+            .with {
+                $0.errorCode = code
+                $0.errorMessage = code.message
+            }
+        }
     }
 
     func handle(_ message: ListPartitionReassignmentsRequest, _ request: Request) {

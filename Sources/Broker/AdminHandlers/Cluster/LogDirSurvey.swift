@@ -81,7 +81,10 @@ final class LogDirSurvey {
                 }
             }
             nextIndex += 1
-            if nextIndex >= next.topic.partitions.count { (asked, nextIndex) = (asked.dropFirst(), 0) }
+            if nextIndex >= next.topic.partitions.count {
+                asked = asked.dropFirst()
+                nextIndex = 0
+            }
         }
         return places
     }

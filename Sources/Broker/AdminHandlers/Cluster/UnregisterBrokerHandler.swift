@@ -19,7 +19,12 @@ struct UnregisterBrokerHandler: RequestHandler {
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout UnregisterBrokerRequest, for access: Access) -> Admission<UnregisterBrokerResponse> {
-        access.toCluster(.alter) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+        access.toCluster(.alter) { code in
+            .with {
+                $0.errorCode = code
+                $0.errorMessage = code.message
+            }
+        }
     }
 
     func handle(_ message: UnregisterBrokerRequest, _ request: Request) {
@@ -45,8 +50,12 @@ struct UnregisterBrokerHandler: RequestHandler {
                 UnregisterBrokerResponse.with {
                     switch result {
                     case .success(nil): $0.errorMessage = nil
-                    case .success(let error?): ($0.errorCode, $0.errorMessage) = (ErrorCode(error.kind), error.message)
-                    case .failure(let error): ($0.errorCode, $0.errorMessage) = (ErrorCode(error), ErrorCode(error).message)
+                    case .success(let error?):
+                        $0.errorCode = ErrorCode(error.kind)
+                        $0.errorMessage = error.message
+                    case .failure(let error):
+                        $0.errorCode = ErrorCode(error)
+                        $0.errorMessage = ErrorCode(error).message
                     }
                 })
         }

@@ -16,7 +16,12 @@ struct UpdateFeaturesHandler: RequestHandler {
     let controllerClient: ControllerClient
 
     static func admit(_ message: inout UpdateFeaturesRequest, for access: Access) -> Admission<UpdateFeaturesResponse> {
-        access.toCluster(.alter) { code in .with { ($0.errorCode, $0.errorMessage) = (code, code.message) } }
+        access.toCluster(.alter) { code in
+            .with {
+                $0.errorCode = code
+                $0.errorMessage = code.message
+            }
+        }
     }
 
     func handle(_ message: UpdateFeaturesRequest, _ request: Request) {
@@ -45,7 +50,12 @@ struct UpdateFeaturesHandler: RequestHandler {
         request.respond(
             UpdateFeaturesResponse.with {
                 $0.errorMessage = nil
-                $0.results = features.map { feature in .with { ($0.feature, $0.errorMessage) = (feature, nil) } }
+                $0.results = features.map { feature in
+                    .with {
+                        $0.feature = feature
+                        $0.errorMessage = nil
+                    }
+                }
             })
     }
 

@@ -22,7 +22,10 @@ struct DescribeConfigsHandler: RequestHandler {
         let configs: [String: String]
         let replicas: Int?
 
-        init(_ topic: TopicRecord) { (configs, replicas) = (topic.configs, topic.partitions.first?.replicas.count) }
+        init(_ topic: TopicRecord) {
+            configs = topic.configs
+            replicas = topic.partitions.first?.replicas.count
+        }
     }
 
     static func admit(_ message: inout DescribeConfigsRequest, for access: Access) -> Admission<DescribeConfigsResponse> {

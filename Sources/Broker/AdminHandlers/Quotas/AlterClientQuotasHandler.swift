@@ -47,7 +47,9 @@ struct AlterClientQuotasHandler: RequestHandler {
             for index in outcomes.indices where outcomes[index].code.isNone {
                 guard let change = outcomes[index].change else { continue }
                 switch result {
-                case .failure(let error): (outcomes[index].code, outcomes[index].message) = (ErrorCode(error), ErrorCode(error).message)
+                case .failure(let error):
+                    outcomes[index].code = ErrorCode(error)
+                    outcomes[index].message = ErrorCode(error).message
                 case .success(let refusals):
                     guard let refusal = refusals[change] else { continue }
                     outcomes[index].code = ErrorCode(refusal.kind)
@@ -92,13 +94,22 @@ struct AlterClientQuotasHandler: RequestHandler {
         let order = QuotaEntity.PartType.allCases.map(\.rawValue)
         let names = Dictionary(entity.map { ($0.entityType, $0.entityName) }) { _, last in last }
         let types = names.keys.sorted { (order.firstIndex(of: $0) ?? order.count, $0) < (order.firstIndex(of: $1) ?? order.count, $1) }
-        return types.map { type in .with { ($0.entityType, $0.entityName) = (type, names[type] ?? nil) } }
+        return types.map { type in
+            .with {
+                $0.entityType = type
+                $0.entityName = names[type] ?? nil
+            }
+        }
     }
 
     private static func makeResponse(_ outcomes: [Outcome]) -> AlterClientQuotasResponse {
         .with {
             $0.entries = outcomes.map { outcome in
-                .with { ($0.errorCode, $0.errorMessage, $0.entity) = (outcome.code, outcome.message, outcome.parts) }
+                .with {
+                    $0.errorCode = outcome.code
+                    $0.errorMessage = outcome.message
+                    $0.entity = outcome.parts
+                }
             }
         }
     }

@@ -32,10 +32,16 @@ struct DescribeClientQuotasHandler: RequestHandler {
                     $0.entries = found.map { entity, quotas in
                         .with {
                             $0.entity = entity.parts.map { type, part in
-                                .with { ($0.entityType, $0.entityName) = (type.rawValue, part.name?.text) }
+                                .with {
+                                    $0.entityType = type.rawValue
+                                    $0.entityName = part.name?.text
+                                }
                             }
                             $0.values = quotas.sorted { $0.key.rawValue < $1.key.rawValue }.map { quota, value in
-                                .with { ($0.key, $0.value) = (quota.rawValue, value) }
+                                .with {
+                                    $0.key = quota.rawValue
+                                    $0.value = value
+                                }
                             }
                         }
                     }
@@ -46,7 +52,11 @@ struct DescribeClientQuotasHandler: RequestHandler {
     }
 
     private static func refuse(_ code: ErrorCode, _ message: String) -> DescribeClientQuotasResponse {
-        .with { ($0.errorCode, $0.errorMessage, $0.entries) = (code, message, nil) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = message
+            $0.entries = nil
+        }
     }
 
     private static func filter(_ message: DescribeClientQuotasRequest) throws(Refusal) -> QuotaFilter {

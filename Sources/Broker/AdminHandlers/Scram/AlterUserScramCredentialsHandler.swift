@@ -15,7 +15,13 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
         let users = Distinct(message.deletions.map { Name($0.name) } + message.upsertions.map { Name($0.name) }).elements
         return access.toCluster(.alter) { code in
             .with {
-                $0.results = users.map { user in .with { ($0.user, $0.errorCode, $0.errorMessage) = (user.text, code, code.message) } }
+                $0.results = users.map { user in
+                    .with {
+                        $0.user = user.text
+                        $0.errorCode = code
+                        $0.errorMessage = code.message
+                    }
+                }
             }
         }
     }
@@ -36,7 +42,11 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
             request.respond(
                 AlterUserScramCredentialsResponse.with {
                     $0.results = results.map { result in
-                        .with { ($0.user, $0.errorCode, $0.errorMessage) = (result.user, result.code, result.message) }
+                        .with {
+                            $0.user = result.user
+                            $0.errorCode = result.code
+                            $0.errorMessage = result.message
+                        }
                     }
                 })
         }

@@ -57,12 +57,19 @@ struct DescribeUserScramCredentialsHandler: RequestHandler {
         return .with {
             $0.user = name
             $0.credentialInfos = credentials.sorted { $0.key.rawValue < $1.key.rawValue }.map { mechanism, credential in
-                .with { ($0.mechanism, $0.iterations) = (Int8(mechanism.rawValue), credential.iterations) }
+                .with {
+                    $0.mechanism = Int8(mechanism.rawValue)
+                    $0.iterations = credential.iterations
+                }
             }
         }
     }
 
     private static func failure(_ name: String, _ code: ErrorCode, _ message: String) -> Result {
-        .with { ($0.user, $0.errorCode, $0.errorMessage) = (name, code, message) }
+        .with {
+            $0.user = name
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 }

@@ -58,7 +58,10 @@ struct DescribeDelegationTokenHandler: RequestHandler {
             $0.tokenId = token.id
             $0.hmac = ByteBuffer(bytes: password)
             $0.renewers = token.renewers.map(Principal.init).map { renewer in
-                .with { ($0.principalType, $0.principalName) = (renewer.type, renewer.name) }
+                .with {
+                    $0.principalType = renewer.type
+                    $0.principalName = renewer.name
+                }
             }
         }
     }

@@ -20,7 +20,11 @@ struct ExpireDelegationTokenHandler: RequestHandler {
         delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { _, now in
             period < 0 ? nil : now.later(by: period)
         } done: { code, end in
-            request.respond(ExpireDelegationTokenResponse.with { ($0.errorCode, $0.expiryTimestampMs) = (code, end) })
+            request.respond(
+                ExpireDelegationTokenResponse.with {
+                    $0.errorCode = code
+                    $0.expiryTimestampMs = end
+                })
         }
     }
 }

@@ -20,7 +20,11 @@ struct RenewDelegationTokenHandler: RequestHandler {
         delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { rules, now in
             rules.end(at: now, after: message.renewPeriodMs)
         } done: { code, end in
-            request.respond(RenewDelegationTokenResponse.with { ($0.errorCode, $0.expiryTimestampMs) = (code, end) })
+            request.respond(
+                RenewDelegationTokenResponse.with {
+                    $0.errorCode = code
+                    $0.expiryTimestampMs = end
+                })
         }
     }
 }

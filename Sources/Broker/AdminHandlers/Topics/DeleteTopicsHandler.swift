@@ -27,7 +27,12 @@ struct DeleteTopicsHandler: RequestHandler {
         let code = ErrorCode.topicAuthorizationFailed
         guard access.request.version >= 6 else {
             return .without(access.withhold(from: &message.topicNames, .delete, on: .topic, name: \.self)) { response, withheld in
-                response.responses += withheld.map { name in .with { ($0.name, $0.errorCode, $0.errorMessage) = (name, code, code.message) }
+                response.responses += withheld.map { name in
+                    .with {
+                        $0.name = name
+                        $0.errorCode = code
+                        $0.errorMessage = code.message
+                    }
                 }
             }
         }

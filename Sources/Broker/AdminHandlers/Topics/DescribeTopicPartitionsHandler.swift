@@ -41,7 +41,11 @@ struct DescribeTopicPartitionsHandler: RequestHandler {
                 break
             }
             guard asked.isEmpty || access.allows(.describe, on: .topic, name) else {
-                response.topics.append(.with { ($0.name, $0.errorCode) = (name, .topicAuthorizationFailed) })
+                response.topics.append(
+                    .with {
+                        $0.name = name
+                        $0.errorCode = .topicAuthorizationFailed
+                    })
                 continue
             }
             guard let topic = image.topics[name] else {

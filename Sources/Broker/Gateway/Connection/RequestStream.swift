@@ -55,9 +55,15 @@ struct RequestStream {
         unstartedBytes = 0
     }
 
-    mutating func noteHangUp(unreachable reason: CloseReason?) { (hasHungUp, unreachable) = (true, unreachable ?? reason) }
+    mutating func noteHangUp(unreachable reason: CloseReason?) {
+        hasHungUp = true
+        unreachable = unreachable ?? reason
+    }
 
-    mutating func noteEnd() { (hasHungUp, hasEnded) = (true, true) }
+    mutating func noteEnd() {
+        hasHungUp = true
+        hasEnded = true
+    }
 
     /// Whether the end of the stream is probably a close, and not a half-close.
     /// - Parameters:

@@ -24,7 +24,11 @@ struct RequestRates {
     mutating func count(_ apiKey: ApiKey, at now: Instant) -> (offence: Offence, text: String)? {
         if apiKey != .produce, apiKey != .fetch { burst += 1 }
         guard apiKey == .offsetCommit || apiKey == .joinGroup else { return nil }
-        if now >= windowEnd { (windowEnd, commits, joins) = (now + Self.window, 0, 0) }
+        if now >= windowEnd {
+            windowEnd = now + Self.window
+            commits = 0
+            joins = 0
+        }
         if apiKey == .offsetCommit {
             commits += 1
             return commits == Self.commitsMax ? (.offsetCommits, Self.text("committed offsets", commits)) : nil

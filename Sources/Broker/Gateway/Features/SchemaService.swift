@@ -29,7 +29,10 @@ package struct RegistryCaller: Hashable, Sendable {
     package var principal: Principal
     package var address: String
 
-    package init(_ principal: Principal, at address: String) { (self.principal, self.address) = (principal, address) }
+    package init(_ principal: Principal, at address: String) {
+        self.principal = principal
+        self.address = address
+    }
 
     package init(of request: Request) { self.init(request.context.principal, at: request.connection.address) }
 }

@@ -51,7 +51,12 @@ package struct CoordinatorPlans {
     func joinGroup(_ message: JoinGroupRequest) -> Whole<JoinGroupRequest>? {
         .whole(
             message, to: group(message.groupId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.memberId) = (code, message.memberId) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.memberId = message.memberId
+                }
+            })
     }
 
     func syncGroup(_ message: SyncGroupRequest) -> Whole<SyncGroupRequest>? {
@@ -111,7 +116,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -129,7 +137,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -187,7 +198,12 @@ package struct CoordinatorPlans {
     func initProducerID(_ message: InitProducerIdRequest) -> Whole<InitProducerIdRequest>? {
         .whole(
             message, to: transaction(message.transactionalId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.producerEpoch) = (code, -1) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.producerEpoch = -1
+                }
+            })
     }
 
     /// Only brokers send v4 and later, and they choose the coordinator themselves.

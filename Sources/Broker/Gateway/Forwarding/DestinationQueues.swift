@@ -39,7 +39,10 @@ final class DestinationQueues {
         /// The batches without a producer id of the requests up to this number follow one that has failed.
         var failedThrough: UInt64 = 0
 
-        init(_ key: Key, _ destination: Destination) { (self.key, self.destination) = (key, destination) }
+        init(_ key: Key, _ destination: Destination) {
+            self.key = key
+            self.destination = destination
+        }
     }
 
     private static let pauseMin: Duration = .milliseconds(5)
@@ -83,7 +86,10 @@ final class DestinationQueues {
 
     /// Drops all parts, because the connection has closed.
     func removeAll() {
-        for queue in queues.values { (queue.retries, queue.unsent) = ([], []) }
+        for queue in queues.values {
+            queue.retries = []
+            queue.unsent = []
+        }
         queues = [:]
         fences = [:]
     }
@@ -146,7 +152,10 @@ final class DestinationQueues {
     }
 
     private func takeWaiting(_ queue: Queue) -> [Part] {
-        defer { (queue.retries, queue.unsent) = ([], []) }
+        defer {
+            queue.retries = []
+            queue.unsent = []
+        }
         return queue.retries + queue.unsent
     }
 

@@ -32,7 +32,10 @@ package final class ForwardingSession {
     var fullHeartbeat: ConsumerGroupHeartbeatRequest?
     var knownEnds = KnownEnds()
 
-    init(_ connection: Connection, forwarder: Forwarder) { (self.connection, self.forwarder) = (connection, forwarder) }
+    init(_ connection: Connection, forwarder: Forwarder) {
+        self.connection = connection
+        self.forwarder = forwarder
+    }
 
     /// Whether the node has been paused since the client connected.
     var wasPaused: Bool {

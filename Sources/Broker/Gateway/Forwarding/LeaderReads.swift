@@ -198,10 +198,18 @@ final class LeaderReads {
         for (index, offset) in places {
             let target = partitions.targets[index]
             if fetch.topics.last.map({ $0.topic == target.key.topic && $0.topicId == target.key.topicID }) != true {
-                fetch.topics.append(.with { ($0.topic, $0.topicId) = (target.key.topic, target.key.topicID) })
+                fetch.topics.append(
+                    .with {
+                        $0.topic = target.key.topic
+                        $0.topicId = target.key.topicID
+                    })
             }
             fetch.topics[fetch.topics.count - 1].partitions.append(
-                .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (target.key.partition, offset, target.bytesMax) })
+                .with {
+                    $0.partition = target.key.partition
+                    $0.fetchOffset = offset
+                    $0.partitionMaxBytes = target.bytesMax
+                })
         }
         let keys = places.map { partitions.targets[$0.index].key }
         let channel = session.takeFetchChannel(to: node)

@@ -66,7 +66,10 @@ final class MemberRelay {
             request.context.additions = additions
             return false
         }
-        if localCommit == request.slot { (localCommit, forwardedCommit) = (nil, request.slot) }
+        if localCommit == request.slot {
+            localCommit = nil
+            forwardedCommit = request.slot
+        }
         return true
     }
 

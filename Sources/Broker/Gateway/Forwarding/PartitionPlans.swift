@@ -28,7 +28,10 @@ struct PartitionPlans {
         guard (-1...1).contains(original.acks) else { return nil }
         // This node needs the outcome to retry, even if the client expects no response.
         var message = original
-        if original.acks == 0 { (message.acks, message.timeoutMs) = (-1, Self.unacknowledgedTimeoutMilliseconds) }
+        if original.acks == 0 {
+            message.acks = -1
+            message.timeoutMs = Self.unacknowledgedTimeoutMilliseconds
+        }
         var plan = RequestPlan<ProduceRequest, ProduceResponse.PartitionProduceResponse>.byPartition(
             message,
             asked: TopicList(topics: \ProduceRequest.topicData, partitions: \.partitionData) {
@@ -37,8 +40,20 @@ struct PartitionPlans {
             results: TopicList(topics: \ProduceResponse.responses, partitions: \.partitionResponses) {
                 Self.key($0.name, $1.index, id: $0.topicId)
             },
-            code: { $0.errorCode }, emptyTopic: { topic in .with { ($0.name, $0.topicId) = (topic.name, topic.topicId) } },
-            failure: { index, code in .with { ($0.index, $0.errorCode, $0.baseOffset) = (index, code, -1) } },
+            code: { $0.errorCode },
+            emptyTopic: { topic in
+                .with {
+                    $0.name = topic.name
+                    $0.topicId = topic.topicId
+                }
+            },
+            failure: { index, code in
+                .with {
+                    $0.index = index
+                    $0.errorCode = code
+                    $0.baseOffset = -1
+                }
+            },
             place: { key, data in
                 let isIdempotent = data.records?.buffer.map(Self.isIdempotent) ?? false
                 return (destination(key), isIdempotent ? .always : .ifRejected)
@@ -46,7 +61,10 @@ struct PartitionPlans {
         // librdkafka takes NOT_LEADER_OR_FOLLOWER for proof that the batch was not written, and resends it even with retries=0.
         plan.codeInDoubt = .requestTimedOut
         plan.patience = max(PendingProduce.timeoutMin, .milliseconds(Int64(message.timeoutMs)))
-        if original.acks == 0 { (plan.outlivesConnection, plan.respond) = (true, { $0.endUnacknowledged(with: $1) }) }
+        if original.acks == 0 {
+            plan.outlivesConnection = true
+            plan.respond = { $0.endUnacknowledged(with: $1) }
+        }
         return plan
     }
 
@@ -71,7 +89,12 @@ struct PartitionPlans {
             asked: TopicList(topics: \ListOffsetsRequest.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             results: TopicList(topics: \ListOffsetsResponse.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             code: { $0.errorCode }, emptyTopic: { topic in .with { $0.name = topic.name } },
-            failure: { index, code in .with { ($0.partitionIndex, $0.errorCode) = (index, code) } },
+            failure: { index, code in
+                .with {
+                    $0.partitionIndex = index
+                    $0.errorCode = code
+                }
+            },
             place: { key, _ in (destination(key), .always) })
     }
 
@@ -89,7 +112,12 @@ struct PartitionPlans {
             asked: TopicList(topics: \OffsetForLeaderEpochRequest.topics, partitions: \.partitions) { Self.key($0.topic, $1.partition) },
             results: TopicList(topics: \OffsetForLeaderEpochResponse.topics, partitions: \.partitions) { Self.key($0.topic, $1.partition) },
             code: { $0.errorCode }, emptyTopic: { topic in .with { $0.topic = topic.topic } },
-            failure: { index, code in .with { ($0.partition, $0.errorCode) = (index, code) } },
+            failure: { index, code in
+                .with {
+                    $0.partition = index
+                    $0.errorCode = code
+                }
+            },
             place: { key, _ in (destination(key), .always) })
     }
 
@@ -101,7 +129,13 @@ struct PartitionPlans {
             asked: TopicList(topics: \DeleteRecordsRequest.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             results: TopicList(topics: \DeleteRecordsResponse.topics, partitions: \.partitions) { Self.key($0.name, $1.partitionIndex) },
             code: { $0.errorCode }, emptyTopic: { topic in .with { $0.name = topic.name } },
-            failure: { index, code in .with { ($0.partitionIndex, $0.errorCode, $0.lowWatermark) = (index, code, -1) } },
+            failure: { index, code in
+                .with {
+                    $0.partitionIndex = index
+                    $0.errorCode = code
+                    $0.lowWatermark = -1
+                }
+            },
             place: { key, _ in (destination(key), .inOrder) })
         plan.patience = DeleteRecordsHandler.timeout(of: message)
         return plan
@@ -117,7 +151,13 @@ struct PartitionPlans {
                 Self.key($0.name, $1.partitionIndex)
             },
             code: { $0.errorCode }, emptyTopic: { topic in .with { $0.name = topic.name } },
-            failure: { index, code in .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (index, code, code.message) } },
+            failure: { index, code in
+                .with {
+                    $0.partitionIndex = index
+                    $0.errorCode = code
+                    $0.errorMessage = code.message
+                }
+            },
             place: { key, _ in (destination(key), .always) })
     }
 
@@ -127,7 +167,12 @@ struct PartitionPlans {
             marker.topics.flatMap { topic in
                 topic.partitionIndexes.map { index -> WriteTxnMarkersRequest.WritableTxnMarker in
                     var single = marker
-                    single.topics = [.with { ($0.name, $0.partitionIndexes) = (topic.name, [index]) }]
+                    single.topics = [
+                        .with {
+                            $0.name = topic.name
+                            $0.partitionIndexes = [index]
+                        }
+                    ]
                     return single
                 }
             }

@@ -101,7 +101,12 @@ extension RequestPlan where Outcome: WireStruct {
                     response[keyPath: results].map { (Name($0[keyPath: resultName]), $0) }, to: positions.map { Name(name(all[$0])) })
             },
             code: { $0[keyPath: code] },
-            failure: { position, error in .with { ($0[keyPath: resultName], $0[keyPath: code]) = (name(all[position]), error) } },
+            failure: { position, error in
+                .with {
+                    $0[keyPath: resultName] = name(all[position])
+                    $0[keyPath: code] = error
+                }
+            },
             assemble: { outcomes in .with { $0[keyPath: results] = outcomes } })
     }
 

@@ -120,7 +120,13 @@ package final class NodeHealth: Sendable {
         guard !causes.isEmpty else { return [] }
         return image.topicNamesInOrder.flatMap { name in
             (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
-                causes[partition.group].map { cause in .with { ($0.topic, $0.partition, $0.cause) = (name, Int32(index), cause) } }
+                causes[partition.group].map { cause in
+                    .with {
+                        $0.topic = name
+                        $0.partition = Int32(index)
+                        $0.cause = cause
+                    }
+                }
             }
         }
     }

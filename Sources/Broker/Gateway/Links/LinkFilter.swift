@@ -21,7 +21,10 @@ package struct LinkFilter: Sendable {
         do { try self.init(included, excluding: excluded) } catch { self.init() }
     }
 
-    private init() { (included, excluded) = ([], []) }
+    private init() {
+        included = []
+        excluded = []
+    }
 
     package func includes(_ name: String) -> Bool { !select([name]).isEmpty }
 

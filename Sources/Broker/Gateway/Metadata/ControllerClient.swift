@@ -8,7 +8,10 @@ package final class ControllerClient: CorePart {
     private let owner: Int
 
     /// - Parameter owner: the core that owns the metadata group.
-    init(runtime: CoreRuntime, owner: Int) { (self.runtime, self.owner) = (runtime, owner) }
+    init(runtime: CoreRuntime, owner: Int) {
+        self.runtime = runtime
+        self.owner = owner
+    }
 
     package static func part(of core: GatewayCore) -> ControllerClient { core.controllerClient }
 

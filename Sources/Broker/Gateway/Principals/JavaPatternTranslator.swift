@@ -15,7 +15,10 @@ struct JavaPatternTranslator {
         /// The same as alternatives of fixed length, which PCRE2 needs in a lookbehind; nil if it has no such form.
         var variants: [String]?
 
-        init(_ text: String, variants: [String]?) { (self.text, self.variants) = (text, variants) }
+        init(_ text: String, variants: [String]?) {
+            self.text = text
+            self.variants = variants
+        }
 
         /// A single character, or an assertion.
         init(_ text: String) { self.init(text, variants: [text]) }

@@ -73,14 +73,23 @@ extension LostMajority {
         partition.currentVoters = voters.map(state)
         partition.observers = emptied.map(state)
         var response = DescribeQuorumResponse()
-        response.topics = [.with { ($0.topicName, $0.partitions) = (Self.metadataTopic, [partition]) }]
+        response.topics = [
+            .with {
+                $0.topicName = Self.metadataTopic
+                $0.partitions = [partition]
+            }
+        ]
         guard let survivor else { return response }
         let endpoints = survivorEndpoints.filter { $0.listener == request.context.listener.rawValue }
         response.nodes = [
             .with {
                 $0.nodeId = survivor.rawValue
                 $0.listeners = endpoints.map { endpoint in
-                    .with { ($0.name, $0.host, $0.port) = (endpoint.listener, endpoint.host, endpoint.port) }
+                    .with {
+                        $0.name = endpoint.listener
+                        $0.host = endpoint.host
+                        $0.port = endpoint.port
+                    }
                 }
             }
         ]

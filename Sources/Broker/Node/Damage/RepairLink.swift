@@ -17,7 +17,10 @@ final class RepairLink: RepairPeers {
     private var pending: [UInt64: Pending] = [:]
     private var nextID: UInt64 = 0
 
-    init(_ node: Node, core: Int) { (self.node, self.core) = (node, core) }
+    init(_ node: Node, core: Int) {
+        self.node = node
+        self.core = core
+    }
 
     func send(_ request: RepairRequest, of group: RaftGroupID, to peer: NodeID, done: @escaping (RepairResponse) -> Void) {
         nextID += 1

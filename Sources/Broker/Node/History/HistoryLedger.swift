@@ -108,7 +108,10 @@ package struct EmptiedGroup: PeerValue, Equatable {
     var group: RaftGroupID
     var last: LogPosition
 
-    init(_ group: RaftGroupID, last: LogPosition) { (self.group, self.last) = (group, last) }
+    init(_ group: RaftGroupID, last: LogPosition) {
+        self.group = group
+        self.last = last
+    }
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         try self.init(.init(from: &reader), last: .init(from: &reader))
     }

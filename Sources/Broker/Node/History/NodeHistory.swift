@@ -161,7 +161,10 @@ package final class NodeHistory: Sendable {
             guard count == lossCount else { return }
             state.recoveredCores.insert(core)
             guard state.recoveredCores.count == environment.cores.coreCount else { return }
-            ledger.update { ($0.loss, $0.emptiedGroups) = (.intact, []) }
+            ledger.update {
+                $0.loss = .intact
+                $0.emptiedGroups = []
+            }
             environment.log(.info, "all replicas on this node are up to date, and vote again")
         }
         environment.backgroundLane.run { [self] in

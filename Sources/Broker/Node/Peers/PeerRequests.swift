@@ -26,7 +26,10 @@ final class PeerRequests: PeerClient {
     private let peers: any PeerLinks
     private let state = Mutex(State())
 
-    init(_ environment: any NodeEnvironment, _ peers: any PeerLinks) { (self.environment, self.peers) = (environment, peers) }
+    init(_ environment: any NodeEnvironment, _ peers: any PeerLinks) {
+        self.environment = environment
+        self.peers = peers
+    }
 
     func send<Call: PeerCall>(_ call: Call, to node: NodeID, done: @escaping @Sendable (Call.Response?) -> Void) -> @Sendable () -> Void {
         let pending = PendingCall(node: node, failsWithNode: Call.failsWithNode) { [environment] bytes in

@@ -40,7 +40,10 @@ struct SteeringAgenda {
         roundsSinceFull += 1
         let isFull = needsFullRound || roundsSinceFull > roundsBetweenFullOnes(partitions: all.count)
         waiting = isFull ? all.reversed() : watched.union(active).sorted(by: >)
-        if isFull { (roundsSinceFull, needsFullRound) = (0, false) }
+        if isFull {
+            roundsSinceFull = 0
+            needsFullRound = false
+        }
         // These may fall asleep in another state than the one that this round finds.
         watched = Set(active)
         roundSize = waiting.count

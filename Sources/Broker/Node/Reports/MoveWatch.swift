@@ -40,7 +40,9 @@ struct MoveWatch {
             var last = before[move.group].flatMap { $0.to == move.to ? $0 : nil } ?? Progress(to: move.to, at: now)
             switch move.snapshot {
             case .queued: last.at = now
-            case .receiving(let position) where position > last.position: (last.position, last.at) = (position, now)
+            case .receiving(let position) where position > last.position:
+                last.position = position
+                last.at = now
             case .receiving, nil: break
             }
             progress[move.group] = last

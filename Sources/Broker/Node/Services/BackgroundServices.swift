@@ -14,7 +14,10 @@ final class BackgroundServices: CoreService {
     private var turnsLeft = 0
     private var due: Instant?
 
-    init(window: Duration, _ services: [(any CoreService)?]) { (self.window, self.services) = (window, CoreServiceList(services)) }
+    init(window: Duration, _ services: [(any CoreService)?]) {
+        self.window = window
+        self.services = CoreServiceList(services)
+    }
 
     func turn(at now: Instant) -> Instant? {
         if now >= windowEnd {

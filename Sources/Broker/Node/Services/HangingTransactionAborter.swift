@@ -44,7 +44,10 @@ final class HangingTransactionAborter {
     private let stalls: StalledTransactionWatch
     private var found: [Place: Found] = [:]
 
-    init(_ context: CoreContext, stalls: StalledTransactionWatch) { (self.context, self.stalls) = (context, stalls) }
+    init(_ context: CoreContext, stalls: StalledTransactionWatch) {
+        self.context = context
+        self.stalls = stalls
+    }
 
     /// Call it for each partition, and then ``finishRound()``.
     func inspect(_ partition: Partition) {

@@ -46,7 +46,10 @@ final class FullDiskReporter: CoreService {
     private let report: (Bool) -> Void
     private var waitsForSpace = false
 
-    init(_ context: CoreContext, report: @escaping (Bool) -> Void) { (self.context, self.report) = (context, report) }
+    init(_ context: CoreContext, report: @escaping (Bool) -> Void) {
+        self.context = context
+        self.report = report
+    }
 
     func turn(at now: Instant) -> Instant? {
         guard context.replication.waitsForSpace != waitsForSpace else { return nil }

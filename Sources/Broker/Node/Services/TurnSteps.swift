@@ -10,7 +10,10 @@ final class ReplicationStep: CoreService {
     private let replication: ReplicationCore
     private let peers: any PeerLinks
 
-    init(_ replication: ReplicationCore, peers: any PeerLinks) { (self.replication, self.peers) = (replication, peers) }
+    init(_ replication: ReplicationCore, peers: any PeerLinks) {
+        self.replication = replication
+        self.peers = peers
+    }
 
     /// Call it at the start of the core's turn. What the core sends from then on leaves together with the Raft messages.
     func turnBegins() {

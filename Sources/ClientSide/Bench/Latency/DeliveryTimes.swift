@@ -19,7 +19,10 @@ struct DeliveryTimes {
     /// - Parameters:
     ///   - rate: records per second.
     ///   - measuredFrom: records that are due earlier belong to the warm-up.
-    init(rate: Double, measuredFrom: Int64) { (recordInterval, self.measuredFrom) = (1e9 / rate, measuredFrom) }
+    init(rate: Double, measuredFrom: Int64) {
+        recordInterval = 1e9 / rate
+        self.measuredFrom = measuredFrom
+    }
 
     /// - Parameter due: when the first of the records was due.
     mutating func noteWritten(_ offsets: Range<Int64>, in partition: Int32, due: Int64) {

@@ -47,7 +47,10 @@ package struct LatencyBench: Sendable {
     private let options: Options
     private let bootstrap: [BrokerAddress]
 
-    package init(_ options: Options, bootstrap: [BrokerAddress]) { (self.options, self.bootstrap) = (options, bootstrap) }
+    package init(_ options: Options, bootstrap: [BrokerAddress]) {
+        self.options = options
+        self.bootstrap = bootstrap
+    }
 
     /// Runs the benchmark to completion.
     ///

@@ -15,7 +15,10 @@ final class TailReader {
         var epoch: Int32 = 0
         var isBusy = false
 
-        init(_ partitions: [Int32]) { (self.partitions, changed) = (partitions, partitions) }
+        init(_ partitions: [Int32]) {
+            self.partitions = partitions
+            changed = partitions
+        }
     }
 
     private let topic: String
@@ -97,7 +100,12 @@ final class TailReader {
             read(index, end)
         }
         // A server need not grant a session.
-        if session.id == 0 { (session.epoch, session.changed) = (0, session.partitions) } else { session.epoch += 1 }
+        if session.id == 0 {
+            session.epoch = 0
+            session.changed = session.partitions
+        } else {
+            session.epoch += 1
+        }
     }
 
     /// The offset after the last complete batch.

@@ -49,7 +49,11 @@ final class ReconcilingMember: BenchMember {
         guard let id = id.take() else { return done() }
         timer.take()?.cancel()
         hold(nil)
-        let request = ConsumerGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = (group.name, id, -1) }
+        let request = ConsumerGroupHeartbeatRequest.with {
+            $0.groupId = group.name
+            $0.memberId = id
+            $0.memberEpoch = -1
+        }
         pipe.send(request, version: version, timeout: group.settings.patience) { result in
             switch result {
             case .failure(let error): self.group.failed(error)
@@ -67,13 +71,25 @@ final class ReconcilingMember: BenchMember {
 
     private func send(acknowledging partitions: [Int32]?) {
         guard let id else { return }
-        var request = ConsumerGroupHeartbeatRequest.with { ($0.groupId, $0.memberId, $0.memberEpoch) = (group.name, id, epoch) }
+        var request = ConsumerGroupHeartbeatRequest.with {
+            $0.groupId = group.name
+            $0.memberId = id
+            $0.memberEpoch = epoch
+        }
         if epoch == 0 {
             request.rebalanceTimeoutMs = group.settings.rebalanceTimeoutMilliseconds
             request.subscribedTopicNames = [group.settings.topic]
         }
         if let partitions, let topic = group.settings.assignedTopic {
-            request.topicPartitions = partitions.isEmpty ? [] : [.with { ($0.topicId, $0.partitions) = (topic.id, partitions) }]
+            request.topicPartitions =
+                partitions.isEmpty
+                ? []
+                : [
+                    .with {
+                        $0.topicId = topic.id
+                        $0.partitions = partitions
+                    }
+                ]
         }
         let sent = NIODeadline.now()
         pipe.send(request, version: version, timeout: group.settings.patience) { result in

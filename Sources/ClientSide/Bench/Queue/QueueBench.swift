@@ -208,7 +208,12 @@ private final class DeliveryTally: Sendable {
         counts = Mutex(Counts(seen: starts.map { _ in [] }))
     }
 
-    func begin() { counts.withLock { ($0.begun, $0.latest) = (.now(), .now()) } }
+    func begin() {
+        counts.withLock {
+            $0.begun = .now()
+            $0.latest = .now()
+        }
+    }
 
     func end() { counts.withLock { $0.ended = .now() } }
 

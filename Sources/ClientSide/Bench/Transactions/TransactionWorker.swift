@@ -48,7 +48,10 @@ struct TransactionWorker: Sendable {
             let (next, retries) = try await transactions.commit(producer)
             result.latencies.record(nanoseconds: (NIODeadline.now() - start).nanoseconds)
             result.retries += retries
-            if next != producer { (producer, sequence) = (next, 0) }
+            if next != producer {
+                producer = next
+                sequence = 0
+            }
         }
         result.probe = probe?.latencies
         return result
@@ -76,7 +79,10 @@ struct TransactionWorker: Sendable {
                         .with { topic in
                             topic.name = options.topic
                             topic.partitionData = partitions.map { index in
-                                .with { ($0.index, $0.records) = (index, RecordData(records)) }
+                                .with {
+                                    $0.index = index
+                                    $0.records = RecordData(records)
+                                }
                             }
                         }
                     ]

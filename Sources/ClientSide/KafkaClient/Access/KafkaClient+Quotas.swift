@@ -11,30 +11,45 @@ extension KafkaClient {
             return response
         }
         return (response.entries ?? []).map { entry in
-            var entity = QuotaEntity()
-            for part in entry.entity {
-                if let type = QuotaEntity.PartType(rawValue: part.entityType) { entity[type] = .init(part.entityName) }
-            }
-            return (entity, Dictionary(entry.values.map { ($0.key, $0.value) }) { _, last in last })
+            (entry.quotaEntity, Dictionary(entry.values.map { ($0.key, $0.value) }) { _, last in last })
         }.sorted { $0.entity < $1.entity }
     }
 
     /// - Parameter quotas: the values by quota name; nil removes that quota from the entity.
     public func setQuotas(of entity: QuotaEntity, _ quotas: [String: Double?]) async throws(KafkaClientError) {
-        let request = AlterClientQuotasRequest.with {
-            $0.entries = [
-                .with {
-                    $0.entity = entity.parts.map { type, part in .with { ($0.entityType, $0.entityName) = (type.rawValue, part.name?.text) }
-                    }
-                    $0.ops = quotas.sorted { $0.key < $1.key }.map { name, value in
-                        .with { ($0.key, $0.value, $0.remove) = (name, value ?? 0, value == nil) }
-                    }
-                }
-            ]
-        }
+        let request = AlterClientQuotasRequest.with { $0.entries = [.init(entity, quotas)] }
         try await retryingAdmin { () async throws(KafkaClientError) in
             for entry in try await self.send(request, to: .controller).entries {
                 try Self.check(entry.errorCode, "\(entity)", entry.errorMessage)
+            }
+        }
+    }
+}
+
+extension DescribeClientQuotasResponse.EntryData {
+    fileprivate var quotaEntity: QuotaEntity {
+        var result = QuotaEntity()
+        for part in entity {
+            if let type = QuotaEntity.PartType(rawValue: part.entityType) { result[type] = .init(part.entityName) }
+        }
+        return result
+    }
+}
+
+extension AlterClientQuotasRequest.EntryData {
+    fileprivate init(_ entity: QuotaEntity, _ quotas: [String: Double?]) {
+        self.init()
+        self.entity = entity.parts.map { type, part in
+            .with {
+                $0.entityType = type.rawValue
+                $0.entityName = part.name?.text
+            }
+        }
+        ops = quotas.sorted { $0.key < $1.key }.map { name, value in
+            .with {
+                $0.key = name
+                $0.value = value ?? 0
+                $0.remove = value == nil
             }
         }
     }

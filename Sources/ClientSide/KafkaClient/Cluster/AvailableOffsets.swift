@@ -107,7 +107,12 @@ extension ListOffsetsRequest {
         topics = partitions.byTopic().map { topic, indexes in
             .with { data in
                 data.name = topic
-                data.partitions = indexes.map { index in .with { ($0.partitionIndex, $0.timestamp) = (index, timestamp) } }
+                data.partitions = indexes.map { index in
+                    .with {
+                        $0.partitionIndex = index
+                        $0.timestamp = timestamp
+                    }
+                }
             }
         }
     }

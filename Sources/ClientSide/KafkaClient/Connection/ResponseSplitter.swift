@@ -50,7 +50,10 @@ struct ResponseSplitter {
             prefix = prefix << 8 | UInt32(byte)
             prefixBytes += 1
             guard prefixBytes == 4 else { continue }
-            defer { (prefix, prefixBytes) = (0, 0) }
+            defer {
+                prefix = 0
+                prefixBytes = 0
+            }
             return Int32(bitPattern: prefix)
         }
         return nil

@@ -111,7 +111,12 @@ actor GroupMember {
         request.rebalanceTimeoutMs = Int32(clamping: options.pollIntervalMax.wholeMilliseconds)
         do throws(ProtocolError) {
             let subscription = try ConsumerProtocol.subscription(to: topics)
-            request.protocols = options.assignors.map { assignor in .with { ($0.name, $0.metadata) = (assignor.rawValue, subscription) } }
+            request.protocols = options.assignors.map { assignor in
+                .with {
+                    $0.name = assignor.rawValue
+                    $0.metadata = subscription
+                }
+            }
         } catch {
             throw .unwritable(.joinGroup, error)
         }
@@ -159,7 +164,11 @@ actor GroupMember {
         do throws(ProtocolError) {
             for (member, partitions) in assignor.assign(subscriptions, counts).sorted(by: { $0.key < $1.key }) {
                 let bytes = try ConsumerProtocol.assignment(of: partitions)
-                assignments.append(.with { ($0.memberId, $0.assignment) = (member, bytes) })
+                assignments.append(
+                    .with {
+                        $0.memberId = member
+                        $0.assignment = bytes
+                    })
             }
         } catch {
             throw .unwritable(.syncGroup, error)

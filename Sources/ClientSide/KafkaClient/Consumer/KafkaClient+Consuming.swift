@@ -71,7 +71,11 @@ extension KafkaClient {
                 data.topic = topic
                 data.partitions = indexes.shuffled().map { index in
                     let offset = offsets[TopicPartition(topic, index)] ?? 0
-                    return .with { ($0.partition, $0.fetchOffset, $0.partitionMaxBytes) = (index, offset, consumer.partitionBytesMax) }
+                    return .with {
+                        $0.partition = index
+                        $0.fetchOffset = offset
+                        $0.partitionMaxBytes = consumer.partitionBytesMax
+                    }
                 }
             }
         }

@@ -28,7 +28,10 @@ struct GroupDescriber {
 
     private func describeClassic(_ names: [String]) async throws(KafkaClientError) -> [String: GroupDescription] {
         guard let first = names.first else { return [:] }
-        let request = DescribeGroupsRequest.with { ($0.groups, $0.explainRebalances) = (names, explaining) }
+        let request = DescribeGroupsRequest.with {
+            $0.groups = names
+            $0.explainRebalances = explaining
+        }
         var found: [String: GroupDescription] = [:]
         for group in try await client.send(request, to: .coordinator(first)).groups {
             // v6 returns GROUP_ID_NOT_FOUND, and older versions the state Dead.

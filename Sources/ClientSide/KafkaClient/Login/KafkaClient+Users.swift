@@ -55,7 +55,12 @@ extension KafkaClient {
         try await alterUser(
             user,
             .with {
-                $0.deletions = [.with { ($0.name, $0.mechanism) = (user, Int8(mechanism.rawValue)) }]
+                $0.deletions = [
+                    .with {
+                        $0.name = user
+                        $0.mechanism = Int8(mechanism.rawValue)
+                    }
+                ]
             })
     }
 

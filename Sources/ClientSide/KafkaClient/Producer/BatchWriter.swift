@@ -96,7 +96,11 @@ package final class BatchWriter {
     private func build(_ records: ArraySlice<ProducerRecord>, sequence: Int32, bytesMax: Int, at time: Int64) throws -> RecordBatchBuilder {
         var header = RecordBatchBuilder.Options()
         header.codec = codec
-        if let session { (header.producerID, header.producerEpoch, header.baseSequence) = (session.id, session.epoch, sequence) }
+        if let session {
+            header.producerID = session.id
+            header.producerEpoch = session.epoch
+            header.baseSequence = sequence
+        }
         var builder = RecordBatchBuilder(header)
         for record in records {
             if !builder.isEmpty, builder.uncompressedByteCount + record.bytes > bytesMax { break }

@@ -80,7 +80,12 @@ extension KafkaClient {
             $0.v3AndBelowTransactionalId = name
             $0.v3AndBelowProducerId = session.id
             $0.v3AndBelowProducerEpoch = session.epoch
-            $0.v3AndBelowTopics = partitions.byTopic().map { topic, indexes in .with { ($0.name, $0.partitions) = (topic, indexes) } }
+            $0.v3AndBelowTopics = partitions.byTopic().map { topic, indexes in
+                .with {
+                    $0.name = topic
+                    $0.partitions = indexes
+                }
+            }
         }
         try await retrying { () async throws(KafkaClientError) in
             let response = try await self.send(request, to: .transactionCoordinator(name), newest: TransactionVersions.addPartitions)
@@ -116,7 +121,10 @@ extension KafkaClient {
             .with { data in
                 data.name = topic
                 data.partitions = indexes.map { index in
-                    .with { ($0.partitionIndex, $0.committedOffset) = (index, consumed.offsets[TopicPartition(topic, index)] ?? -1) }
+                    .with {
+                        $0.partitionIndex = index
+                        $0.committedOffset = consumed.offsets[TopicPartition(topic, index)] ?? -1
+                    }
                 }
             }
         }

@@ -161,7 +161,10 @@ public actor KafkaShareConsumer {
 
     private func findLeaders() async throws(KafkaClientError) {
         let latest = try await member.assignment()
-        if latest != assigned { (assigned, lookupAt) = (latest, .now) }
+        if latest != assigned {
+            assigned = latest
+            lookupAt = .now
+        }
         if sessions.contains(where: { $0.isOverdue && leaders[$0.address] != nil }) { doubtLeaders() }
         guard let due = lookupAt, due <= .now else { return }
         lookupAt = nil

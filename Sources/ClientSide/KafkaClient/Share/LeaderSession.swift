@@ -36,20 +36,34 @@ final class LeaderSession {
 
     /// A fetch of exactly these partitions. It takes the unsent acknowledgements, which must all be for them.
     func fetchRequest(for wanted: Set<TopicIDPartition>) -> ShareFetchRequest {
-        var request = ShareFetchRequest.with { ($0.groupId, $0.memberId, $0.shareSessionEpoch) = (member.group, member.id, nextEpoch()) }
+        var request = ShareFetchRequest.with {
+            $0.groupId = member.group
+            $0.memberId = member.id
+            $0.shareSessionEpoch = nextEpoch()
+        }
         request.topics = Self.byTopic(wanted.subtracting(partitions).union(unsent.keys)).map { topic, places in
             let entries = places.map { place in
                 ShareFetchRequest.Partition.with { entry in
                     entry.partitionIndex = place.index
                     entry.acknowledgementBatches = takeRuns(of: place).map { run in
-                        .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (run.first, run.last, [run.type?.rawValue ?? 0]) }
+                        .with {
+                            $0.firstOffset = run.first
+                            $0.lastOffset = run.last
+                            $0.acknowledgeTypes = [run.type?.rawValue ?? 0]
+                        }
                     }
                 }
             }
-            return .with { ($0.topicId, $0.partitions) = (topic, entries) }
+            return .with {
+                $0.topicId = topic
+                $0.partitions = entries
+            }
         }
         request.forgottenTopicsData = Self.byTopic(partitions.subtracting(wanted)).map { topic, places in
-            .with { ($0.topicId, $0.partitions) = (topic, places.map(\.index)) }
+            .with {
+                $0.topicId = topic
+                $0.partitions = places.map(\.index)
+            }
         }
         partitions = wanted
         lastFetch = .now
@@ -58,18 +72,29 @@ final class LeaderSession {
 
     /// Takes the unsent acknowledgements. Closing the session releases all other records.
     func acknowledgeRequest(closing: Bool) -> ShareAcknowledgeRequest {
-        var request = ShareAcknowledgeRequest.with { ($0.groupId, $0.memberId, $0.isRenewAck) = (member.group, member.id, hasRenewals) }
+        var request = ShareAcknowledgeRequest.with {
+            $0.groupId = member.group
+            $0.memberId = member.id
+            $0.isRenewAck = hasRenewals
+        }
         request.shareSessionEpoch = closing ? -1 : nextEpoch()
         request.topics = Self.byTopic(Set(unsent.keys)).map { topic, places in
             let entries = places.map { place in
                 ShareAcknowledgeRequest.Partition.with { entry in
                     entry.partitionIndex = place.index
                     entry.acknowledgementBatches = takeRuns(of: place).map { run in
-                        .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (run.first, run.last, [run.type?.rawValue ?? 0]) }
+                        .with {
+                            $0.firstOffset = run.first
+                            $0.lastOffset = run.last
+                            $0.acknowledgeTypes = [run.type?.rawValue ?? 0]
+                        }
                     }
                 }
             }
-            return .with { ($0.topicId, $0.partitions) = (topic, entries) }
+            return .with {
+                $0.topicId = topic
+                $0.partitions = entries
+            }
         }
         return request
     }

@@ -84,7 +84,10 @@ package struct ShareGroupAdmin: Sendable {
     private let client: KafkaClient
     private let group: String
 
-    package init(_ client: KafkaClient, group: String) { (self.client, self.group) = (client, group) }
+    package init(_ client: KafkaClient, group: String) {
+        self.client = client
+        self.group = group
+    }
 
     /// The group's progress, sorted by partition.
     /// - Parameters:
@@ -99,7 +102,12 @@ package struct ShareGroupAdmin: Sendable {
         asked.includeDelivery = true
         asked.unfinishedFrom = from
         asked.unfinishedMax = unfinishedMax
-        asked.topics = places?.byTopic().map { topic, indexes in .with { ($0.topic, $0.partitions) = (topic, indexes) } }
+        asked.topics = places?.byTopic().map { topic, indexes in
+            .with {
+                $0.topic = topic
+                $0.partitions = indexes
+            }
+        }
         let response = try await send(DescribeShareGroupOffsetsRequest.with { $0.groups = [asked] }) {
             ($0.groups.first?.errorCode ?? .none, $0.groups.first?.errorMessage)
         }
@@ -120,7 +128,10 @@ package struct ShareGroupAdmin: Sendable {
                     $0.startOffset = offsets[TopicPartition(topic, index)] ?? -1
                 }
             }
-            return .with { ($0.topic, $0.partitions) = (topic, partitions) }
+            return .with {
+                $0.topic = topic
+                $0.partitions = partitions
+            }
         }
         let response = try await send(request) { ($0.errorCode, $0.errorMessage) }
         try check(
@@ -142,9 +153,18 @@ package struct ShareGroupAdmin: Sendable {
     package func redrive(
         _ offsets: [Int64], of place: TopicPartition, topicID: KafkaUUID, isDryRun: Bool, isForced: Bool
     ) async throws(KafkaClientError) -> [Redriven] {
-        var request = AlterShareGroupOffsetsRequest.with { ($0.groupId, $0.redriveDryRun, $0.redriveForced) = (group, isDryRun, isForced) }
+        var request = AlterShareGroupOffsetsRequest.with {
+            $0.groupId = group
+            $0.redriveDryRun = isDryRun
+            $0.redriveForced = isForced
+        }
         request.redrives = [
-            .with { ($0.topic, $0.topicId, $0.partitionIndex, $0.offsets) = (place.topic, topicID, place.partition, offsets) }
+            .with {
+                $0.topic = place.topic
+                $0.topicId = topicID
+                $0.partitionIndex = place.partition
+                $0.offsets = offsets
+            }
         ]
         let response = try await send(request) { response in
             // Other servers ignore the redrive, and take the request for a reset of no partitions.
@@ -190,7 +210,10 @@ package struct GroupConfigAdmin: Sendable {
     private let client: KafkaClient
     private let group: String
 
-    package init(_ client: KafkaClient, group: String) { (self.client, self.group) = (client, group) }
+    package init(_ client: KafkaClient, group: String) {
+        self.client = client
+        self.group = group
+    }
 
     /// Sorted by name, defaults included. The controller has the newest values.
     package func all() async throws(KafkaClientError) -> [DescribeConfigsResponse.DescribeConfigsResourceResult] {

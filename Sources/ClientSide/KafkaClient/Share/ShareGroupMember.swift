@@ -79,6 +79,12 @@ actor ShareGroupMember {
     }
 
     private func request(epoch: Int32) -> ShareGroupHeartbeatRequest {
-        .with { ($0.groupId, $0.memberId, $0.memberEpoch, $0.rackId, $0.subscribedTopicNames) = (group, id, epoch, nil, nil) }
+        .with {
+            $0.groupId = group
+            $0.memberId = id
+            $0.memberEpoch = epoch
+            $0.rackId = nil
+            $0.subscribedTopicNames = nil
+        }
     }
 }

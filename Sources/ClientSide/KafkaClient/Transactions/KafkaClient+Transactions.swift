@@ -78,7 +78,12 @@ extension KafkaClient {
             var oldest: [TopicPartition: OldestTransaction] = [:]
             for (leader, partitions) in try await self.byLeader(partitions) {
                 let request = DescribeProducersRequest.with {
-                    $0.topics = partitions.byTopic().map { topic, indexes in .with { ($0.name, $0.partitionIndexes) = (topic, indexes) } }
+                    $0.topics = partitions.byTopic().map { topic, indexes in
+                        .with {
+                            $0.name = topic
+                            $0.partitionIndexes = indexes
+                        }
+                    }
                 }
                 for topic in try await self.send(request, to: .node(leader)).topics {
                     for partition in topic.partitions {
@@ -108,7 +113,12 @@ extension KafkaClient {
                         $0.producerId = transaction.producerID
                         $0.producerEpoch = transaction.producerEpoch
                         $0.coordinatorEpoch = max(0, transaction.coordinatorEpoch)
-                        $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic.name, [place.partition]) }]
+                        $0.topics = [
+                            .with {
+                                $0.name = topic.name
+                                $0.partitionIndexes = [place.partition]
+                            }
+                        ]
                     }
                 ]
             }

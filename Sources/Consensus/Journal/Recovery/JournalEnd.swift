@@ -37,7 +37,10 @@ public struct DamagedJournal {
     private let disk: any Disk
     private let directory: String
 
-    public init(of journal: String = "journal", on disk: any Disk) { (self.disk, directory) = (disk, journal + ".damaged") }
+    public init(of journal: String = "journal", on disk: any Disk) {
+        self.disk = disk
+        directory = journal + ".damaged"
+    }
 
     fileprivate func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 

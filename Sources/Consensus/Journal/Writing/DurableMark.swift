@@ -10,7 +10,10 @@ struct DurableMark: Sendable {
     private let path: String
     private var file: (any DiskFile)?
 
-    init(ofJournalIn directory: String, on disk: any Disk) { (self.disk, path) = (disk, directory + ".durable") }
+    init(ofJournalIn directory: String, on disk: any Disk) {
+        self.disk = disk
+        path = directory + ".durable"
+    }
 
     /// - Returns: 0 if the file is missing or torn.
     func read() throws(DiskError) -> UInt64 {

@@ -164,7 +164,10 @@ struct JournalWriter: Sendable {
                     grown = -1
                 }
             }
-            if grown < 0 { (self.spares, grown) = ([], 0) }
+            if grown < 0 {
+                self.spares = []
+                grown = 0
+            }
             reserve?.use(length)
             self.reserve = reserve
             for record in placed {

@@ -19,7 +19,12 @@ struct SpaceReserve: Sendable {
         path = directory + "/reserve"
         self.bytes = bytes
         guard try disk.exists(path) else { return }
-        if try disk.open(path, .read).size() == bytes { (isHeld, left) = (true, bytes) } else { try disk.remove(path) }
+        if try disk.open(path, .read).size() == bytes {
+            isHeld = true
+            left = bytes
+        } else {
+            try disk.remove(path)
+        }
     }
 
     /// Records the disk's free bytes, and creates the reserve file if there is enough space.

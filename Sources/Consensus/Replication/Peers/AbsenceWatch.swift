@@ -15,7 +15,10 @@ public struct AbsenceWatch {
     ///   - patience: how long a node may be down. Must be longer than a restart takes.
     ///   - silencePatience: the limit for a node that became unresponsive with its connections still open. That is never a restart, and
     ///     clients keep waiting for such a node while it is advertised.
-    public init(patience: Duration, silencePatience: Duration) { (self.patience, self.silencePatience) = (patience, silencePatience) }
+    public init(patience: Duration, silencePatience: Duration) {
+        self.patience = patience
+        self.silencePatience = silencePatience
+    }
 
     /// - Parameters:
     ///   - nodes: all nodes of the cluster.

@@ -24,7 +24,8 @@ public final class ProgressWatch {
     public private(set) var stalls: [Stall: [RaftGroupID]] = [:]
     private var found: [Stall: [RaftGroupID]] = [:]
     /// The groups of the next round, and those that are left of the current one.
-    private var (watched, round): ([RaftGroupID], [RaftGroupID]) = ([], [])
+    private var watched: [RaftGroupID] = []
+    private var round: [RaftGroupID] = []
     private var next: Instant?
 
     func watch(_ replica: Replica) {
@@ -49,7 +50,10 @@ public final class ProgressWatch {
             if let stall = waits.sample(replica) { found[stall, default: []].append(group) }
             if waits.isEmpty { replica.waits = nil } else { watched.append(group) }
         }
-        if round.isEmpty { (stalls, found) = (found, [:]) }
+        if round.isEmpty {
+            stalls = found
+            found = [:]
+        }
         next = !round.isEmpty ? now + .milliseconds(1) : watched.isEmpty ? nil : now + Self.interval
         return next
     }

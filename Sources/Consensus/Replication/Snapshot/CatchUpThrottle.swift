@@ -16,7 +16,11 @@ public final class CatchUpThrottle {
         /// - Parameters:
         ///   - rate: bytes per second.
         ///   - debt: shared by all cores of the node.
-        public init(groups: Set<RaftGroupID>, rate: Int64, debt: ByteDebt) { (self.groups, self.rate, self.debt) = (groups, rate, debt) }
+        public init(groups: Set<RaftGroupID>, rate: Int64, debt: ByteDebt) {
+            self.groups = groups
+            self.rate = rate
+            self.debt = debt
+        }
     }
 
     public var leader: Quota?

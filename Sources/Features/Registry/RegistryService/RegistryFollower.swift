@@ -60,7 +60,11 @@ final class RegistryFollower {
     /// Since when reads have failed, and why.
     private(set) var trouble: (since: Instant, cause: String)?
 
-    init(_ context: CoreContext, gate: RegistryGate) { (self.context, self.gate, log) = (context, gate, RegistryLog(context)) }
+    init(_ context: CoreContext, gate: RegistryGate) {
+        self.context = context
+        self.gate = gate
+        log = RegistryLog(context)
+    }
 
     private var runtime: CoreRuntime { context.gateway.runtime }
 

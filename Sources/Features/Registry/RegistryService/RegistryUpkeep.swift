@@ -75,7 +75,12 @@ final class RegistryUpkeep {
             }
         } done: { [weak self] (failure: String?) in
             guard let self else { return }
-            if failure == nil { createTopic() } else { (isChangingTopic, creationFailure) = (false, failure) }
+            if failure == nil {
+                createTopic()
+            } else {
+                isChangingTopic = false
+                creationFailure = failure
+            }
         }
     }
 

@@ -20,7 +20,10 @@ final class CommitPublisher: CoreService {
     private var nextRound: Instant? = .origin
     private var failingSince: Instant?
 
-    init(_ context: CoreContext, publisher: any RecordPublisher) { (self.context, self.publisher) = (context, publisher) }
+    init(_ context: CoreContext, publisher: any RecordPublisher) {
+        self.context = context
+        self.publisher = publisher
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         let changed = delta.topicsConfigured.union(delta.created.map(\.topic))

@@ -22,7 +22,11 @@ struct PublishedLog {
     private static let bytesMax = 4 << 20
 
     /// - Parameter skipped: the number of earlier offsets that were deleted before they were published.
-    init(from offset: Int64, skipped: Int64 = 0) { (next, storedEnd, skippedEarlier) = (offset, offset, skipped) }
+    init(from offset: Int64, skipped: Int64 = 0) {
+        next = offset
+        storedEnd = offset
+        skippedEarlier = skipped
+    }
 
     /// - Parameter share: this partition's share of the node's memory, in bytes.
     func hasRoom(within share: Int) -> Bool { bytes < min(share, Self.bytesMax) }

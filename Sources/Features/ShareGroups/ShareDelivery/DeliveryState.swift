@@ -128,7 +128,8 @@ package struct DeliveryState: Hashable, Sendable {
             backlogs.remove(0..<offset)
             for run in unfinished.runs(in: 0..<offset) where !run.value.isArchiving { unfinished.remove(run.range) }
             failed.remove(0..<offset)
-            (floor, end) = (max(floor, offset), max(end, offset))
+            floor = max(floor, offset)
+            end = max(end, offset)
         case .forgetFailures(let offset): failed.remove(0..<offset)
         case .beginDeadLetters(let write): deadLetterWrite = write
         case .archive(let offsets):
@@ -197,7 +198,11 @@ package struct DeliveryCommand: Equatable, Sendable {
     package var epoch: Int64
     package var action: Action
 
-    package init(group: Name, epoch: Int64, action: Action) { (self.group, self.epoch, self.action) = (group, epoch, action) }
+    package init(group: Name, epoch: Int64, action: Action) {
+        self.group = group
+        self.epoch = epoch
+        self.action = action
+    }
 }
 
 /// The delivery state of all share groups in one partition.

@@ -9,11 +9,13 @@ extension Dispatcher {
         _ acknowledgements: [RecordAcknowledgement], by holder: LockHolder, _ state: DeliveryState, at time: DeliveryTime
     ) throws(AcknowledgementError) -> Plan {
         paces.note(acknowledgements, by: holder.session, lockDuration: rules.lockDuration, at: time.instant)
-        var (plan, covered) = (Plan(), Int64(0))
+        var plan = Plan()
+        var covered = Int64(0)
         // Records that are released together become due together, so that one read serves their retry.
         let jitter = Double.random(in: 0...1, using: &random)
         for acknowledgement in acknowledgements {
-            let (offsets, kind) = (acknowledgement.offsets, acknowledgement.kind)
+            let offsets = acknowledgement.offsets
+            let kind = acknowledgement.kind
             guard kind != .renew || rules.allowsRenewal else { throw .renewalDisabled }
             var next = offsets.lowerBound
             guard next >= covered else { throw .notAcquired(offset: next) }

@@ -12,7 +12,8 @@ extension Dispatcher {
         guard state.hasStarted else { return result }
         result.startOffset = max(state.startOffset, log.lowerBound)
         result.lag = state.lag(in: log)
-        (result.acquired, result.waiting) = (locks.offsetCount, min(retries.offsetCount, result.lag))
+        result.acquired = locks.offsetCount
+        result.waiting = min(retries.offsetCount, result.lag)
         result.archiving = state.archivingCount
         result.failed = state.failed.offsetCount
         var next = max(from, result.startOffset)
@@ -40,7 +41,10 @@ extension Dispatcher {
             } else {
                 let free = ready.span(at: next)
                 end = min(end, free.end, keys.parked.span(at: next).end, settling.span(at: next).end)
-                if free.value == nil, status.due > time.milliseconds { (records.state, records.dueTimestamp) = (.waiting, status.due) }
+                if free.value == nil, status.due > time.milliseconds {
+                    records.state = .waiting
+                    records.dueTimestamp = status.due
+                }
             }
             records.firstOffset = next
             records.lastOffset = end - 1

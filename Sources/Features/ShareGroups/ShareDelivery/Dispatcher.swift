@@ -53,7 +53,9 @@ package struct Dispatcher {
 
     /// - Parameter keyedMax: the host reads no further keys while this many records are queued by key.
     package init(_ state: DeliveryState, rules: DeliveryRules, keyedMax: Int, random: SeededRandom, at time: DeliveryTime) {
-        (self.rules, self.random, keys) = (rules, random, KeyOrder(recordsMax: keyedMax))
+        self.rules = rules
+        self.random = random
+        keys = KeyOrder(recordsMax: keyedMax)
         rebuild(state, at: time)
     }
 
@@ -98,7 +100,9 @@ package struct Dispatcher {
     // MARK: - Which records are ready
 
     private mutating func rebuild(_ state: DeliveryState, at time: DeliveryTime) {
-        (ready, retries, keys) = (OffsetSet(), RetryQueue(), KeyOrder(recordsMax: keys.recordsMax))
+        ready = OffsetSet()
+        retries = RetryQueue()
+        keys = KeyOrder(recordsMax: keys.recordsMax)
         guard state.hasStarted else { return }
         planner.restart()
         if rules.ordersByKey { keys.add(state.backlogs) }
@@ -120,7 +124,9 @@ package struct Dispatcher {
     private mutating func offer(_ offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
         var next = offsets.lowerBound
         while next < offsets.upperBound {
-            let (stored, lock, change) = (state.span(at: next), locks.span(at: next), settling.span(at: next))
+            let stored = state.span(at: next)
+            let lock = locks.span(at: next)
+            let change = settling.span(at: next)
             let move = planner.moving.span(at: next)
             let reservation = reserved.span(at: next)
             let end = min(min(stored.end, lock.end, change.end), min(move.end, reservation.end, offsets.upperBound))
@@ -194,7 +200,8 @@ package struct Dispatcher {
     }
 
     private mutating func queueByKey(_ records: [KeyedOffset], in offsets: Range<Int64>, _ state: DeliveryState, at time: DeliveryTime) {
-        let (locks, mayBeLocked) = (locks, locks.first(from: offsets.lowerBound) != nil)
+        let locks = locks
+        let mayBeLocked = locks.first(from: offsets.lowerBound) != nil
         let changes = keys.learn(records, in: offsets) { mayBeLocked && locks[$0] != nil }
         for freed in changes.freed { offer(freed, state, at: time) }
         for run in changes.blocked.runs { ready.remove(run.range) }
@@ -270,7 +277,8 @@ package struct Dispatcher {
         from windows: [RecordWindow], below end: Int64, for holder: LockHolder, within allowance: inout FetchAllowance,
         _ state: DeliveryState, at time: DeliveryTime
     ) -> Acquisition {
-        var (taken, next) = (Acquisition(), Int64(0))
+        var taken = Acquisition()
+        var next = Int64(0)
         let end = min(end, deliverableEnd)
         for window in windows {
             let limit = min(end, window.offsets.upperBound)
@@ -287,7 +295,8 @@ package struct Dispatcher {
                 let batch = window.batches[index]
                 guard !allowance.hasAcquired || batch.bytes.readableBytes <= allowance.bytes else { return taken }
                 next = min(batch.offsets.upperBound, limit)
-                let (part, size) = (run.lowerBound..<next, batch.offsets.length)
+                let part = run.lowerBound..<next
+                let size = batch.offsets.length
                 guard lock(part, of: size, for: holder, &allowance, &taken, state, at: time) else { return taken }
                 allowance.bytes -= batch.bytes.readableBytes
                 taken.batches.append(batch.bytes)
@@ -346,7 +355,8 @@ package struct Dispatcher {
                 break
             }
 
-            let (offsets, deliveryCount) = (run.lowerBound..<run.lowerBound + count, min(status.deliveryCount, .max - 2) + 1)
+            let offsets = run.lowerBound..<run.lowerBound + count
+            let deliveryCount = min(status.deliveryCount, .max - 2) + 1
             if lockCounts[holder.session] == nil { paces.begin(holder.session, at: time.instant) }
             ready.remove(offsets)
             setLock(offsets, Lock(holder: holder, deadline: time.instant, deliveryCount: deliveryCount, isAlone: isLast), at: time)

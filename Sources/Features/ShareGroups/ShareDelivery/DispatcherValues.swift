@@ -34,7 +34,10 @@ package struct DeliveryTime: Sendable {
     package var instant: Instant
     var milliseconds: Int64
 
-    package init(_ instant: Instant, _ wall: WallTime) { (self.instant, milliseconds) = (instant, wall.milliseconds) }
+    package init(_ instant: Instant, _ wall: WallTime) {
+        self.instant = instant
+        milliseconds = wall.milliseconds
+    }
 }
 
 /// A member, and the number of the share session through which it acquires records.
@@ -42,7 +45,10 @@ package struct LockHolder: Hashable, Sendable {
     package var member: Name
     package var session: UInt64
 
-    package init(member: Name, session: UInt64) { (self.member, self.session) = (member, session) }
+    package init(member: Name, session: UInt64) {
+        self.member = member
+        self.session = session
+    }
 }
 
 /// A part of the log in memory.
@@ -138,7 +144,10 @@ package struct RecordAcknowledgement: Equatable, Sendable {
     package var offsets: Range<Int64>
     package var kind: Kind
 
-    package init(_ offsets: Range<Int64>, _ kind: Kind) { (self.offsets, self.kind) = (offsets, kind) }
+    package init(_ offsets: Range<Int64>, _ kind: Kind) {
+        self.offsets = offsets
+        self.kind = kind
+    }
 }
 
 package enum AcknowledgementError: Error, Equatable, Sendable {

@@ -268,7 +268,10 @@ struct KeyOrder {
         guard !strays.isEmpty, let key = strays.removeValue(forKey: offset) else { return nil }
         let left = strayCounts[key, default: 0] - 1
         strayCounts[key] = left > 0 ? left : nil
-        if strays.isEmpty { (strays, strayCounts) = ([:], [:]) }
+        if strays.isEmpty {
+            strays = [:]
+            strayCounts = [:]
+        }
         return key
     }
 

@@ -73,7 +73,9 @@ struct WorkerPaces {
                 pace.processed = min(pace.processed + length, Self.unlimited)
             case .release: count += length
             // A worker that renews its locks is never too slow.
-            case .renew: (pace.limit, pace.floor) = (Self.unlimited, Self.unlimited)
+            case .renew:
+                pace.limit = Self.unlimited
+                pace.floor = Self.unlimited
             case .gap, .undelivered: break
             }
         }

@@ -116,7 +116,10 @@ final class OffsetExporter: CoreService {
         examined = wanted
         var epoch: UInt32?
         if usesManifest, case .owned(let owned) = archive.standing { epoch = owned }
-        if epoch != ownerEpoch { (ownerEpoch, shards) = (epoch, [:]) }
+        if epoch != ownerEpoch {
+            ownerEpoch = epoch
+            shards = [:]
+        }
         var led: [RaftGroupID: Shard] = [:]
         for shard in context.gateway.coordinators.all where shard.isLeading {
             let known = shards[shard.group].flatMap { $0.term == shard.replica.term ? $0 : nil }

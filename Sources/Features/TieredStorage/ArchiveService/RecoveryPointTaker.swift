@@ -28,7 +28,11 @@ final class RecoveryPointTaker: CoreService {
         /// When the published point is looked for in the store; nil while that is under way.
         var auditDue: Instant?
 
-        init(at now: Instant, auditDue: Instant) { (due, currentAt, self.auditDue) = (now, now, auditDue) }
+        init(at now: Instant, auditDue: Instant) {
+            due = now
+            currentAt = now
+            self.auditDue = auditDue
+        }
     }
 
     private static let intervalMin: Duration = .seconds(1)
@@ -153,7 +157,10 @@ final class RecoveryPointTaker: CoreService {
             duty.auditDue = now + auditInterval
             switch result {
             case .success(.intact(_, let isWhole)):
-                if !isWhole { (duty.published, duty.due) = (nil, now) }
+                if !isWhole {
+                    duty.published = nil
+                    duty.due = now
+                }
             case .success:
                 duty.published = nil
                 duty.due = now

@@ -27,7 +27,10 @@ final class RecoverySteps: CoreService {
     init(_ context: CoreContext) { self.context = context }
 
     func turn(at now: Instant) -> Instant? {
-        if let due = expiry, due <= now { (captured, expiry) = ([:], nil) }
+        if let due = expiry, due <= now {
+            captured = [:]
+            expiry = nil
+        }
         return expiry
     }
 

@@ -35,7 +35,10 @@ final class UploadPrerequisite {
     /// The topic that the cluster's manifest was last found to name.
     private var listed: (topic: KafkaUUID, scope: OwnedArchive.Scope)?
 
-    init(topic name: String, _ context: CoreContext) { (self.name, self.context) = (name, context) }
+    init(topic name: String, _ context: CoreContext) {
+        self.name = name
+        self.context = context
+    }
 
     private var runtime: CoreRuntime { context.gateway.runtime }
 

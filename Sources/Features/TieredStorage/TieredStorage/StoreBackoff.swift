@@ -10,7 +10,10 @@ struct StoreBackoff {
 
     var isAtLongest: Bool { pause.isAtLongest }
 
-    mutating func failed(_ why: String, at now: Instant) { (trouble, pausedUntil) = (why, now + pause.failed()) }
+    mutating func failed(_ why: String, at now: Instant) {
+        trouble = why
+        pausedUntil = now + pause.failed()
+    }
 
     /// As ``failed(_:at:)``, and logs the cause unless it is the same as last time.
     mutating func failed(_ why: String, in partition: ArchiveSource) {

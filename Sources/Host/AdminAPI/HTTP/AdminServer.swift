@@ -46,7 +46,10 @@ package final class AdminServer: Sendable {
     private let socket: HTTPPort
     private let router: AdminRouter
 
-    private init(_ socket: HTTPPort, _ router: AdminRouter) { (self.socket, self.router) = (socket, router) }
+    private init(_ socket: HTTPPort, _ router: AdminRouter) {
+        self.socket = socket
+        self.router = router
+    }
 
     /// The port in use.
     package var port: Int { socket.port }

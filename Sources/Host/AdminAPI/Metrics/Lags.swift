@@ -81,7 +81,10 @@ struct Lags: Sendable {
     /// Sets the log start and end offsets. Read them after the committed offsets, so that no lag is negative.
     mutating func setEnds(_ ends: (RaftGroupID) -> (start: Int64, end: Int64)?) {
         for place in partitions.indices {
-            if let (start, end) = ends(partitions[place].group) { (partitions[place].start, partitions[place].end) = (start, end) }
+            if let (start, end) = ends(partitions[place].group) {
+                partitions[place].start = start
+                partitions[place].end = end
+            }
         }
     }
 

@@ -18,7 +18,11 @@ package final class RegistryServer: Sendable {
         /// Creates the TLS setup for connections on the given event loops. Nil: no TLS.
         package var secure: (@Sendable (any EventLoopGroup) throws -> Secure)?
 
-        package init(host: String, port: Int, listener: ListenerName) { (self.host, self.port, self.listener) = (host, port, listener) }
+        package init(host: String, port: Int, listener: ListenerName) {
+            self.host = host
+            self.port = port
+            self.listener = listener
+        }
     }
 
     private let port: HTTPPort

@@ -37,7 +37,12 @@ final class SpareFiles: Sendable {
             linkat(AT_FDCWD, "/proc/self/fd/\(file.number)", root.number, path, AT_SYMLINK_FOLLOW) == 0 ? 0 : errno
         }
         // There is no /proc, or the file system cannot link such files.
-        if ![0, EEXIST, ENOSPC].contains(failure) { state.withLock { ($0.files, $0.isSupported) = ([], false) } }
+        if ![0, EEXIST, ENOSPC].contains(failure) {
+            state.withLock {
+                $0.files = []
+                $0.isSupported = false
+            }
+        }
     }
 
     private func refill(below root: PosixDescriptor) {

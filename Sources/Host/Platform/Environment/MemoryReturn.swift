@@ -21,7 +21,10 @@ package struct MemoryReturn: Sendable {
     /// - Parameter bytes: the memory that records use now.
     /// - Returns: whether a burst is over. The caller then returns the memory, and calls ``noteReturn(process:)``.
     package mutating func isDue(using bytes: Int, process: ProcessUsage?) -> Bool {
-        defer { (last, lastProcess) = (bytes, process) }
+        defer {
+            last = bytes
+            lastProcess = process
+        }
         most = max(most, bytes)
         if let process { smallest = min(smallest, process.anonymousBytes) }
         let hasFallenAndSettled = most - bytes >= bytesMin && bytes >= last

@@ -46,7 +46,11 @@ struct LoopSchedule {
     /// When the poller's timer fires.
     private var alarm = NIODeadline.distantFuture
 
-    init(_ queue: RunQueue, threads: Int) { (self.queue, runs, awake) = (queue, Array(repeating: nil, count: threads), threads) }
+    init(_ queue: RunQueue, threads: Int) {
+        self.queue = queue
+        runs = Array(repeating: nil, count: threads)
+        awake = threads
+    }
 
     /// Ends the thread's previous step, and begins its next.
     mutating func next(for thread: Int, work: inout LoopWork, at now: NIODeadline) -> Step {

@@ -18,7 +18,10 @@ package final class PooledLoop: EventLoop {
     private let sockets = Mutex(Sockets())
     private let backlog = Mutex(ReadBacklog<PooledChannel>())
 
-    init(_ index: Int, scheduler: LoopScheduler) { (self.index, self.scheduler) = (index, scheduler) }
+    init(_ index: Int, scheduler: LoopScheduler) {
+        self.index = index
+        self.scheduler = scheduler
+    }
 
     func run(_ work: inout LoopWork) {
         thread.store(pthread_self(), ordering: .relaxed)

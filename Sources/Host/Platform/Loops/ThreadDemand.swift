@@ -24,6 +24,9 @@ struct ThreadDemand {
         }
         let enough = max(1, Int((processors / Self.calmShare).rounded(.up)))
         calm = enough < threads ? calm + 1 : 0
-        if calm == Self.calmSamples { (threads, calm) = (enough, 0) }
+        if calm == Self.calmSamples {
+            threads = enough
+            calm = 0
+        }
     }
 }

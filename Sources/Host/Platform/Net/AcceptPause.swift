@@ -19,7 +19,10 @@ package final class AcceptPause: ChannelInboundHandler, RemovableChannelHandler 
     /// - Parameters:
     ///   - between: the pause after each round of accepted connections; nil for none.
     ///   - report: receives a log line about a failure, at most once a minute.
-    package init(between: TimeAmount? = nil, _ report: @escaping (String) -> Void) { (self.between, self.report) = (between, report) }
+    package init(between: TimeAmount? = nil, _ report: @escaping (String) -> Void) {
+        self.between = between
+        self.report = report
+    }
 
     package func channelReadComplete(context: ChannelHandlerContext) {
         if let between, !isBackingOff { rest(for: between, context) }

@@ -19,7 +19,10 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         /// - Parameters:
         ///   - readBytesMin: the read buffer of a socket that gets small messages. A busy one has four of 256 KiB.
         ///   - unsentBytesMax: above this the channel is not writable, until half of it is left.
-        package init(readBytesMin: Int, unsentBytesMax: Int) { (self.readBytesMin, self.unsentBytesMax) = (readBytesMin, unsentBytesMax) }
+        package init(readBytesMin: Int, unsentBytesMax: Int) {
+            self.readBytesMin = readBytesMin
+            self.unsentBytesMax = unsentBytesMax
+        }
     }
 
     /// A user event: the other end will send nothing more. Bytes that it has sent may still follow.
@@ -199,7 +202,8 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         var code = Int32(0)
         let (buffer, _) = buffers.buffer(allocator: allocator) { buffer in
             buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: 0) { memory in
-                (count, code) = (recv(socket.descriptor, memory.baseAddress, memory.count, 0), errno)
+                count = recv(socket.descriptor, memory.baseAddress, memory.count, 0)
+                code = errno
                 return max(0, count)
             }
         }

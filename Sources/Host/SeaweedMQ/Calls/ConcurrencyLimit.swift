@@ -7,7 +7,10 @@ final class ConcurrencyLimit {
     /// At most a few for each stream.
     private var waiting = CircularBuffer<EventLoopPromise<Void>>()
 
-    init(_ count: Int, on loop: any EventLoop) { (freeCount, self.loop) = (count, loop) }
+    init(_ count: Int, on loop: any EventLoop) {
+        freeCount = count
+        self.loop = loop
+    }
 
     func run<Value: Sendable>(_ start: @escaping () -> EventLoopFuture<Value>) -> EventLoopFuture<Value> {
         let turn = loop.makePromise(of: Void.self)

@@ -69,7 +69,10 @@ final class GatewayOffsetFiles {
 
     /// Fails with the first error, after all commits have been tried.
     func copy(_ commits: [PublishedCommit]) -> EventLoopFuture<Void> {
-        if clock.now - offeredSince > Self.memoryMax { (offered, offeredSince) = ([:], clock.now) }
+        if clock.now - offeredSince > Self.memoryMax {
+            offered = [:]
+            offeredSince = clock.now
+        }
         let own = NIOLoopBound(self, eventLoop: loop)
         var maps: [String: EventLoopFuture<MQOffsetMap>] = [:]
         var copies: [EventLoopFuture<Void>] = []

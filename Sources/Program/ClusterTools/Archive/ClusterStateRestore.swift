@@ -67,7 +67,11 @@ struct ClusterStateRestore {
             let about = "group \(settings.group)"
             let describe = DescribeConfigsRequest.with {
                 $0.resources = [
-                    .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (Self.groupResource, settings.group, nil) }
+                    .with {
+                        $0.resourceType = Self.groupResource
+                        $0.resourceName = settings.group
+                        $0.configurationKeys = nil
+                    }
                 ]
             }
             let known = try await client.send(describe, to: .controller).results.flatMap(\.configs)
@@ -79,7 +83,12 @@ struct ClusterStateRestore {
             var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
             resource.resourceType = Self.groupResource
             resource.resourceName = settings.group
-            resource.configs = changes.map { change in .with { ($0.name, $0.value) = (change.key, change.value) } }
+            resource.configs = changes.map { change in
+                .with {
+                    $0.name = change.key
+                    $0.value = change.value
+                }
+            }
             let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
             try await client.retrying { [client] () async throws(KafkaClientError) in
                 for result in try await client.send(request, to: .controller).responses where !result.errorCode.isNone {

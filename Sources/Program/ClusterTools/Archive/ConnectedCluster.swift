@@ -110,7 +110,13 @@ struct ConnectedCluster: RestoreCluster, Sendable {
     func topicDefaults(probing name: String, replicationFactor: Int16?) throws -> (configs: [String: String], replicationFactor: Int16) {
         let request = CreateTopicsRequest.with {
             $0.validateOnly = true
-            $0.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, 1, replicationFactor ?? -1) }]
+            $0.topics = [
+                .with {
+                    $0.name = name
+                    $0.numPartitions = 1
+                    $0.replicationFactor = replicationFactor ?? -1
+                }
+            ]
         }
         let result = try blocking {
             try await client.retrying { [client] () async throws(KafkaClientError) in
@@ -178,7 +184,14 @@ struct ConnectedCluster: RestoreCluster, Sendable {
     }
 
     func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]] {
-        let request = DescribeShareGroupOffsetsRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (group, nil) }] }
+        let request = DescribeShareGroupOffsetsRequest.with {
+            $0.groups = [
+                .with {
+                    $0.groupId = group
+                    $0.topics = nil
+                }
+            ]
+        }
         let topics = try blocking {
             try await client.retrying { [client] () async throws(KafkaClientError) -> [DescribeShareGroupOffsetsResponse.Topic] in
                 let groups = try await client.send(request, to: .coordinator(group)).groups
@@ -205,7 +218,11 @@ struct ConnectedCluster: RestoreCluster, Sendable {
             var topic = AlterShareGroupOffsetsRequest.Topic()
             topic.topic = name
             topic.partitions = entries.map { entry in
-                .with { ($0.partitionIndex, $0.startOffset, $0.deliveryState) = (entry.partition, entry.offset, entry.deliveryState) }
+                .with {
+                    $0.partitionIndex = entry.partition
+                    $0.startOffset = entry.offset
+                    $0.deliveryState = entry.deliveryState
+                }
             }
             request.topics.append(topic)
         }
@@ -241,7 +258,11 @@ struct ConnectedCluster: RestoreCluster, Sendable {
             var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
             topic.name = name
             topic.partitions = entries.map { entry in
-                .with { ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (entry.partition, entry.offset, entry.metadata) }
+                .with {
+                    $0.partitionIndex = entry.partition
+                    $0.committedOffset = entry.offset
+                    $0.committedMetadata = entry.metadata
+                }
             }
             request.topics.append(topic)
         }

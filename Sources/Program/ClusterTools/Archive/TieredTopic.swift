@@ -22,7 +22,11 @@ package struct TieredTopic {
         for first in stride(from: 0, to: names.count, by: topicsPerRequestMax) {
             var request = DescribeConfigsRequest()
             request.resources = names[first...].prefix(topicsPerRequestMax).map { name in
-                .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, name, [setting, origin]) }
+                .with {
+                    $0.resourceType = 2
+                    $0.resourceName = name
+                    $0.configurationKeys = [setting, origin]
+                }
             }
             for result in try await client.send(request, to: .any).results {
                 guard result.configs.contains(where: { $0.name == setting && $0.value == "true" }) else { continue }

@@ -32,6 +32,13 @@ package struct RecoveryProbe: Equatable, Sendable {
 
 extension DescribeQuorumRequest {
     package static var ofMetadata: Self {
-        .with { $0.topics = [.with { ($0.topicName, $0.partitions) = ("__cluster_metadata", [.with { $0.partitionIndex = 0 }]) }] }
+        .with {
+            $0.topics = [
+                .with {
+                    $0.topicName = "__cluster_metadata"
+                    $0.partitions = [.with { $0.partitionIndex = 0 }]
+                }
+            ]
+        }
     }
 }

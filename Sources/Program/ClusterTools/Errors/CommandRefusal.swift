@@ -4,7 +4,10 @@ package struct CommandRefusal: Error, Equatable, CustomStringConvertible {
     /// The cause may pass within seconds, as an election does, or may be a node's outdated copy of the metadata.
     var isTransient = false
 
-    package init(_ reason: String, isTransient: Bool = false) { (self.reason, self.isTransient) = (reason, isTransient) }
+    package init(_ reason: String, isTransient: Bool = false) {
+        self.reason = reason
+        self.isTransient = isTransient
+    }
 
     package var description: String { "\(reason). Nothing was changed" }
 }

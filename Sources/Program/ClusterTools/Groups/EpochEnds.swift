@@ -34,7 +34,11 @@ enum EpochEnds {
         var request = OffsetForLeaderEpochRequest()
         for (place, epoch) in epochs.sorted(by: { $0.key < $1.key }) {
             if request.topics.last?.topic != place.topic { request.topics.append(.with { $0.topic = place.topic }) }
-            request.topics[request.topics.count - 1].partitions.append(.with { ($0.partition, $0.leaderEpoch) = (place.partition, epoch) })
+            request.topics[request.topics.count - 1].partitions.append(
+                .with {
+                    $0.partition = place.partition
+                    $0.leaderEpoch = epoch
+                })
         }
         return request
     }

@@ -61,7 +61,10 @@ package struct OffsetDeletion {
             topic.partitions = places.map { place in .with { $0.partitionIndex = place.partition } }
             topics.append(topic)
         }
-        let request = OffsetDeleteRequest.with { ($0.groupId, $0.topics) = (group, topics) }
+        let request = OffsetDeleteRequest.with {
+            $0.groupId = group
+            $0.topics = topics
+        }
         let response = try await client.retrying { () async throws(KafkaClientError) in
             let response = try await client.send(request, to: .coordinator(group))
             guard response.errorCode.isNone else {

@@ -178,7 +178,12 @@ extension OffsetTimeline {
     static func read(_ group: String, _ client: KafkaClient) async throws(KafkaClientError) -> OffsetTimeline? {
         let request = OffsetFetchRequest.with { request in
             request.groupId = group
-            request.groups = [.with { ($0.groupId, $0.includeHistory) = (group, true) }]
+            request.groups = [
+                .with {
+                    $0.groupId = group
+                    $0.includeHistory = true
+                }
+            ]
         }
         let response = try await client.retrying { () async throws(KafkaClientError) in
             let response = try await client.send(request, to: .coordinator(group), newest: 9)

@@ -109,7 +109,10 @@ package struct GroupLag {
         lagIsEstimate = backlogs.contains(where: \.isEstimate) ? true : nil
         ages = await source.measure([backlogs], client)
         for index in partitions.indices { partitions[index].ageMs = partitions[index].backlog.flatMap(ages.age) }
-        if let (age, isPartial) = ages.oldest(of: backlogs) { (ageMs, ageIsPartial) = (age, isPartial || outage != nil ? true : nil) }
+        if let (age, isPartial) = ages.oldest(of: backlogs) {
+            ageMs = age
+            ageIsPartial = isPartial || outage != nil ? true : nil
+        }
     }
 }
 

@@ -46,7 +46,10 @@ package struct RecoveryElection {
     private let client: KafkaClient
     private let acceptsLoss: Bool
 
-    init(_ client: KafkaClient, acceptsLoss: Bool) { (self.client, self.acceptsLoss) = (client, acceptsLoss) }
+    init(_ client: KafkaClient, acceptsLoss: Bool) {
+        self.client = client
+        self.acceptsLoss = acceptsLoss
+    }
 
     /// - Parameter partitions: by topic. For the three internal names, an empty list means all.
     /// - Returns: the outcomes of those that needed an election.
@@ -58,7 +61,10 @@ package struct RecoveryElection {
             request.reportsLoss = true
             request.refusesEmptyRestart = !acceptsLoss
             request.topicPartitions = partitions.sorted { $0.key < $1.key }.map { topic, indexes in
-                .with { ($0.topic, $0.partitions) = (topic, indexes) }
+                .with {
+                    $0.topic = topic
+                    $0.partitions = indexes
+                }
             }
         }
         let response = try await client.retrying { () async throws(KafkaClientError) -> ElectLeadersResponse in

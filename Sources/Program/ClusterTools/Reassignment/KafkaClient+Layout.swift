@@ -38,7 +38,10 @@ extension KafkaClient {
         // The controller may have changed since the last call.
         _ = try await cluster()
         // The replicas first: a partition that has its target here and is not listed as moving afterwards has arrived.
-        let request = MetadataRequest.with { ($0.topics, $0.allowAutoTopicCreation) = (nil, false) }
+        let request = MetadataRequest.with {
+            $0.topics = nil
+            $0.allowAutoTopicCreation = false
+        }
         let view = ClusterView(try await send(request, to: .controller))
         try view.requireDirectListener()
         let moves = try await reassignments()
@@ -80,7 +83,13 @@ extension KafkaClient {
     /// Active if the node cannot be reached from here, or the user may not read its settings.
     private func state(of node: Int32, note: @Sendable (String) -> Void) async -> NodeState {
         let request = DescribeConfigsRequest.with { request in
-            request.resources = [.with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (4, "\(node)", [NodeState.setting]) }]
+            request.resources = [
+                .with {
+                    $0.resourceType = 4
+                    $0.resourceName = "\(node)"
+                    $0.configurationKeys = [NodeState.setting]
+                }
+            ]
         }
         do throws(KafkaClientError) {
             let configs = try await send(request, to: .node(node), timeout: Self.statePatience).results.first?.configs
@@ -98,7 +107,10 @@ extension KafkaClient {
                 .with {
                     $0.name = topic
                     $0.partitions = targets.sorted { $0.key < $1.key }.map { target in
-                        .with { ($0.partitionIndex, $0.replicas) = (target.key.partition, target.value) }
+                        .with {
+                            $0.partitionIndex = target.key.partition
+                            $0.replicas = target.value
+                        }
                     }
                 }
             }

@@ -16,7 +16,10 @@ package enum PreferredElection {
         let request = ElectLeadersRequest.with { request in
             request.timeoutMs = 0
             request.topicPartitions = byTopic.sorted { $0.key < $1.key }.map { name, partitions in
-                .with { ($0.topic, $0.partitions) = (name, partitions.map(\.partition)) }
+                .with {
+                    $0.topic = name
+                    $0.partitions = partitions.map(\.partition)
+                }
             }
         }
         try await client.retrying { () async throws(KafkaClientError) in

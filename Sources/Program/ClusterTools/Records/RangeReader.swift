@@ -45,7 +45,10 @@ package final class RangeReader {
                 if let failure { throw failure }
                 let stalled = await consumer?.stalled ?? []
                 watch?.note(stalled: stalled)
-                if watch == nil, unfinished.isSubset(of: stalled) { (abandoned, unfinished) = (unfinished.sorted(), []) }
+                if watch == nil, unfinished.isSubset(of: stalled) {
+                    abandoned = unfinished.sorted()
+                    unfinished = []
+                }
                 guard let new = try await watch?.newRanges(client, committedOnly: options.readsCommitted), !new.isEmpty else { continue }
                 add(new)
                 await disconnect()

@@ -9,7 +9,10 @@ package struct RegistryReply: Sendable {
     package var status: Int
     package var body: [UInt8]
 
-    package init(status: Int, body: [UInt8]) { (self.status, self.body) = (status, body) }
+    package init(status: Int, body: [UInt8]) {
+        self.status = status
+        self.body = body
+    }
 }
 
 /// Sends requests of the REST API to a cluster's built-in schema registry, over a Kafka connection. They therefore need no address and no

@@ -14,7 +14,8 @@ package enum InheritedSettings {
         TopicConfigs.minCompactionLagMilliseconds.name,
     ]
     /// Kafka's numbers for the source of a value (KIP-226).
-    private static let (topicSource, defaultSource): (Int8, Int8) = (1, 5)
+    private static let topicSource: Int8 = 1
+    private static let defaultSource: Int8 = 5
 
     package static func among(_ configs: [DescribeConfigsResponse.DescribeConfigsResourceResult]) -> [String: String] {
         var inherited: [String: String] = [:]

@@ -96,7 +96,12 @@ package struct PublishedPositions {
     ) async throws(KafkaClientError) -> [Report] {
         let request = DescribeLogDirsRequest.with { request in
             request.includePublishing = true
-            request.topics = [.with { ($0.topic, $0.partitions) = (topic, indices) }]
+            request.topics = [
+                .with {
+                    $0.topic = topic
+                    $0.partitions = indices
+                }
+            ]
         }
         let wanted = Set(indices)
         return try await client.retrying { () async throws(KafkaClientError) -> [Report] in

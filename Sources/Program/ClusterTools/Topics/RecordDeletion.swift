@@ -133,7 +133,11 @@ package struct RecordDeletion: Sendable {
                 asked.name = topic.name
                 for partition in led {
                     guard let offset = offsets[TopicPartition(topic.name, partition.index)] else { continue }
-                    asked.partitions.append(.with { ($0.partitionIndex, $0.offset) = (partition.index, offset) })
+                    asked.partitions.append(
+                        .with {
+                            $0.partitionIndex = partition.index
+                            $0.offset = offset
+                        })
                 }
                 if !asked.partitions.isEmpty { requests[leader, default: DeleteRecordsRequest()].topics.append(asked) }
             }

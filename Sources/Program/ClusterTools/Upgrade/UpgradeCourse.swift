@@ -170,7 +170,10 @@ package struct UpgradeCourse {
         return turn.activates ? .activate(node) : .wait("node \(node) is back, and stays drained as it was before")
     }
 
-    private mutating func enter(_ next: Phase) { (phase, phaseBegan) = (next, now) }
+    private mutating func enter(_ next: Phase) {
+        phase = next
+        phaseBegan = now
+    }
 
     private func wait(_ why: String, after grace: Duration = .zero) -> Step {
         now - phaseBegan > grace + rules.patience ? .stop(doubt: "after \(Self.text(rules.patience)) (--patience), \(why)") : .wait(why)

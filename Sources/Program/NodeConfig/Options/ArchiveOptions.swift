@@ -99,7 +99,10 @@ private struct ArchiveReader {
     private mutating func readKeys(_ place: Setting) throws(ConfigurationError) -> CredentialSource {
         var path = variables["AWS_SHARED_CREDENTIALS_FILE"] ?? "\(home)/.aws/credentials"
         var inFile = try readProfile(path, place).credentials
-        if inFile == nil, let inConfig = try readProfile(configPath, place).credentials { (path, inFile) = (configPath, inConfig) }
+        if inFile == nil, let inConfig = try readProfile(configPath, place).credentials {
+            path = configPath
+            inFile = inConfig
+        }
         if inFile != nil, FileProblem.isReadableByAll(path) {
             warnings.append("\(path) holds a secret, and every user on this machine can read it: chmod o-r \(path)")
         }

@@ -23,7 +23,11 @@ package struct Setting: Hashable {
     /// Whether releases up to 0.2.0 did not read its source. Such a setting must not break a node that ran with them.
     var wasIgnoredBefore = false
 
-    package init(key: String, value: String, source: SettingSource) { (self.key, self.value, self.source) = (key, value, source) }
+    package init(key: String, value: String, source: SettingSource) {
+        self.key = key
+        self.value = value
+        self.source = source
+    }
 
     /// A setting that follows from this one, with the same source.
     func with(_ key: String, _ value: String) -> Setting {

@@ -23,8 +23,12 @@ extension RecordBatch {
         let type: Int16
         let epoch: Int32
         switch marker {
-        case .abort(let coordinatorEpoch): (type, epoch) = (0, coordinatorEpoch)
-        case .commit(let coordinatorEpoch): (type, epoch) = (1, coordinatorEpoch)
+        case .abort(let coordinatorEpoch):
+            type = 0
+            epoch = coordinatorEpoch
+        case .commit(let coordinatorEpoch):
+            type = 1
+            epoch = coordinatorEpoch
         case .other: throw .invalid("A marker of unknown type cannot be written")
         }
         var options = RecordBatchBuilder.Options()

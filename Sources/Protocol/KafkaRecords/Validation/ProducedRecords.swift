@@ -135,7 +135,9 @@ public enum ProducedRecords {
         var level: Int32?
         switch policy.compression {
         case .producer: codec = header.codec ?? .none
-        case .codec(let own, let ownLevel): (codec, level) = (own, ownLevel)
+        case .codec(let own, let ownLevel):
+            codec = own
+            level = ownLevel
         }
         let maxTimestamp = policy.timestampType == .logAppendTime ? now : scan.maxTimestamp
 

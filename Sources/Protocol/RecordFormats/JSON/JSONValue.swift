@@ -4,7 +4,10 @@ package enum JSONValue: Hashable, Sendable {
         package var name: String
         package var value: JSONValue
 
-        package init(name: String, value: JSONValue) { (self.name, self.value) = (name, value) }
+        package init(name: String, value: JSONValue) {
+            self.name = name
+            self.value = value
+        }
     }
 
     /// A number, `true`, `false` or `null`, as it was written.

@@ -9,7 +9,10 @@ struct JSONWriter {
     /// If true, the writer only counts, because its caller only validates.
     let discards: Bool
 
-    init(workMax: Int, discards: Bool = false) { (self.workMax, self.discards) = (workMax, discards) }
+    init(workMax: Int, discards: Bool = false) {
+        self.workMax = workMax
+        self.discards = discards
+    }
 
     var text: String { String(decoding: bytes, as: UTF8.self) }
 

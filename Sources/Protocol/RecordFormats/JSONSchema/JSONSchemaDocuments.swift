@@ -97,7 +97,8 @@ struct JSONSchemaDocuments {
     }
 
     func target(of reference: String, from origin: Int) throws -> Int? {
-        let ((path, fragment), base) = (try Self.split(reference), places[origin].base)
+        let (path, fragment) = try Self.split(reference)
+        let base = places[origin].base
         guard var place = path.isEmpty ? base.place : try named[resolve(path, against: base.url)] ?? named[path] ?? named[reference] else {
             return nil
         }

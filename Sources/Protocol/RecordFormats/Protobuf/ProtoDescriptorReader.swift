@@ -84,7 +84,10 @@ struct ProtoDescriptorReader {
         func convert(_ source: FieldDescriptor) throws -> ProtoFile.Field {
             var field = try field(source)
             if source.type == .group { field.group = remaining.removeValue(forKey: String(field.type.split(separator: ".").last ?? "")) }
-            if let group = field.group { (field.type, field.name) = (group.name, group.name.lowercased()) }
+            if let group = field.group {
+                field.type = group.name
+                field.name = group.name.lowercased()
+            }
             return field
         }
         for source in extensions {

@@ -109,8 +109,12 @@ struct ProtoDescriptorWriter {
         let (kind, name) = try schema.type(of: field, in: scope, budget)
         switch kind {
         case .scalar(let type): result.type = type
-        case .message: (result.type, result.typeName) = (field.group == nil ? .message : .group, "." + name)
-        case .enumeration: (result.type, result.typeName) = (.enum, "." + name)
+        case .message:
+            result.type = field.group == nil ? .message : .group
+            result.typeName = "." + name
+        case .enumeration:
+            result.type = .enum
+            result.typeName = "." + name
         case .unknown: result.typeName = name
         }
         switch field.options.value("default") {

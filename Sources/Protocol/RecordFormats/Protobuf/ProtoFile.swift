@@ -134,7 +134,10 @@ struct ProtoOption: Sendable {
     var path: [String]
     var value: Value
 
-    init(path: [String], _ value: Value) { (self.path, self.value) = (path, value) }
+    init(path: [String], _ value: Value) {
+        self.path = path
+        self.value = value
+    }
     init(_ name: String, _ value: Value) { self.init(path: [name], value) }
 
     var name: String { path.joined(separator: ".") }

@@ -144,7 +144,10 @@ struct ProtoWriter {
         func time(_ total: Int128?, floors: Bool, like example: String) throws -> [JSONValue.Member] {
             guard let total else { throw value.mismatch(expected: "a string such as \"\(example)\"") }
             var (seconds, nanoseconds) = total.quotientAndRemainder(dividingBy: 1_000_000_000)
-            if floors, nanoseconds < 0 { (seconds, nanoseconds) = (seconds - 1, nanoseconds + 1_000_000_000) }
+            if floors, nanoseconds < 0 {
+                seconds = seconds - 1
+                nanoseconds = nanoseconds + 1_000_000_000
+            }
             return only("seconds", .literal(String(seconds))) + only("nanos", .literal(String(nanoseconds)))
         }
         let text = value.string ?? ""

@@ -65,5 +65,11 @@ final class ConsumerView {
     }
 
     /// The application loses its partitions.
-    func reset() { (epoch, owned, assigned, admittedAt, displacedBy) = (0, [], [], nil, nil) }
+    func reset() {
+        epoch = 0
+        owned = []
+        assigned = []
+        admittedAt = nil
+        displacedBy = nil
+    }
 }

@@ -114,7 +114,10 @@ final class MajorityLoss {
     /// Sends what `martlet cluster recover --execute` sends, to any node. It must do no harm where it is not needed.
     private func requestUncleanElections() {
         guard random.chance(0.25), let node = world.nodes.randomElement(using: &random), let alive = node.alive else { return }
-        var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 100) }
+        var request = ElectLeadersRequest.with {
+            $0.electionType = 1
+            $0.timeoutMs = 100
+        }
         let hasController = alive.node.gateway.leaders.leader(of: .metadata) != nil
         let names = hasController ? ["__consumer_offsets", "__transaction_state"] : ["__cluster_metadata"]
         request.topicPartitions = hasController && random.chance(0.5) ? nil : names.map { name in .with { $0.topic = name } }

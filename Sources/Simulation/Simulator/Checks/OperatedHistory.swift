@@ -14,7 +14,11 @@ final class OperatedHistory {
         /// When it was known to have taken effect.
         var confirmed: Int64?
 
-        init(partition: Int32, offsets: [Int64]?, sent: Int64) { (self.partition, self.offsets, self.sent) = (partition, offsets, sent) }
+        init(partition: Int32, offsets: [Int64]?, sent: Int64) {
+            self.partition = partition
+            self.offsets = offsets
+            self.sent = sent
+        }
     }
 
     let workers: DeliveryHistory

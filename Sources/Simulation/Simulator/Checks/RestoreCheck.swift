@@ -126,7 +126,10 @@ private struct ConsistentPrefix {
     let world: SimulatedWorld
     let plan: [TopicRestore]
 
-    init(_ world: SimulatedWorld, plan: [TopicRestore]) { (self.world, self.plan) = (world, plan) }
+    init(_ world: SimulatedWorld, plan: [TopicRestore]) {
+        self.world = world
+        self.plan = plan
+    }
 
     /// Checks what the plan says that a restore would give.
     func verify(in store: SimulatedBucket) throws(SimulationFailure) {

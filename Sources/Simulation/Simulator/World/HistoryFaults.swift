@@ -15,7 +15,10 @@ final class HistoryFaults {
     /// Longer than any frame is in flight. On real connections, no frame of an earlier process arrives after one of the next.
     private static let frameLife: Int64 = 200_000_000
 
-    init(_ world: SimulatedWorld) { (self.world, random) = (world, SeededRandom(seed: world.seed ^ 0x48_4953_544F_5259)) }
+    init(_ world: SimulatedWorld) {
+        self.world = world
+        random = SeededRandom(seed: world.seed ^ 0x48_4953_544F_5259)
+    }
 
     static func adjust(_ profile: inout Profile) {
         guard profile.nodes > 2, !profile.hasBitRot, !profile.hasSickDisks else { return }

@@ -18,7 +18,10 @@ package struct ManifestFile: Equatable, Sendable {
         package var rank: Int64
         package var sequence: Int64
 
-        package init(rank: Int64 = 0, sequence: Int64 = 0) { (self.rank, self.sequence) = (rank, sequence) }
+        package init(rank: Int64 = 0, sequence: Int64 = 0) {
+            self.rank = rank
+            self.sequence = sequence
+        }
 
         package static func < (a: Stamp, b: Stamp) -> Bool { (a.rank, a.sequence) < (b.rank, b.sequence) }
     }
@@ -39,7 +42,11 @@ package struct ManifestFile: Equatable, Sendable {
     private static let magic: UInt32 = 0x4D4D_414E
     private static let version: UInt16 = 1
 
-    package init(_ kind: Kind, _ body: ByteBuffer, stamp: Stamp = Stamp()) { (self.kind, self.body, self.stamp) = (kind, body, stamp) }
+    package init(_ kind: Kind, _ body: ByteBuffer, stamp: Stamp = Stamp()) {
+        self.kind = kind
+        self.body = body
+        self.stamp = stamp
+    }
 
     package var encoded: ByteBuffer {
         var writer = LogByteWriter(capacity: body.readableBytes + 32)

@@ -28,7 +28,10 @@ package struct ObjectAges: Hashable, Sendable {
     mutating func advance(by keep: Duration, leaderEpoch epoch: Int32, at now: WallTime) -> Int32 {
         guard Self.left(of: keep, since: leaderSince, at: now) == nil else { return 0 }
         let aged = leaderEpoch
-        if epoch != leaderEpoch { (leaderEpoch, leaderSince) = (epoch, now) }
+        if epoch != leaderEpoch {
+            leaderEpoch = epoch
+            leaderSince = now
+        }
         return aged
     }
 

@@ -12,7 +12,10 @@ package final class OwnedArchive: ObjectStore {
         package var archiveID: String
         package var ownerEpoch: UInt32
 
-        package init(archiveID: String, ownerEpoch: UInt32) { (self.archiveID, self.ownerEpoch) = (archiveID, ownerEpoch) }
+        package init(archiveID: String, ownerEpoch: UInt32) {
+            self.archiveID = archiveID
+            self.ownerEpoch = ownerEpoch
+        }
     }
 
     package enum Standing: Equatable, Sendable {

@@ -7,7 +7,10 @@ package struct OwnerHeartbeat: Equatable, Sendable {
     /// When the next one is due.
     package var interval: Duration
 
-    package init(writtenAt: WallTime, interval: Duration) { (self.writtenAt, self.interval) = (writtenAt, interval) }
+    package init(writtenAt: WallTime, interval: Duration) {
+        self.writtenAt = writtenAt
+        self.interval = interval
+    }
 
     package static func name(ownerEpoch: UInt32) -> String { "manifest/heartbeats/\(ManifestFile.digits(ownerEpoch))" }
 

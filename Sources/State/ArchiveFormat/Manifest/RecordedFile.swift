@@ -18,7 +18,10 @@ package struct RecordedFile: Sendable {
     package let name: String
     private let kind: ManifestFile.Kind
 
-    package init(_ name: String, as kind: ManifestFile.Kind) { (self.name, self.kind) = (name, kind) }
+    package init(_ name: String, as kind: ManifestFile.Kind) {
+        self.name = name
+        self.kind = kind
+    }
 
     package static func receiptName(of name: String) -> String { "manifest/\(name)" }
 

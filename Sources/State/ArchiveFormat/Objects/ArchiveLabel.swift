@@ -135,5 +135,8 @@ package struct ArchivedTopic: Hashable, Sendable {
     /// The settings that were set explicitly on the topic.
     package var configs: [String: String]
 
-    package init(partitions: Int32 = 1, configs: [String: String] = [:]) { (self.partitions, self.configs) = (partitions, configs) }
+    package init(partitions: Int32 = 1, configs: [String: String] = [:]) {
+        self.partitions = partitions
+        self.configs = configs
+    }
 }

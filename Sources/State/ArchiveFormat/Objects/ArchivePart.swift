@@ -12,7 +12,10 @@ package struct ArchivePart: Sendable {
         /// In bytes from the start of the object.
         package var position: Int
 
-        package init(offset: Int64, position: Int) { (self.offset, self.position) = (offset, position) }
+        package init(offset: Int64, position: Int) {
+            self.offset = offset
+            self.position = position
+        }
     }
 
     let segment: ArchivedSegment

@@ -61,7 +61,11 @@ package struct ColdSegment: Sendable {
     private let file: any DiskFile
     private let disk: any Disk
 
-    package init(_ copy: ColdCopy, in file: any DiskFile, of disk: any Disk) { (self.copy, self.file, self.disk) = (copy, file, disk) }
+    package init(_ copy: ColdCopy, in file: any DiskFile, of disk: any Disk) {
+        self.copy = copy
+        self.file = file
+        self.disk = disk
+    }
 
     /// The aborted transactions whose markers are in this object. The copy must be whole. Blocks.
     package func abortIndex() throws(RecordLogError) -> AbortIndex {

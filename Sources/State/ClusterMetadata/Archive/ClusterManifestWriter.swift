@@ -11,7 +11,10 @@ package struct ClusterManifestWriter: Sendable {
         /// Whether it may have objects although no manifest has named it yet.
         package var isRecent: Bool
 
-        package init(_ topic: ClusterManifest.Topic, isRecent: Bool) { (self.topic, self.isRecent) = (topic, isRecent) }
+        package init(_ topic: ClusterManifest.Topic, isRecent: Bool) {
+            self.topic = topic
+            self.isRecent = isRecent
+        }
     }
 
     package struct Outcome: Sendable {

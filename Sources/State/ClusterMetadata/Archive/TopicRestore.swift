@@ -196,7 +196,10 @@ package struct TopicRestore: Sendable {
         // After a gap is skipped without the nodes' help, a partition may end before the point.
         if point != nil { origin.ends = parts.map { part in part.recoveryEnd.map { min($0, part.history.endOffset) } } }
         if point != nil, entry.topic.name == RegistryTopic.name { origin.ends = parts.map { Int64?($0.history.endOffset) } }
-        if point == nil, options.passesEnds { (origin.isWhole, origin.ends) = (true, parts.map { Int64?($0.history.endOffset) }) }
+        if point == nil, options.passesEnds {
+            origin.isWhole = true
+            origin.ends = parts.map { Int64?($0.history.endOffset) }
+        }
         // Most partitions need no end unless the former owner is still uploading.
         if "\(origin)".utf8.count > MetadataLimits().configValueBytesMax { origin.ends = parts.map(\.cut) }
         configs[TopicConfigs.remoteStorageEnable.name] = "true"

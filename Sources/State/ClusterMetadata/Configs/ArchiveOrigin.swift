@@ -28,7 +28,10 @@ package struct ArchiveOrigin: Hashable, Sendable, CustomStringConvertible {
     /// The offsets are written in base 36, so that thousands fit into a setting.
     private static let radix = 36
 
-    package init(topicID: String, epoch: Int32) { (self.topicID, self.epoch) = (topicID, epoch) }
+    package init(topicID: String, epoch: Int32) {
+        self.topicID = topicID
+        self.epoch = epoch
+    }
 
     /// - Returns: nil if the text is malformed.
     package init?(_ text: String) {

@@ -105,7 +105,10 @@ package struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible
     }
 
     /// A problem that is not about a single value.
-    init(_ text: String) { (message, answer) = (text, text) }
+    init(_ text: String) {
+        message = text
+        answer = text
+    }
 
     /// An unknown setting.
     /// - Parameter kind: the type of resource, such as "topic".

@@ -7,7 +7,10 @@ package struct ConfigOwner: Equatable, Sendable, CustomStringConvertible {
     /// For the ACLs that name a host.
     package var address: String
 
-    package init(principal: String, address: String) { (self.principal, self.address) = (principal, address) }
+    package init(principal: String, address: String) {
+        self.principal = principal
+        self.address = address
+    }
 
     /// Parses `PRINCIPAL at ADDRESS`, or a principal alone. nil if the text is empty.
     package init?(_ text: String) {

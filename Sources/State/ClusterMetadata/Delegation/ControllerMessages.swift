@@ -26,5 +26,8 @@ package struct ControllerResponse: Equatable, Sendable {
     package var outcome: Outcome
     package var version: UInt64
 
-    package init(_ outcome: Outcome, version: UInt64 = 0) { (self.outcome, self.version) = (outcome, version) }
+    package init(_ outcome: Outcome, version: UInt64 = 0) {
+        self.outcome = outcome
+        self.version = version
+    }
 }

@@ -64,7 +64,9 @@ extension MetadataMachine {
         let (version, commands): (UInt64?, [MetadataCommand])
         do throws(EntryCodingError) {
             switch try request.get() {
-            case .confirm: (version, commands) = (nil, [])
+            case .confirm:
+                version = nil
+                commands = []
             case .propose(let seen, let encoded):
                 var decoded: [MetadataCommand] = []
                 for command in encoded { decoded.append(try MetadataCommand(decoding: command)) }

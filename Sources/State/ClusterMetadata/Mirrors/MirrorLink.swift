@@ -106,7 +106,11 @@ package struct MirroredTopic: Equatable, Sendable {
     /// Why the last promotion or reversal was given up; empty if it was not.
     package var failure = ""
 
-    package init(link: String, sourceID: KafkaUUID, phase: MirrorPhase) { (self.link, self.sourceID, self.phase) = (link, sourceID, phase) }
+    package init(link: String, sourceID: KafkaUUID, phase: MirrorPhase) {
+        self.link = link
+        self.sourceID = sourceID
+        self.phase = phase
+    }
 
     package func entering(_ phase: MirrorPhase, because failure: String = "") -> MirroredTopic {
         var next = self

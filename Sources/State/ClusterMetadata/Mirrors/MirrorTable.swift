@@ -91,7 +91,9 @@ package struct MirrorTable: Sendable {
     mutating func replay(_ change: MirrorChange) {
         var next = contents
         switch change {
-        case .setLink(let link): (next.links[link.name], next.ledgers[link.name]) = (link, ledger(of: link.name))
+        case .setLink(let link):
+            next.links[link.name] = link
+            next.ledgers[link.name] = ledger(of: link.name)
         case .deleteLink(let name):
             next.links[name] = nil
             next.ledgers[name] = nil
@@ -101,7 +103,10 @@ package struct MirrorTable: Sendable {
                 next.topics[id] = state
             }
         case .setTopics(let topics):
-            for (id, state) in topics { (next.topics[id], next.adoptions) = (state, max(next.adoptions, state.adoption)) }
+            for (id, state) in topics {
+                next.topics[id] = state
+                next.adoptions = max(next.adoptions, state.adoption)
+            }
         case .placeGroups(let link, let groups, let place):
             for group in groups { next.ledgers[link]?.groups[Name(group)] = place }
         case .own(let link, let acls, let quotas, isOwned: true):

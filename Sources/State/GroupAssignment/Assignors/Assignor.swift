@@ -27,7 +27,10 @@ package struct AssignablePartition: Hashable, Comparable, Sendable {
     package var topic: Int32
     package var partition: Int32
 
-    package init(topic: Int32, partition: Int32) { (self.topic, self.partition) = (topic, partition) }
+    package init(topic: Int32, partition: Int32) {
+        self.topic = topic
+        self.partition = partition
+    }
 
     package static func < (left: Self, right: Self) -> Bool { (left.topic, left.partition) < (right.topic, right.partition) }
 }

@@ -106,7 +106,10 @@ struct UniformAssignor {
     /// Measures the distances from the donors, breadth first.
     /// - Returns: Whether a chain leads to a member with fewer than `level` partitions.
     private mutating func search(from donors: [Int], in region: [Int], forLoadBelow level: Int) -> Bool {
-        for member in region { (memberDistances[member], cohortDistances[group.cohortOfMember[member]]) = (Self.none, Self.none) }
+        for member in region {
+            memberDistances[member] = Self.none
+            cohortDistances[group.cohortOfMember[member]] = Self.none
+        }
         for topic in reachedTopics { topicDistances[topic] = Self.none }
         reachedTopics.removeAll(keepingCapacity: true)
         for donor in donors { memberDistances[donor] = 0 }

@@ -211,5 +211,10 @@ extension RebalanceCause {
 }
 
 extension ConsumerGroupHeartbeatResponse {
-    static func failed(_ refusal: MemberRefusal) -> Self { .with { ($0.errorCode, $0.errorMessage) = (refusal.code, refusal.message) } }
+    static func failed(_ refusal: MemberRefusal) -> Self {
+        .with {
+            $0.errorCode = refusal.code
+            $0.errorMessage = refusal.message
+        }
+    }
 }

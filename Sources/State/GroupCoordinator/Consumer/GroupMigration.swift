@@ -192,7 +192,11 @@ extension LiveConsumerGroup {
         var assignment = ConsumerProtocolAssignment()
         for run in member.progress.assigned.map(\.item).byTopic {
             guard let topic = name(ofTopic: run.topic) else { continue }
-            assignment.assignedPartitions.append(.with { ($0.topic, $0.partitions) = (topic, run.partitions) })
+            assignment.assignedPartitions.append(
+                .with {
+                    $0.topic = topic
+                    $0.partitions = run.partitions
+                })
         }
         return ConsumerProtocolBytes.encode(assignment, version: version)
     }

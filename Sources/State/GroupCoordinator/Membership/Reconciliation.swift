@@ -55,7 +55,10 @@ package struct Reconciliation<Item: Hashable & Comparable & Sendable>: Equatable
             if let kept = Self.find(item, in: assigned) { return kept }
             return !isHeld(item) || Self.find(item, in: revoking) != nil ? Holding(item: item, since: targetEpoch) : nil
         }
-        if epoch != targetEpoch { (next.previousEpoch, next.epoch) = (epoch, targetEpoch) }
+        if epoch != targetEpoch {
+            next.previousEpoch = epoch
+            next.epoch = targetEpoch
+        }
         return next
     }
 

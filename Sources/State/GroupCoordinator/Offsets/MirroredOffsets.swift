@@ -9,7 +9,10 @@ package struct CopiedOffset: Equatable, Sendable {
     package var offset: Int64
     package var metadata: String
 
-    package init(_ offset: Int64, metadata: String = "") { (self.offset, self.metadata) = (offset, metadata) }
+    package init(_ offset: Int64, metadata: String = "") {
+        self.offset = offset
+        self.metadata = metadata
+    }
 }
 
 /// What a mirror needs to know about a group of this cluster.
@@ -87,11 +90,18 @@ package struct MirroredOffsets {
             return groups.share.keeper.reset(name, to: starts, in: topics, from: Self.client, isRestore: true, reply: respond, &decision)
         }
         // Generation 0 keeps the offset history from recording each copy as an administrator's reset.
-        var request = OffsetCommitRequest.with { ($0.groupId, $0.generationIdOrMemberEpoch) = (name, 0) }
+        var request = OffsetCommitRequest.with {
+            $0.groupId = name
+            $0.generationIdOrMemberEpoch = 0
+        }
         for topic in topics {
             var entry = OffsetCommitRequest.OffsetCommitRequestTopic.with { $0.name = topic.name }
             entry.partitions = (byTopic[topic.name] ?? []).sorted { $0.key.partition < $1.key.partition }.map { key, value in
-                .with { ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (key.partition, value.offset, value.metadata) }
+                .with {
+                    $0.partitionIndex = key.partition
+                    $0.committedOffset = value.offset
+                    $0.committedMetadata = value.metadata
+                }
             }
             request.topics.append(entry)
         }

@@ -67,7 +67,10 @@ package final class OffsetOrigins {
     /// Has all offsets compared with the metadata in the next turn.
     package func scheduleScan() { isScanDue = !state.image.groups.isEmpty || !state.image.transactional.offsets.isEmpty }
 
-    func resign() { (isScanDue, outdated) = (false, []) }
+    func resign() {
+        isScanDue = false
+        outdated = []
+    }
 
     var nextDeadline: Instant? { isScanDue || !outdated.isEmpty ? Instant(nanoseconds: .min) : nil }
 

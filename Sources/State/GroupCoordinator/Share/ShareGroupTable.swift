@@ -51,7 +51,10 @@ final class LiveShareGroup {
     var upkeep = ShareUpkeep()
     private let state: GroupShardState
 
-    init(_ name: String, state: GroupShardState) { (self.name, self.state) = (name, state) }
+    init(_ name: String, state: GroupShardState) {
+        self.name = name
+        self.state = state
+    }
 
     /// The group in the pending image. Do not keep it across a change, which would then copy its tables.
     var logged: ShareMembership { state.membership(of: name)?.share ?? ShareMembership() }
@@ -179,7 +182,10 @@ final class ShareGroupTable {
 
     func timerPassed(of member: LiveShareMember, in group: LiveShareGroup, _ decision: inout GroupDecision) {
         guard member.expiresAt > decision.now else { return remove(member, from: group, &decision) }
-        if let due = member.unresponsiveAt, due <= decision.now { (member.unresponsiveAt, group.needsAssignment) = (nil, true) }
+        if let due = member.unresponsiveAt, due <= decision.now {
+            member.unresponsiveAt = nil
+            group.needsAssignment = true
+        }
         arm(member, in: group)
     }
 
@@ -189,7 +195,10 @@ final class ShareGroupTable {
         guard let member = group.members[id], member.connection == connection else { return }
         let grace = max(state.limits.disconnectGrace, isGone ? .zero : state.limits.reconnectWait)
         member.expiresAt = min(member.expiresAt, closedAt + member.pace.interval + grace)
-        if isGone { (member.unresponsiveAt, group.needsAssignment) = (nil, true) }
+        if isGone {
+            member.unresponsiveAt = nil
+            group.needsAssignment = true
+        }
         arm(member, in: group)
     }
 

@@ -50,7 +50,12 @@ package struct ShareReporter {
     }
 
     func listEntry(of name: String, _ logged: ShareMembership) -> ListGroupsResponse.ListedGroup {
-        .with { ($0.groupId, $0.protocolType, $0.groupState, $0.groupType) = (name, Self.type, logged.state.rawValue, Self.type) }
+        .with {
+            $0.groupId = name
+            $0.protocolType = Self.type
+            $0.groupState = logged.state.rawValue
+            $0.groupType = Self.type
+        }
     }
 
     /// The topics in which the group has delivery state, sorted by name; nil if there is no such share group.
@@ -84,7 +89,11 @@ package struct ShareReporter {
             entry.subscribedTopicNames = member.info.subscription.names.map(\.text)
             entry.assignment.topicPartitions = member.partitions.byTopic.compactMap { run in
                 guard let topic = logged.topics[run.topic] else { return nil }
-                return .with { ($0.topicId, $0.topic, $0.partitions) = (run.topic, topic.name, run.partitions) }
+                return .with {
+                    $0.topicId = run.topic
+                    $0.topic = topic.name
+                    $0.partitions = run.partitions
+                }
             }
             return entry
         }

@@ -25,7 +25,13 @@ package struct ShareHeartbeats {
             // A response that changes nothing does no harm when it comes from a deposed coordinator.
             if response.assignment == nil { decision.answerUnconfirmed(reply, response) } else { decision.respond(reply, response) }
         } catch {
-            decision.respond(reply, .with { ($0.errorCode, $0.errorMessage, $0.memberId) = (error.code, error.message, nil) })
+            decision.respond(
+                reply,
+                .with {
+                    $0.errorCode = error.code
+                    $0.errorMessage = error.message
+                    $0.memberId = nil
+                })
         }
     }
 
@@ -51,7 +57,10 @@ package struct ShareHeartbeats {
         }
         let (group, member) = try find(request)
         table.remove(member, from: group, &decision)
-        return .with { ($0.memberId, $0.memberEpoch) = (request.memberId, request.memberEpoch) }
+        return .with {
+            $0.memberId = request.memberId
+            $0.memberEpoch = request.memberEpoch
+        }
     }
 
     /// The group may have been deleted. Kafka's GROUP_ID_NOT_FOUND is fatal; after UNKNOWN_MEMBER_ID the client joins again.
@@ -90,7 +99,10 @@ package struct ShareHeartbeats {
         if member.epoch != request.memberEpoch || request.subscribedTopicNames != nil {
             var assignment = ShareGroupHeartbeatResponse.Assignment()
             assignment.topicPartitions = (group.logged.members[member.id]?.partitions ?? []).byTopic.map { run in
-                .with { ($0.topicId, $0.partitions) = (run.topic, run.partitions) }
+                .with {
+                    $0.topicId = run.topic
+                    $0.partitions = run.partitions
+                }
             }
             response.assignment = assignment
         }

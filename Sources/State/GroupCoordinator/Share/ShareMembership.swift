@@ -88,7 +88,9 @@ package struct ShareMembership: Equatable, Sendable {
         case .topic(let id, let topic):
             footprint += (topic?.footprint ?? 0) - (topics[id]?.footprint ?? 0)
             topics[id] = topic
-        case .stateEpoch(let number, let version): (stateEpoch, metadataVersion) = (number, version)
+        case .stateEpoch(let number, let version):
+            stateEpoch = number
+            metadataVersion = version
         }
     }
 

@@ -30,7 +30,10 @@ package struct ShareAdminResult: Equatable, Sendable {
     /// The result for each partition that was concerned.
     package var partitions: [GroupTopicPartition: ErrorCode] = [:]
 
-    package init(code: ErrorCode = .none, message: String? = nil) { (self.code, self.message) = (code, message) }
+    package init(code: ErrorCode = .none, message: String? = nil) {
+        self.code = code
+        self.message = message
+    }
 }
 
 /// Where a group's work for the leaders of its partitions stands.

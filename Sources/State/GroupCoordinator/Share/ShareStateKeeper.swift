@@ -23,7 +23,10 @@ package final class ShareStateKeeper {
     private var lastStateEpoch: Int64 = 0
     private var catchUpEnd = Instant.origin
 
-    init(table: ShareGroupTable) { (state, self.table) = (table.state, table) }
+    init(table: ShareGroupTable) {
+        state = table.state
+        self.table = table
+    }
 
     func lead(at now: Instant) { catchUpEnd = now + Self.catchUpMax }
 
@@ -112,7 +115,10 @@ package final class ShareStateKeeper {
         if isAudit || group.upkeep.checkedVersion != catalog.version || group.upkeep.retryAt.map({ $0 <= now }) ?? false {
             group.upkeep.checkedVersion = catalog.version
             group.upkeep.retryAt = nil
-            if isAudit { (group.upkeep.auditedAt, group.upkeep.isAuditUrgent) = (now, false) }
+            if isAudit {
+                group.upkeep.auditedAt = now
+                group.upkeep.isAuditUrgent = false
+            }
             let steps = prepareUpkeep(of: group, catalog, isAudit: isAudit, &decision)
             if !steps.isEmpty { return start(steps, of: group, isRequested: false, &decision) }
         }

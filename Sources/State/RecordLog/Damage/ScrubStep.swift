@@ -22,7 +22,11 @@ package struct ScrubStep: Sendable {
     package private(set) var hasRemovedIndex = false
     private(set) var failure: RecordLogError?
 
-    init(reader: SegmentReader, position: Int64, place: ScrubPlace) { (self.reader, self.position, self.place) = (reader, position, place) }
+    init(reader: SegmentReader, position: Int64, place: ScrubPlace) {
+        self.reader = reader
+        self.position = position
+        self.place = place
+    }
 
     /// Blocks.
     package mutating func run(bytesMax: Int64) {
@@ -74,7 +78,7 @@ extension PartitionLog {
     /// - Returns: an error other than damage that kept the step from verifying its segment.
     package func finishScrubStep(_ step: ScrubStep) -> RecordLogError? {
         guard let segment = segment(step.reader.id) else { return nil }
-        if step.hasRemovedIndex { (segment.indexFileCovers, segment.mayHaveIndexFile) = (0, false) }
+        if step.hasRemovedIndex { segment.forgetIndexFile() }
         guard let failure = step.failure else { return nil }
         if segment.index == nil, let index = step.reader.index { segment.index = index }
         return noteDamage(failure) ? nil : failure
@@ -87,5 +91,8 @@ extension PartitionLog {
     }
 
     /// The manifest is damaged or missing. The next checkpoint writes it again, and creates the directory if that is gone too.
-    package func noteManifestLost() { (hasDirectory, isDirectoryDurable) = (false, false) }
+    package func noteManifestLost() {
+        hasDirectory = false
+        isDirectoryDurable = false
+    }
 }

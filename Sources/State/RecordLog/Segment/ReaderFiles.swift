@@ -8,7 +8,8 @@ package final class ReaderFiles {
     private let searchesMax: Int
     private var running = 0
     /// A queue of two stacks: the next search is the last of `next`.
-    private var (arrived, next): ([() -> Void], [() -> Void]) = ([], [])
+    private var arrived: [() -> Void] = []
+    private var next: [() -> Void] = []
 
     /// - Parameter descriptors: the core's share of the process's limit.
     init(descriptors: Int) {
@@ -27,7 +28,10 @@ package final class ReaderFiles {
     }
 
     package func endSearch() {
-        if next.isEmpty { (next, arrived) = (arrived.reversed(), []) }
+        if next.isEmpty {
+            next = arrived.reversed()
+            arrived = []
+        }
         if let start = next.popLast() { start() } else { running -= 1 }
     }
 }
@@ -61,7 +65,10 @@ package final class ClosedFile: DiskFile {
     package let path: String
     private let disk: any Disk
 
-    package init(_ path: String, on disk: any Disk) { (self.path, self.disk) = (path, disk) }
+    package init(_ path: String, on disk: any Disk) {
+        self.path = path
+        self.disk = disk
+    }
 
     package var descriptor: Int32? { nil }
     package func isInMemory(from offset: Int64, count: Int) -> Bool { false }

@@ -90,6 +90,11 @@ final class Segment {
         wasWritten = true
         endOffset = batch.lastOffset + 1
     }
+
+    func forgetIndexFile() {
+        indexFileCovers = 0
+        mayHaveIndexFile = false
+    }
 }
 
 extension Segment {

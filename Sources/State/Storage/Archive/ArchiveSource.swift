@@ -10,7 +10,10 @@ package struct ArchiveSource {
     private let state: PartitionState
     private let aborts: AbortIndexer
 
-    init(_ state: PartitionState, aborts: AbortIndexer) { (self.state, self.aborts) = (state, aborts) }
+    init(_ state: PartitionState, aborts: AbortIndexer) {
+        self.state = state
+        self.aborts = aborts
+    }
 
     package var group: RaftGroupID { state.group }
     package var name: String { state.name }

@@ -13,7 +13,10 @@ final class ColdCache {
         /// The file, while a read or a response holds it open.
         weak var file: (any DiskFile)?
 
-        fileprivate init(_ copy: ColdCopy, neededUntil: Instant) { (self.copy, self.neededUntil) = (copy, neededUntil) }
+        fileprivate init(_ copy: ColdCopy, neededUntil: Instant) {
+            self.copy = copy
+            self.neededUntil = neededUntil
+        }
     }
 
     struct Key: Hashable {

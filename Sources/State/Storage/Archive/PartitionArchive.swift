@@ -46,7 +46,12 @@ package struct PartitionArchive: Hashable, Sendable {
 
     mutating func noteCleaned(upTo offset: Int64) { cleanedUpTo = max(cleanedUpTo, min(offset, endOffset ?? 0)) }
 
-    mutating func removeAll() { (segments, startOffset, cleanedUpTo, byteCount) = ([], 0, 0, 0) }
+    mutating func removeAll() {
+        segments = []
+        startOffset = 0
+        cleanedUpTo = 0
+        byteCount = 0
+    }
 
     package func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
 

@@ -11,7 +11,10 @@ package struct RestoredPartition: Sendable {
     /// transaction that is still open. No coordinator would end these transactions.
     var batches: ByteBuffer
 
-    init(snapshot: PartitionSnapshot, batches: ByteBuffer) { (self.snapshot, self.batches) = (snapshot, batches) }
+    init(snapshot: PartitionSnapshot, batches: ByteBuffer) {
+        self.snapshot = snapshot
+        self.batches = batches
+    }
 
     /// As a log entry.
     var encoded: ByteBuffer {
@@ -42,7 +45,10 @@ package struct RestoredPartitionBuilder: Sendable {
     private var kept: [RecordBatch] = []
 
     /// - Parameter abortedMax: once the image lists this many aborted transactions, it drops those that lie within a single object.
-    package init(startOffset: Int64, abortedMax: Int) { (self.startOffset, self.abortedMax) = (startOffset, abortedMax) }
+    package init(startOffset: Int64, abortedMax: Int) {
+        self.startOffset = startOffset
+        self.abortedMax = abortedMax
+    }
 
     /// Adds a whole object.
     /// - Parameter batches: may be empty if the object has no transactions.

@@ -20,7 +20,10 @@ package final class PartitionScrub {
     /// The batches that are verified, but not compared yet.
     private var verified: (batches: [BatchChecksum], bytes: Int64) = ([], 0)
 
-    package init(_ partition: Partition, disputes: ReplicaDisputes) { (self.partition, self.disputes) = (partition.state.view, disputes) }
+    package init(_ partition: Partition, disputes: ReplicaDisputes) {
+        self.partition = partition.state.view
+        self.disputes = disputes
+    }
 
     /// Verifies the next piece. It runs on the thread that writes checkpoints, and so never sees a file half written.
     /// - Parameter done: called on this core, perhaps at once.

@@ -18,7 +18,10 @@ package final class ReplicaDisputes {
         /// Nil until this replica has seen a difference in a round.
         var problem: NodeProblem?
 
-        init(_ partition: PartitionView, offsets: Range<Int64>) { (self.partition, self.offsets) = (partition, offsets) }
+        init(_ partition: PartitionView, offsets: Range<Int64>) {
+            self.partition = partition
+            self.offsets = offsets
+        }
     }
 
     let peers: any RepairPeers

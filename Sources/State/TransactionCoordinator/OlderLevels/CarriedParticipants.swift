@@ -39,7 +39,10 @@ final class CarriedParticipants {
         guard let next = next[name], next.isSure else { return transaction }
         var shown = transaction
         shown.participants = transactions.participants(of: name, transaction)
-        if transaction.phase != .ongoing { (shown.phase, shown.startedAt) = (.ongoing, next.startedAt) }
+        if transaction.phase != .ongoing {
+            shown.phase = .ongoing
+            shown.startedAt = next.startedAt
+        }
         return shown
     }
 

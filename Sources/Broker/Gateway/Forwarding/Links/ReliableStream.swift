@@ -96,7 +96,11 @@ struct ReliableStream {
 
     /// What is to be sent now.
     mutating func takeSegments() -> [Segment] {
-        if mustResend { (sentCount, sentBytes, mustResend) = (0, 0, false) }
+        if mustResend {
+            sentCount = 0
+            sentBytes = 0
+            mustResend = false
+        }
         var segments: [Segment] = []
         var packetBytes = 0
         // A message that is larger than the window is sent alone.

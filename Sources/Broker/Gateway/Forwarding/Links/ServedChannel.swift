@@ -12,7 +12,11 @@ final class ServedChannel: ChannelEnd, ConnectionOutput {
     private weak var connection: Connection?
     private unowned let runtime: CoreRuntime
 
-    private init(_ id: UInt64, on link: ForwardingLink, runtime: CoreRuntime) { (self.id, self.link, self.runtime) = (id, link, runtime) }
+    private init(_ id: UInt64, on link: ForwardingLink, runtime: CoreRuntime) {
+        self.id = id
+        self.link = link
+        self.runtime = runtime
+    }
 
     static func open(
         _ id: UInt64, on link: ForwardingLink, for client: ForwardedClient, connections: CoreConnections, runtime: CoreRuntime

@@ -89,24 +89,53 @@ struct ApiVersionsHandler: RequestHandler {
         let known = FeatureLevel.known
         let level = image.featureLevel.rawValue
         response.supportedFeatures = [
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.groupName, 0, FeatureLevel.groupVersion) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.shareName, 0, FeatureLevel.shareVersion) },
+            .with {
+                $0.name = FeatureLevel.name
+                $0.minVersion = known.lowerBound.rawValue
+                $0.maxVersion = known.upperBound.rawValue
+            },
+            .with {
+                $0.name = FeatureLevel.transactionName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.transactionVersion
+            },
+            .with {
+                $0.name = FeatureLevel.groupName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.groupVersion
+            },
+            .with {
+                $0.name = FeatureLevel.shareName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.shareVersion
+            },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
-            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.name, level, level) }
+            .with {
+                $0.name = FeatureLevel.name
+                $0.minVersionLevel = level
+                $0.maxVersionLevel = level
+            }
         ]
         guard image.transactionShards != nil else { return }
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
-            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
+            .with {
+                $0.name = FeatureLevel.transactionName
+                $0.minVersionLevel = version
+                $0.maxVersionLevel = version
+            })
         let ofGroups = [
             (FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature),
         ]
         for (name, value) in ofGroups where value > 0 {
-            response.finalizedFeatures.append(.with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (name, value, value) })
+            response.finalizedFeatures.append(
+                .with {
+                    $0.name = name
+                    $0.minVersionLevel = value
+                    $0.maxVersionLevel = value
+                })
         }
     }
 

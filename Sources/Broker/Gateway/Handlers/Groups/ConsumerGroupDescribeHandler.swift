@@ -60,7 +60,11 @@ struct ConsumerGroupDescribeHandler: RequestHandler {
     }
 
     private static func failure(_ name: String, _ code: ErrorCode, _ message: String? = nil) -> Group {
-        .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (name, code, message) }
+        .with {
+            $0.groupId = name
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 }
 

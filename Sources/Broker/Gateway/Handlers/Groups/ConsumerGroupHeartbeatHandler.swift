@@ -116,14 +116,21 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
             switch result {
             case .success(let response): request.respond(response)
             case .failure(.notCoordinator(let leader?)) where leader != localNode.id && message.memberEpoch == -1:
-                let leave = LeaveGroupRequest.with { ($0.groupId, $0.memberId) = (message.groupId, message.memberId) }
+                let leave = LeaveGroupRequest.with {
+                    $0.groupId = message.groupId
+                    $0.memberId = message.memberId
+                }
                 let call = LeaveGroupCall(clientID: client.clientID, host: client.host, version: 0, message: leave)
                 runtime.ask(for: LeaveGroupHandler.forwardingTimeout) {
                     peerClient.send(call, to: leader, done: $0)
                 } done: { response in
                     let code = response.flatMap(\.self).flatMap(\.self)?.errorCode ?? .notCoordinator
                     guard code.isNone else { return request.respond(Self.failure(code == .unknownMemberId ? code : .notCoordinator)) }
-                    request.respond(Response.with { ($0.memberId, $0.memberEpoch) = (message.memberId, message.memberEpoch) })
+                    request.respond(
+                        Response.with {
+                            $0.memberId = message.memberId
+                            $0.memberEpoch = message.memberEpoch
+                        })
                 }
             case .failure(let error): request.respond(Self.failure(ErrorCode(error, to: request.apiKey)))
             }
@@ -131,6 +138,9 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler {
     }
 
     private static func failure(_ code: ErrorCode, _ message: String? = nil) -> ConsumerGroupHeartbeatResponse {
-        .with { ($0.errorCode, $0.errorMessage) = (code, message) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 }

@@ -17,7 +17,12 @@ struct DeleteGroupsHandler: RequestHandler {
 
     static func admit(_ message: inout DeleteGroupsRequest, for access: Access) -> Admission<DeleteGroupsResponse> {
         .without(access.withhold(from: &message.groupsNames, .delete, on: .group, name: \.self)) { response, withheld in
-            response.results += withheld.map { group in .with { ($0.groupId, $0.errorCode) = (group, .groupAuthorizationFailed) } }
+            response.results += withheld.map { group in
+                .with {
+                    $0.groupId = group
+                    $0.errorCode = .groupAuthorizationFailed
+                }
+            }
         }
     }
 

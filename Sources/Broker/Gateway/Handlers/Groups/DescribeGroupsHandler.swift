@@ -26,7 +26,12 @@ struct DescribeGroupsHandler: RequestHandler {
 
     static func admit(_ message: inout DescribeGroupsRequest, for access: Access) -> Admission<DescribeGroupsResponse> {
         .without(access.withhold(from: &message.groups, .describe, on: .group, name: \.self)) { response, withheld in
-            response.groups += withheld.map { group in .with { ($0.groupId, $0.errorCode) = (group, .groupAuthorizationFailed) } }
+            response.groups += withheld.map { group in
+                .with {
+                    $0.groupId = group
+                    $0.errorCode = .groupAuthorizationFailed
+                }
+            }
         }
     }
 

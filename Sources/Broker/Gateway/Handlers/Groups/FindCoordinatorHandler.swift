@@ -97,7 +97,12 @@ struct FindCoordinatorHandler: RequestHandler {
     }
 
     private static func found(_ key: String, _ node: NodeID, _ endpoint: Endpoint) -> Coordinator {
-        .with { ($0.key, $0.nodeId, $0.host, $0.port) = (key, node.rawValue, endpoint.host, Int32(endpoint.port)) }
+        .with {
+            $0.key = key
+            $0.nodeId = node.rawValue
+            $0.host = endpoint.host
+            $0.port = Int32(endpoint.port)
+        }
     }
 
     private static func failure(_ key: String, _ code: ErrorCode, _ text: String?) -> Coordinator {

@@ -47,7 +47,10 @@ package final class GroupSession {
     }
 
     /// A connection's principal does not change once it has sent a group request.
-    func identify(as principal: Principal, chargedTo user: String) { (client.principal, client.user) = ("\(principal)", user) }
+    func identify(as principal: Principal, chargedTo user: String) {
+        client.principal = "\(principal)"
+        client.user = user
+    }
 
     func note(clientID: String?, _ software: ClientSoftware?) {
         guard !client.clientID.hasSameBytes(as: clientID ?? "") || self.software != software else { return }

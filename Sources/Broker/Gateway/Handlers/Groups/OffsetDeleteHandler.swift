@@ -22,7 +22,10 @@ struct OffsetDeleteHandler: RequestHandler {
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitions.map { partition in
-                        .with { ($0.partitionIndex, $0.errorCode) = (partition.partitionIndex, .topicAuthorizationFailed) }
+                        .with {
+                            $0.partitionIndex = partition.partitionIndex
+                            $0.errorCode = .topicAuthorizationFailed
+                        }
                     }
                 }
             }

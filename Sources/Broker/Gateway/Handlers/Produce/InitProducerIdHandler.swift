@@ -21,7 +21,11 @@ struct InitProducerIdHandler: RequestHandler {
 
     static func admit(_ message: inout InitProducerIdRequest, for access: Access) -> Admission<InitProducerIdResponse> {
         func refusal(_ code: ErrorCode) -> InitProducerIdResponse {
-            .with { ($0.errorCode, $0.producerId, $0.producerEpoch) = (code, -1, -1) }
+            .with {
+                $0.errorCode = code
+                $0.producerId = -1
+                $0.producerEpoch = -1
+            }
         }
         if let name = message.transactionalId {
             return access.allows(.write, on: .transactionalID, name) ? .served : .refused(refusal(.transactionalIdAuthorizationFailed))
@@ -60,7 +64,11 @@ struct InitProducerIdHandler: RequestHandler {
     }
 
     private static func respond(_ request: Request, _ producer: ProducerIdentity) {
-        request.respond(InitProducerIdResponse.with { ($0.producerId, $0.producerEpoch) = (producer.id, producer.epoch) })
+        request.respond(
+            InitProducerIdResponse.with {
+                $0.producerId = producer.id
+                $0.producerEpoch = producer.epoch
+            })
     }
 
     private static func fail(_ request: Request, _ code: ErrorCode) {

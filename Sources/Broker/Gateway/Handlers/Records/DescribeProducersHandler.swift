@@ -19,7 +19,11 @@ struct DescribeProducersHandler: RequestHandler {
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitionIndexes.map { index in
-                        .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (index, code, code.message) }
+                        .with {
+                            $0.partitionIndex = index
+                            $0.errorCode = code
+                            $0.errorMessage = code.message
+                        }
                     }
                 }
             }

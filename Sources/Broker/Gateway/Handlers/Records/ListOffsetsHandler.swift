@@ -42,7 +42,10 @@ struct ListOffsetsHandler: RequestHandler {
                 .with {
                     $0.name = topic.name
                     $0.partitions = topic.partitions.map { partition in
-                        .with { ($0.partitionIndex, $0.errorCode) = (partition.partitionIndex, .topicAuthorizationFailed) }
+                        .with {
+                            $0.partitionIndex = partition.partitionIndex
+                            $0.errorCode = .topicAuthorizationFailed
+                        }
                     }
                 }
             }

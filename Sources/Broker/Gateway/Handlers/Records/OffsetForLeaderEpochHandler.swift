@@ -24,7 +24,10 @@ struct OffsetForLeaderEpochHandler: RequestHandler {
                 .with {
                     $0.topic = topic.topic
                     $0.partitions = topic.partitions.map { partition in
-                        .with { ($0.partition, $0.errorCode) = (partition.partition, .topicAuthorizationFailed) }
+                        .with {
+                            $0.partition = partition.partition
+                            $0.errorCode = .topicAuthorizationFailed
+                        }
                     }
                 }
             }

@@ -38,7 +38,10 @@ struct AddPartitionsToTxnHandler: RequestHandler {
                 AddPartitionsToTxnResponse.with { response in
                     guard isOfBrokers else { return response.resultsByTopicV3AndBelow = results[0] }
                     response.resultsByTransaction = zip(transactions, results).map { transaction, topics in
-                        .with { ($0.transactionalId, $0.topicResults) = (transaction.transactionalId, topics) }
+                        .with {
+                            $0.transactionalId = transaction.transactionalId
+                            $0.topicResults = topics
+                        }
                     }
                 })
         }
@@ -93,7 +96,10 @@ struct AddPartitionsToTxnHandler: RequestHandler {
             .with {
                 $0.name = topic.name
                 $0.resultsByPartition = topic.partitions.map { index in
-                    .with { ($0.partitionIndex, $0.partitionErrorCode) = (index, code(topic.name, index)) }
+                    .with {
+                        $0.partitionIndex = index
+                        $0.partitionErrorCode = code(topic.name, index)
+                    }
                 }
             }
         }

@@ -55,7 +55,10 @@ struct DescribeTransactionsHandler: RequestHandler {
     }
 
     private static func failure(_ id: String, _ code: ErrorCode) -> State {
-        .with { ($0.transactionalId, $0.errorCode) = (id, code) }
+        .with {
+            $0.transactionalId = id
+            $0.errorCode = code
+        }
     }
 
     private static func state(of id: String, _ transaction: TransactionImage, _ metadata: MetadataImage) -> State {
@@ -67,7 +70,10 @@ struct DescribeTransactionsHandler: RequestHandler {
             $0.producerId = transaction.producer.id
             $0.producerEpoch = transaction.producer.epoch
             $0.topics = metadata.places(of: transaction.participants).map { topic, partitions in
-                .with { ($0.topic, $0.partitions) = (topic, partitions) }
+                .with {
+                    $0.topic = topic
+                    $0.partitions = partitions
+                }
             }
         }
     }

@@ -52,7 +52,10 @@ struct WriteTxnMarkersHandler: RequestHandler {
                         .with {
                             $0.name = topic.name
                             $0.partitions = topic.partitionIndexes.map { index in
-                                .with { ($0.partitionIndex, $0.errorCode) = (index, code()) }
+                                .with {
+                                    $0.partitionIndex = index
+                                    $0.errorCode = code()
+                                }
                             }
                         }
                     }

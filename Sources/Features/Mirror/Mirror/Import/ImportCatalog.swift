@@ -20,7 +20,10 @@ final class ImportCatalog {
     private(set) var topics: [String: Topic] = [:]
     private var names: [KafkaUUID: String] = [:]
 
-    init(namespace: String, files: any ImportFiles) { (self.namespace, self.files) = (namespace, files) }
+    init(namespace: String, files: any ImportFiles) {
+        self.namespace = namespace
+        self.files = files
+    }
 
     var directory: String { "/topics/\(namespace)" }
 
@@ -87,7 +90,13 @@ final class ImportCatalog {
             (TopicConfigs.retentionMilliseconds.name, "\(retention)"),
         ]
         // 1 is DYNAMIC_TOPIC_CONFIG.
-        result.configs = settings.map { name, value in .with { ($0.name, $0.value, $0.configSource) = (name, value, 1) } }
+        result.configs = settings.map { name, value in
+            .with {
+                $0.name = name
+                $0.value = value
+                $0.configSource = 1
+            }
+        }
         return result
     }
 }

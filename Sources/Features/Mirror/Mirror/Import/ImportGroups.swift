@@ -25,7 +25,13 @@ struct ImportGroups {
         let finish: ImportDone<[Group]> = { done($0.map { groups in .with { $0.groups = groups } }) }
         request.groups.gather(done: finish) { name, done in
             topics(of: name) { result in
-                done(result.map { topics in Group.with { ($0.groupId, $0.groupState) = (name, topics.isEmpty ? "Dead" : "Empty") } })
+                done(
+                    result.map { topics in
+                        Group.with {
+                            $0.groupId = name
+                            $0.groupState = topics.isEmpty ? "Dead" : "Empty"
+                        }
+                    })
             }
         }
     }
@@ -44,7 +50,13 @@ struct ImportGroups {
 
     private func offsets(of group: String, in name: String, done: @escaping ImportDone<OffsetFetchResponse.OffsetFetchResponseTopic>) {
         let finish: ImportDone<[OffsetFetchResponse.OffsetFetchResponsePartition]> = {
-            done($0.map { partitions in .with { ($0.name, $0.partitions) = (name, partitions) } })
+            done(
+                $0.map { partitions in
+                    .with {
+                        $0.name = name
+                        $0.partitions = partitions
+                    }
+                })
         }
         catalog.lookUp(name) { result in
             let found: ImportCatalog.Topic?
@@ -67,7 +79,13 @@ struct ImportGroups {
         done: @escaping (OffsetFetchResponse.OffsetFetchResponsePartition) -> Void
     ) {
         func respond(_ offset: Int64, _ code: ErrorCode = .none) {
-            done(.with { ($0.partitionIndex, $0.committedOffset, $0.metadata, $0.errorCode) = (number, offset, commit?.metadata, code) })
+            done(
+                .with {
+                    $0.partitionIndex = number
+                    $0.committedOffset = offset
+                    $0.metadata = commit?.metadata
+                    $0.errorCode = code
+                })
         }
         guard let commit, commit.offset >= 0 else { return respond(-1) }
         if let offset = partition.index.translate(commit.offset) { return respond(offset) }

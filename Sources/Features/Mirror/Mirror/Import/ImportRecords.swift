@@ -120,7 +120,12 @@ struct ImportRecords {
                 if case .success(let batches) = result { states[position].records = .bytes(batches) }
             }
             var response = FetchResponse()
-            response.responses = zip(wanted, states).map { item, data in .with { ($0.topicId, $0.partitions) = (item.topic, [data]) } }
+            response.responses = zip(wanted, states).map { item, data in
+                .with {
+                    $0.topicId = item.topic
+                    $0.partitions = [data]
+                }
+            }
             done(response)
         }
         for (slot, position) in served.enumerated() {

@@ -79,7 +79,10 @@ package final class ImportConnection: ImportSession {
         }
     }
 
-    package func close() { (closed, pending) = (nil, []) }
+    package func close() {
+        closed = nil
+        pending = []
+    }
 
     private func fail(_ failure: SourceFailure) {
         pending = []
@@ -108,7 +111,11 @@ package final class ImportConnection: ImportSession {
         case .apiVersions:
             var response = ApiVersionsResponse()
             response.apiKeys = Self.versions.map { api, range in
-                .with { ($0.apiKey, $0.minVersion, $0.maxVersion) = (api.rawValue, range.lowerBound, range.upperBound) }
+                .with {
+                    $0.apiKey = api.rawValue
+                    $0.minVersion = range.lowerBound
+                    $0.maxVersion = range.upperBound
+                }
             }
             done(.success(response))
         case .metadata:
@@ -125,7 +132,14 @@ package final class ImportConnection: ImportSession {
         case .fetch: records.fetch(try .decode(body, version: version)) { done(.success($0)) }
         case .listOffsets: records.listOffsets(try .decode(body, version: version)) { done(.success($0)) }
         case .offsetForLeaderEpoch: records.findEpochEnds(try .decode(body, version: version)) { done(.success($0)) }
-        case .findCoordinator: done(.success(FindCoordinatorResponse.with { ($0.nodeId, $0.host, $0.port) = (0, host, 0) }))
+        case .findCoordinator:
+            done(
+                .success(
+                    FindCoordinatorResponse.with {
+                        $0.nodeId = 0
+                        $0.host = host
+                        $0.port = 0
+                    }))
         case .listGroups: groups.list { done($0.map { $0 }) }
         case .describeGroups: groups.describe(try .decode(body, version: version)) { done($0.map { $0 }) }
         case .offsetFetch: groups.offsets(of: try OffsetFetchRequest.decode(body, version: version).groupId) { done($0.map { $0 }) }

@@ -28,6 +28,8 @@ final class CopyRun {
         return overlap?.fetchOffset ?? startPastCursor
     }
 
+    var sourceEnds: (end: Int64, stableEnd: Int64)? { sourceOffsets.map { ($0.end, sourceStableEnd) } }
+
     /// The source's end, if the fetcher would have reported a later one.
     var confirmedEnd: Int64? { membership.isConfirmed ? sourceOffsets?.end : nil }
 

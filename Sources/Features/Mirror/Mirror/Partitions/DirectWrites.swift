@@ -42,7 +42,11 @@ struct DirectWrites {
     }
 
     mutating func expect(_ count: Int32, of producer: Int64, at now: Instant) {
-        if expected.count >= Self.producersMax { (expected, firstOffset, settlesAt) = ([:], .max, now + settleTime) }
+        if expected.count >= Self.producersMax {
+            expected = [:]
+            firstOffset = .max
+            settlesAt = now + settleTime
+        }
         expected[producer, default: 0] += Int64(count)
     }
 

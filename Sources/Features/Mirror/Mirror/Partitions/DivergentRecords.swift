@@ -52,7 +52,10 @@ final class DivergentRecords {
         isWorking = false
         partition.host.countBuffered(-Self.pieceBytes)
         switch written {
-        case .success(let next): (offset, size, failure) = (next.offset, next.size, nil)
+        case .success(let next):
+            offset = next.offset
+            size = next.size
+            failure = nil
         case .failure(let error):
             // After a failed sync, any part of the file may be lost.
             offset = firstOffset

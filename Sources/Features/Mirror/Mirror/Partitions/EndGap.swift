@@ -54,7 +54,12 @@ final class EndGap {
         wanted.timestamp = 0
         var request = ListOffsetsRequest()
         request.replicaId = -1
-        request.topics = [.with { ($0.name, $0.partitions) = (partition.key.topic, [wanted]) }]
+        request.topics = [
+            .with {
+                $0.name = partition.key.topic
+                $0.partitions = [wanted]
+            }
+        ]
         send(request, versions: 4...7) { gap, response in
             guard let found = response.topics.first?.partitions.first, found.errorCode.isNone, found.offset < 0 else { return gap.doubt() }
             gap.checkEnds()
@@ -84,7 +89,12 @@ final class EndGap {
         request.maxWaitMs = 0
         request.minBytes = 1
         request.maxBytes = 1
-        request.topics = [.with { ($0.topic, $0.partitions) = (partition.key.topic, [wanted]) }]
+        request.topics = [
+            .with {
+                $0.topic = partition.key.topic
+                $0.partitions = [wanted]
+            }
+        ]
         send(request, versions: 11...12) { gap, response in
             guard response.errorCode.isNone, response.throttleTimeMs == 0, let data = response.responses.first?.partitions.first,
                 data.errorCode.isNone, data.highWatermark == gap.offsets.upperBound

@@ -162,7 +162,10 @@ final class MirroredPartition {
     /// Whether ``sourceEnd`` is from an earlier leader or process of the source, and the current one has not reached it.
     var isSourceEndInDoubt: Bool { sourceEnd != nil && (source?.epoch ?? -1, attempt) > sourceEndOrigin }
 
-    func replaceSourceEnd(with end: Int64) { (sourceEnd, sourceEndOrigin) = (end, (sourceEpochMax, attempt)) }
+    func replaceSourceEnd(with end: Int64) {
+        sourceEnd = end
+        sourceEndOrigin = (sourceEpochMax, attempt)
+    }
 
     /// Starts again from the lookup, after a pause.
     func fail(_ text: String) {

@@ -28,7 +28,10 @@ final class OffsetQueries {
     private var epochs: [Query] = []
     private static let partitionsPerRequest = 2000
 
-    init(_ channel: SourceChannel, timeout: Duration) { (self.channel, self.timeout) = (channel, timeout) }
+    init(_ channel: SourceChannel, timeout: Duration) {
+        self.channel = channel
+        self.timeout = timeout
+    }
 
     func add(_ kind: Kind, of key: SourcePartition, leaderEpoch: Int32, done: @escaping (Result<EpochEnd, SourceFailure>) -> Void) {
         switch kind {
@@ -86,7 +89,11 @@ final class OffsetQueries {
             .with {
                 $0.topic = topic
                 $0.partitions = queries.map { query in
-                    .with { ($0.partition, $0.currentLeaderEpoch, $0.leaderEpoch) = (query.key.index, query.leaderEpoch, query.argument) }
+                    .with {
+                        $0.partition = query.key.index
+                        $0.currentLeaderEpoch = query.leaderEpoch
+                        $0.leaderEpoch = query.argument
+                    }
                 }
             }
         }

@@ -25,7 +25,10 @@ final class PartitionCopier {
     private var unusedResponses = 0
     private var samples = LagSamples(completeAt: 0)
 
-    init(_ partition: MirroredPartition) { (self.partition, pending) = (partition, PendingBatches(partition)) }
+    init(_ partition: MirroredPartition) {
+        self.partition = partition
+        pending = PendingBatches(partition)
+    }
 
     var copiedBytes: Int64 { pending.proposedBytes }
     var key: SourcePartition { partition.key }
@@ -40,10 +43,7 @@ final class PartitionCopier {
     var isFollowing: Bool { attempt == partition.attempt && sourceOffsets != nil }
 
     /// The source's high watermark and last stable offset; nil unless the copy is following.
-    var sourceEnds: (end: Int64, stableEnd: Int64)? {
-        guard isFollowing, let run = state.run else { return nil }
-        return run.sourceOffsets.map { ($0.end, run.sourceStableEnd) }
-    }
+    var sourceEnds: (end: Int64, stableEnd: Int64)? { isFollowing ? state.run?.sourceEnds : nil }
 
     /// Whether the next fetch may ignore the rate limit, because consumers need the source's end. A failing partition loses that right.
     var needsSourceEnd: Bool { !isFollowing && unusedResponses < 3 }

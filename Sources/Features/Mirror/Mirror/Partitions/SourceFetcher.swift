@@ -55,7 +55,11 @@ final class SourceFetcher {
     private var rate: Int64? { role == .overdue ? nil : link?.rate }
 
     func add(_ copier: PartitionCopier, source: SourceLeader) {
-        if members.isEmpty, !isFetching { (disconnects, session.epoch, topicNames) = (channel.disconnects, 0, [:]) }
+        if members.isEmpty, !isFetching {
+            disconnects = channel.disconnects
+            session.epoch = 0
+            topicNames = [:]
+        }
         // A session uses either ids or names.
         if topicNames.updateValue(copier.key.topic, forKey: source.topicID) == nil, source.topicID == .zero { session.epoch = 0 }
         members[copier.key] = Member(copier: copier, source: source)
@@ -130,7 +134,11 @@ final class SourceFetcher {
             }
         }
         request.forgottenTopicsData = SourcePartition.byTopic(forgotten.sorted { $0.key < $1.key }, key: \.key).map { topic, gone in
-            .with { ($0.topic, $0.topicId, $0.partitions) = (topic, gone[0].value, gone.map(\.key.index)) }
+            .with {
+                $0.topic = topic
+                $0.topicId = gone[0].value
+                $0.partitions = gone.map(\.key.index)
+            }
         }
         forgotten = [:]
         return request

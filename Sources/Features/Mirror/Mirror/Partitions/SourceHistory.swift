@@ -7,7 +7,10 @@ struct EpochComparison {
     /// The source shares nothing from this offset on. Final once ``epochToAsk`` is nil.
     private(set) var sharedEnd: Int64
 
-    init(_ epochs: EpochTable, logEnd: Int64) { (entries, sharedEnd) = (epochs.entries[...], logEnd) }
+    init(_ epochs: EpochTable, logEnd: Int64) {
+        entries = epochs.entries[...]
+        sharedEnd = logEnd
+    }
 
     var epochToAsk: Int32? { entries.last?.epoch }
 

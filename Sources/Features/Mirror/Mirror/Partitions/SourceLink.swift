@@ -28,7 +28,11 @@ final class SourceLink {
     private var lookups: [MirroredPartition] = []
     private var isLookingUp = false
 
-    init(_ name: String, client: SourceClient, host: MirrorHost) { (self.name, self.client, self.host) = (name, client, host) }
+    init(_ name: String, client: SourceClient, host: MirrorHost) {
+        self.name = name
+        self.client = client
+        self.host = host
+    }
 
     func broker(_ id: Int32) -> Broker? {
         if let known = brokers.first(where: { $0.id == id }) { return known }

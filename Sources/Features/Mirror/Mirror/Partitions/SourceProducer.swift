@@ -46,7 +46,10 @@ final class SourceProducer {
     /// A stream stays on its channel while it has batches in flight.
     private var flights: [Stream: (channel: SourceChannel, count: Int)] = [:]
 
-    init(_ channels: [SourceChannel], timeout: Duration) { (self.channels, self.timeout) = (channels, timeout) }
+    init(_ channels: [SourceChannel], timeout: Duration) {
+        self.channels = channels
+        self.timeout = timeout
+    }
 
     /// - Parameter done: must request another pass of the host, which sends the batches that still wait.
     func add(_ batch: ByteBuffer, to key: SourcePartition, from sender: Sender, done: @escaping (Outcome) -> Void) {
@@ -101,7 +104,12 @@ final class SourceProducer {
         request.topicData = SourcePartition.byTopic(writes, key: \.key).map { topic, writes in
             .with {
                 $0.name = topic
-                $0.partitionData = writes.map { write in .with { ($0.index, $0.records) = (write.key.index, .bytes(write.batch)) } }
+                $0.partitionData = writes.map { write in
+                    .with {
+                        $0.index = write.key.index
+                        $0.records = .bytes(write.batch)
+                    }
+                }
             }
         }
         channel.send(request, versions: 7...11, timeout: timeout) { [weak self] response in

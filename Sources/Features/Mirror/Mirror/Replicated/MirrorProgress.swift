@@ -41,7 +41,10 @@ package struct MirrorProgress: Hashable, Sendable {
     /// The source has accepted the first batch after the promotion.
     package var hasWrittenBack = false
 
-    package init(_ phase: Phase, version: UInt64) { (self.phase, self.version) = (phase, version) }
+    package init(_ phase: Phase, version: UInt64) {
+        self.phase = phase
+        self.version = version
+    }
 
     package var isCopying: Bool { phase == .copying || phase == .draining }
 

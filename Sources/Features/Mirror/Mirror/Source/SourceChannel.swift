@@ -146,7 +146,10 @@ package final class SourceChannel {
         // Kafka has had this version since 2.4.
         let id = nextCorrelationID()
         let version = Int16(3)
-        let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("martlet-mirror", "1") }
+        let request = ApiVersionsRequest.with {
+            $0.clientSoftwareName = "martlet-mirror"
+            $0.clientSoftwareVersion = "1"
+        }
         let bytes: ByteBuffer
         do throws(SourceFailure) {
             bytes = try frame(request, version: version, correlationID: id)

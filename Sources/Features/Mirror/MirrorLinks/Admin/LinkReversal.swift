@@ -107,7 +107,10 @@ struct LinkReversal {
         let known = context.image.mirrors.links.first { $0.sourceClusterID == cluster }
         var link = known ?? MirrorLink(name: name, sourceClusterID: cluster, isSourceMartlet: true, settings: settings)
         if known == nil { link.addsTopics = false }
-        if !settings.bootstrap.isEmpty { (link.settings.bootstrap, link.settings.security) = (settings.bootstrap, settings.security) }
+        if !settings.bootstrap.isEmpty {
+            link.settings.bootstrap = settings.bootstrap
+            link.settings.security = settings.security
+        }
         guard !link.settings.bootstrap.isEmpty else { throw MirrorReply(.invalidRequest, "it needs this cluster's address: add --address") }
         try LinkSetup.validate(link.name, link.settings)
         link.isReverting = false

@@ -83,7 +83,10 @@ extension LinkPartitionStatus {
     fileprivate init(_ index: Int32, _ report: PartitionProgress?, _ phase: MirrorPhase) {
         self.init()
         partition = index
-        if !phase.followsSource, phase != .writingBack { (lagRecords, lagMilliseconds) = (0, 0) }
+        if !phase.followsSource, phase != .writingBack {
+            lagRecords = 0
+            lagMilliseconds = 0
+        }
         guard let report else { return }
         endOffset = report.end
         sourceEndOffset = report.sourceEnd

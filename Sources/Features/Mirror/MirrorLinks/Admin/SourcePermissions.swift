@@ -55,7 +55,10 @@ struct SourcePermissions {
     }
 
     private func checkTopics(_ names: [String], needsWrite: Bool, done: @escaping Done) {
-        var request = MetadataRequest.with { ($0.allowAutoTopicCreation, $0.includeTopicAuthorizedOperations) = (false, true) }
+        var request = MetadataRequest.with {
+            $0.allowAutoTopicCreation = false
+            $0.includeTopicAuthorizedOperations = true
+        }
         request.topics = (names + [Self.probe]).map { name in .with { $0.name = name } }
         client.sendToAny(request, versions: 8...MetadataRequest.versions.upperBound) { result in
             switch result {

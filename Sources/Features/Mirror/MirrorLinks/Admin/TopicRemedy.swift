@@ -7,7 +7,10 @@ struct TopicRemedy {
     /// Without repetitions.
     let topics: [String]
 
-    init(link: String, topics: [String]) { (self.link, self.topics) = (link, Set(topics).sorted()) }
+    init(link: String, topics: [String]) {
+        self.link = link
+        self.topics = Set(topics).sorted()
+    }
 
     /// The command that acts on exactly these topics.
     func command(_ name: String, _ options: String...) -> String {

@@ -48,7 +48,10 @@ final class GroupFollower {
 
     private var context: LinkContext { source.context }
 
-    func stop() { (isStopped, shards) = (true, []) }
+    func stop() {
+        isStopped = true
+        shards = []
+    }
 
     // MARK: - Reports
 
@@ -82,7 +85,10 @@ final class GroupFollower {
     /// Nil for a group that has nothing to do with the link.
     private func status(_ entry: Known) -> LinkGroupStatus? {
         guard var status = entry.outcome?.status else { return nil }
-        if isHeld(entry), let obstacle = entry.outcome?.obstacle { (status.state, status.detail) = (.waiting, obstacle) }
+        if isHeld(entry), let obstacle = entry.outcome?.obstacle {
+            status.state = .waiting
+            status.detail = obstacle
+        }
         if entry.watch?.hidesTopics == true, status.state == .onSource { return status }
         return status.topics.isEmpty && !status.hasFailed && (status.state == .idle || status.state == .onSource) ? nil : status
     }

@@ -36,7 +36,8 @@ struct CommitWatch {
         if group.offsets.contains(where: { last.offsets[$0.key] != $0.value }) {
             let hadMembers = last.isRunning || group.isRunning || last.hasProtocol != group.hasProtocol
             longestPause = hadMembers ? .zero : max(longestPause, now - since)
-            (since, hasSeenCommit) = (now, !hadMembers)
+            since = now
+            hasSeenCommit = !hadMembers
         }
         if !group.subscription.isEmpty || group.kind == nil { subscription = group.subscription }
         if group.hasProtocol { hidesTopics = group.hidesTopics }
@@ -161,7 +162,8 @@ struct GroupPlan {
             obstacle = obstacle.map { "\($0), and \(doubt)" } ?? doubt
             isQueueInexact = true
         }
-        (status.state, status.detail) = (source.isRunning || isCommitting ? .onSource : .idle, obstacle ?? "")
+        status.state = source.isRunning || isCommitting ? .onSource : .idle
+        status.detail = obstacle ?? ""
         if hasMoved {
             judgeMoved()
         } else if facts.hasLocalMembers, !status.topics.contains(where: facts.isHeld) {
@@ -291,6 +293,7 @@ struct GroupPlan {
         }
         guard hasOwnOffsets || status.state == .moved else { return }
         returns = reason == nil && status.state == .moved
-        (status.state, status.detail) = (reason == nil ? .idle : .returning, reason ?? "")
+        status.state = reason == nil ? .idle : .returning
+        status.detail = reason ?? ""
     }
 }

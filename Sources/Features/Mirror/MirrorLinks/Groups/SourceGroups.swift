@@ -84,7 +84,10 @@ struct SourceGroups {
             for (topic, entries) in topics {
                 request.topics.append(.with { $0.topic = topic })
                 request.topics[request.topics.count - 1].partitions = entries.map { key, value in
-                    .with { ($0.partitionIndex, $0.startOffset) = (key.partition, value.offset) }
+                    .with {
+                        $0.partitionIndex = key.partition
+                        $0.startOffset = value.offset
+                    }
                 }
             }
             return client.send(request, toCoordinatorOf: name) { result in
@@ -95,7 +98,11 @@ struct SourceGroups {
         for (topic, entries) in topics {
             request.topics.append(.with { $0.name = topic })
             request.topics[request.topics.count - 1].partitions = entries.map { key, value in
-                .with { ($0.partitionIndex, $0.committedOffset, $0.committedMetadata) = (key.partition, value.offset, value.metadata) }
+                .with {
+                    $0.partitionIndex = key.partition
+                    $0.committedOffset = value.offset
+                    $0.committedMetadata = value.metadata
+                }
             }
         }
         client.send(request, toCoordinatorOf: name, versions: 5...8) { finish($0.map { $0.topics.flatMap(\.partitions).map(\.errorCode) }) }
@@ -190,7 +197,14 @@ struct SourceGroups {
             done(code.flatMap { $0.isNone || $0 == .groupIdNotFound ? .success(group) : .failure(rejection($0, of: name)) })
         }
         guard group.kind != .share else {
-            let request = DescribeShareGroupOffsetsRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (name, nil) }] }
+            let request = DescribeShareGroupOffsetsRequest.with {
+                $0.groups = [
+                    .with {
+                        $0.groupId = name
+                        $0.topics = nil
+                    }
+                ]
+            }
             return client.send(request, toCoordinatorOf: name) { result in
                 finish(
                     result.map { response in
@@ -204,7 +218,11 @@ struct SourceGroups {
                     })
             }
         }
-        let request = OffsetFetchRequest.with { ($0.groupId, $0.topics, $0.requireStable) = (name, nil, true) }
+        let request = OffsetFetchRequest.with {
+            $0.groupId = name
+            $0.topics = nil
+            $0.requireStable = true
+        }
         client.send(request, toCoordinatorOf: name, versions: 7...7) { result in
             finish(
                 result.map { response in

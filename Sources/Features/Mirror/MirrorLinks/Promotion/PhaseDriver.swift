@@ -18,7 +18,10 @@ final class PhaseDriver {
     /// A request to the other cluster can take long, and must not delay the end of a drain.
     private var isAskingMirror = false
 
-    init(_ source: LinkSource, aftercare: RecurringJob) { (self.source, self.aftercare) = (source, aftercare) }
+    init(_ source: LinkSource, aftercare: RecurringJob) {
+        self.source = source
+        self.aftercare = aftercare
+    }
 
     private var context: LinkContext { source.context }
 

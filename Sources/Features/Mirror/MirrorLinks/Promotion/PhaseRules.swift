@@ -8,7 +8,10 @@ struct TopicTransition: Sendable {
     let topic: LinkedTopic
     let next: MirroredTopic
 
-    init(_ topic: LinkedTopic, to next: MirroredTopic) { (self.topic, self.next) = (topic, next) }
+    init(_ topic: LinkedTopic, to next: MirroredTopic) {
+        self.topic = topic
+        self.next = next
+    }
 
     init(_ topic: LinkedTopic, _ change: (inout MirroredTopic) -> Void) {
         var next = topic.state

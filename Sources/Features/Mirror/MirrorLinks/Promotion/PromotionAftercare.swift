@@ -60,7 +60,12 @@ struct PromotionAftercare {
             context.change { image in
                 let adoption = image.mirrors.adoptions + 1
                 let changes = TopicTransition.changes(
-                    ready.map { TopicTransition($0) { ($0.groupRule, $0.adoption) = (.all, adoption) } }, in: image)
+                    ready.map {
+                        TopicTransition($0) {
+                            $0.groupRule = .all
+                            $0.adoption = adoption
+                        }
+                    }, in: image)
                 return changes.isEmpty ? [] : [.placeGroups(link: link, reply.remainingGroups, .moved(upTo: adoption))] + changes
             } done: { _ in
                 done()

@@ -49,7 +49,10 @@ final class SourceCatalogCache {
     private let context: LinkContext
     private var latest: (catalog: SourceCatalog, at: Instant)?
 
-    init(client: SourceClient, context: LinkContext) { (self.client, self.context) = (client, context) }
+    init(client: SourceClient, context: LinkContext) {
+        self.client = client
+        self.context = context
+    }
 
     func discard() { latest = nil }
 

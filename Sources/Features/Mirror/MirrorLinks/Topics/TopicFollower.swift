@@ -29,7 +29,12 @@ struct SourceTopics {
     ) {
         guard !topics.isEmpty else { return done(.success(([], [:]))) }
         var request = DescribeConfigsRequest()
-        request.resources = topics.map { topic in .with { ($0.resourceType, $0.resourceName, $0.configurationKeys) = (2, topic.name, nil) }
+        request.resources = topics.map { topic in
+            .with {
+                $0.resourceType = 2
+                $0.resourceName = topic.name
+                $0.configurationKeys = nil
+            }
         }
         client.sendToAny(request, versions: 1...4) { result in
             done(

@@ -10,7 +10,10 @@ package struct SeenEpoch: Sendable {
     package let epoch: Int32
     package let time: WallTime
 
-    package init(_ epoch: Int32, at time: WallTime) { (self.epoch, self.time) = (epoch, time) }
+    package init(_ epoch: Int32, at time: WallTime) {
+        self.epoch = epoch
+        self.time = time
+    }
 
     /// Whether committed records may have been lost between this epoch and a later one. A false alarm only skips ids.
     ///

@@ -34,7 +34,8 @@ enum RegistryRecord: Sendable {
         switch self {
         case .version(let key, let version):
             guard let version else { return nil }
-            let (schema, verbatim) = (version.schema, version.schema.isImported ? #""verbatim":true,"# : "")
+            let schema = version.schema
+            let verbatim = version.schema.isImported ? #""verbatim":true,"# : ""
             return #"{"subject":\#(key.subject.quoted),"version":\#(key.number),"id":\#(schema.id),"guid":"\#(schema.guid)","#
                 + #""deleted":\#(version.isDeleted),\#(verbatim)\#(schema.content.members)}"#
         case .subjectDeletion(let subject, let last): return last.map { #"{"subject":\#(subject.quoted),"version":\#($0)}"# }

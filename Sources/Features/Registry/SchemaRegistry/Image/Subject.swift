@@ -13,7 +13,10 @@ struct Subject: Hashable, Comparable, Sendable, CustomStringConvertible {
     let context: String
     let name: Name
 
-    init(_ name: String, in context: String) { (self.name, self.context) = (Name(name), context) }
+    init(_ name: String, in context: String) {
+        self.name = Name(name)
+        self.context = context
+    }
 
     /// - Parameter context: applies unless the text names its own, as `:.CONTEXT:NAME`.
     init(parsing text: String, in context: String = Subject.defaultContext) throws {

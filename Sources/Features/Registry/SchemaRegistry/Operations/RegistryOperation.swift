@@ -157,7 +157,8 @@ package struct RegistryOperation: Sendable {
 
     /// - Parameter more: further members, each with a comma after it.
     func json(of version: SubjectVersion, in subject: Subject, more: String = "") throws -> String {
-        let (schema, deleted) = (version.schema, version.isDeleted ? #""deleted":true,"# : "")
+        let schema = version.schema
+        let deleted = version.isDeleted ? #""deleted":true,"# : ""
         let members = try more + content(of: schema).members
         return
             #"{"subject":\#(subject.quoted),"version":\#(version.number),"id":\#(schema.id),"guid":"\#(schema.guid)",\#(deleted)\#(members)}"#

@@ -14,7 +14,10 @@ struct SchemaRegistration {
     private let subject: Subject
     private var image: RegistryImage { operation.image }
 
-    init(_ operation: RegistryOperation, _ subject: Subject) { (self.operation, self.subject) = (operation, subject) }
+    init(_ operation: RegistryOperation, _ subject: Subject) {
+        self.operation = operation
+        self.subject = subject
+    }
 
     func decide() throws -> RegistryOperation.Change {
         guard subject.context != Subject.global.context, !["*", "__GLOBAL", "__EMPTY"].contains(subject.name.text) else {

@@ -15,7 +15,10 @@ package struct RegistryError: Error, CustomStringConvertible {
     package let code: RegistryResponse.Code
     package let description: String
 
-    package init(_ code: RegistryResponse.Code, _ message: String) { (self.code, description) = (code, message) }
+    package init(_ code: RegistryResponse.Code, _ message: String) {
+        self.code = code
+        description = message
+    }
 
     static func missing(_ subject: Subject) -> RegistryError { RegistryError(.noSubject, "Subject '\(subject)' not found.") }
 

@@ -198,7 +198,10 @@ struct PublishingProgress: FeatureSection {
 
     init() {}
 
-    init(_ position: PublishingPosition) { (publishedTo, positions) = (position.offset, [position]) }
+    init(_ position: PublishingPosition) {
+        publishedTo = position.offset
+        positions = [position]
+    }
 
     init?(reading bytes: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }

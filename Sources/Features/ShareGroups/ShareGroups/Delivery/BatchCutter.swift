@@ -29,7 +29,10 @@ final class BatchCutter {
 
     init(runtime: CoreRuntime) { self.runtime = runtime }
 
-    func forget() { (opened, byteCount) = ([:], 0) }
+    func forget() {
+        opened = [:]
+        byteCount = 0
+    }
 
     /// - Parameter done: called before this returns, unless a large or compressed batch must be opened, which a worker thread does.
     func cut(_ taken: Acquisition, done: @escaping (Acquisition) -> Void) {

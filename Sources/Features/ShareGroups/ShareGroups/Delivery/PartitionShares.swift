@@ -63,7 +63,10 @@ struct ShareCommand: FeatureCommand {
 
     private static let kind: UInt8 = 32
 
-    init(_ command: DeliveryCommand) { (self.command, payload) = (command, command.encoded) }
+    init(_ command: DeliveryCommand) {
+        self.command = command
+        payload = command.encoded
+    }
 
     init?(_ frame: CommandFrame) {
         guard frame.kind == Self.kind, let command = DeliveryCommand(decoding: frame.payload) else { return nil }

@@ -7,7 +7,10 @@ struct ShareFailure: Error, Sendable {
     var code: ErrorCode
     var message: String?
 
-    init(_ code: ErrorCode, _ message: String? = nil) { (self.code, self.message) = (code, message) }
+    init(_ code: ErrorCode, _ message: String? = nil) {
+        self.code = code
+        self.message = message
+    }
 
     static let notLeader = ShareFailure(.notLeaderOrFollower)
     static let noStateMessage =

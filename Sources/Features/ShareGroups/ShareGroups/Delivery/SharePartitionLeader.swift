@@ -46,8 +46,7 @@ final class SharePartitionLeader {
     private var dataWait: UInt64?
     private(set) lazy var charge = ShareBudget.Charge(for: group, to: host.budget)
     private(set) lazy var deletions = DeletedRecordReporter(self, runtime: host.runtime, problems: host.deadLetterTargets.problems)
-    private var confirmations: [UInt64: (Bool) -> Void] = [:]
-    private var lastConfirmation: UInt64 = 0
+    private let confirmations = LeadershipConfirmations()
 
     private static let changesPerEntry = 10000
     /// How long local records wait for a first delivery from tiered storage, so that a healthy archive keeps a backlog in order.
@@ -58,7 +57,11 @@ final class SharePartitionLeader {
     private static let little = (bytes: 64 << 10, keyedRecords: 2048)
 
     init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
-        (self.group, self.id, epoch, self.partition, self.host) = (group, id, state.epoch, partition, host)
+        self.group = group
+        self.id = id
+        epoch = state.epoch
+        self.partition = partition
+        self.host = host
         reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
         cutter = BatchCutter(runtime: host.runtime)
         settingsVersion = host.cluster.metadata.version
@@ -91,7 +94,7 @@ final class SharePartitionLeader {
         backlogWatchers.notifyAll()
         idleSessions.wakeAll()
         failWaiters(.notLeader)
-        for number in confirmations.keys.sorted() { confirmations.removeValue(forKey: number)?(false) }
+        confirmations.failAll()
     }
 
     // MARK: - Events
@@ -133,7 +136,7 @@ final class SharePartitionLeader {
             return done(ShareFailure(ErrorCode(error, to: .shareAcknowledge)))
         }
         dispatcher.confirm(plan, state, at: time)
-        if plan.changes.isEmpty { confirmLeadership(since: partition.lastEntry, respond) }
+        if plan.changes.isEmpty { confirmations.request(from: partition, since: partition.lastEntry, respond) }
         if !waiters.isEmpty || !isolator.isIdle { schedule() }
     }
 
@@ -204,7 +207,8 @@ final class SharePartitionLeader {
         if state.archivingCount > 0 { deadLetters.advance() }
 
         let now = host.runtime.now
-        let (keepsBlocked, start) = (settings.rules.ordersByKey, state.startOffset)
+        let keepsBlocked = settings.rules.ordersByKey
+        let start = state.startOffset
         windows.evict(at: now) {
             keepsBlocked ? $0.upperBound <= start : dispatcher.firstReady(from: $0.lowerBound) ?? .max >= $0.upperBound
         }
@@ -234,7 +238,8 @@ final class SharePartitionLeader {
         let new = ShareDeliverySettings(of: group, in: host.cluster, limits: host.localNode.limits.shares)
         if new.committedOnly != settings.committedOnly { windows.shrink(to: 0) }
         if new != settings { schedule() }
-        (settings, settingsVersion) = (new, version)
+        settings = new
+        settingsVersion = version
         dispatcher.configure(new.rules, state, at: time)
     }
 
@@ -301,18 +306,9 @@ final class SharePartitionLeader {
     private func grant(_ taken: Acquisition, to waiter: ShareWaiters.Entry) {
         windows.noteUse(of: taken, at: host.runtime.now)
         if waiters.newcomers.first?.claim === waiter.claim { waiters.newcomers.removeFirst() }
-        confirmLeadership(since: waiter.since) { [unowned host, cutter] isLeading in
+        confirmations.request(from: partition, since: waiter.since) { [unowned host, cutter] isLeading in
             guard isLeading else { return host.report(.granted(nil), to: waiter.claim, at: waiter.position) }
             cutter.cut(taken) { host.report(.granted($0), to: waiter.claim, at: waiter.position) }
-        }
-    }
-
-    /// ``stop()`` fails the pending confirmations, because a reset ends the locks but not the leadership.
-    private func confirmLeadership(since entry: LogIndex, _ done: @escaping (Bool) -> Void) {
-        lastConfirmation += 1
-        confirmations[lastConfirmation] = done
-        partition.confirmLeadership(since: entry) { [weak self, lastConfirmation] in
-            self?.confirmations.removeValue(forKey: lastConfirmation)?($0)
         }
     }
 
@@ -358,12 +354,15 @@ final class SharePartitionLeader {
         let isSmall = isLoneRetry || host.budget.isTight
         // New keys must be read in order, so their reads are never skipped.
         let mayPostpone = offset != dispatcher.firstUnkeyed && offset < partition.localStart
-        var (hasReturned, isInBackground) = (false, false)
+        var hasReturned = false
+        var isInBackground = false
         var patience: Timers.ID?
         if mayPostpone {
             patience = host.runtime.setTimer(at: host.runtime.now + (offset < state.end ? .zero : Self.archivePatience)) { [weak self] in
                 guard let self, !isStopped else { return }
-                (isInBackground, isReading, postponed) = (true, false, (partition.localStart, .distantFuture))
+                isInBackground = true
+                isReading = false
+                postponed = (partition.localStart, .distantFuture)
                 schedule()
             }
         }
@@ -394,7 +393,8 @@ final class SharePartitionLeader {
     func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {
         noticeDeletedRecords()
         var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
-        (result.leaderEpoch, result.deadLetterError) = (partition.leaderEpoch, deadLetters.trouble?.reason)
+        result.leaderEpoch = partition.leaderEpoch
+        result.deadLetterError = deadLetters.trouble?.reason
         return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
     }
 }

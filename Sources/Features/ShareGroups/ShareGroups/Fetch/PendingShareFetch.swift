@@ -145,7 +145,8 @@ final class PendingShareFetch: LongPoll {
     private func ask(_ positions: [Int]) {
         defer { advance() }
         guard let allowance = claim.allowance else { return }
-        (isAsking, patienceEnd) = (true, shares.runtime.now + Self.patience)
+        isAsking = true
+        patienceEnd = shares.runtime.now + Self.patience
         if idle != nil { visited.formUnion(positions) }
         var byNode: [NodeID: [Int]] = [:]
         for position in positions {

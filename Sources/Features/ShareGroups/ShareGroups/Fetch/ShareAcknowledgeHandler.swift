@@ -43,6 +43,9 @@ struct ShareAcknowledgeHandler: RequestHandler {
     }
 
     private static func failure(_ failure: ShareFailure) -> ShareAcknowledgeResponse {
-        .with { ($0.errorCode, $0.errorMessage) = (failure.code, failure.message) }
+        .with {
+            $0.errorCode = failure.code
+            $0.errorMessage = failure.message
+        }
     }
 }

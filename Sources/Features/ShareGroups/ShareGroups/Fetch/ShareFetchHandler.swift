@@ -56,6 +56,9 @@ struct ShareFetchHandler: RequestHandler {
     }
 
     static func failure(_ failure: ShareFailure) -> ShareFetchResponse {
-        .with { ($0.errorCode, $0.errorMessage) = (failure.code, failure.message) }
+        .with {
+            $0.errorCode = failure.code
+            $0.errorMessage = failure.message
+        }
     }
 }

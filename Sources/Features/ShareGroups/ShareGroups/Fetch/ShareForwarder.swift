@@ -29,7 +29,10 @@ struct ShareForwarder {
                     $0.acknowledgeTypes = [records.kind.rawValue]
                 }
             }
-            return .with { ($0.topicId, $0.partitions) = (part.partition.topicID, [partition]) }
+            return .with {
+                $0.topicId = part.partition.topicID
+                $0.partitions = [partition]
+            }
         }
         send(message) { response in
             let found = (response?.topics ?? []).flatMap { topic in
@@ -57,7 +60,10 @@ struct ShareForwarder {
         message.shareAcquireMode = allowance.isStrict ? 1 : 0
         message.minBytes = Int32(clamping: bytesMin)
         message.topics = partitions.map { partition in
-            .with { ($0.topicId, $0.partitions) = (partition.topicID, [.with { $0.partitionIndex = partition.index }]) }
+            .with {
+                $0.topicId = partition.topicID
+                $0.partitions = [.with { $0.partitionIndex = partition.index }]
+            }
         }
         // The leader paces a new worker by the version of its requests.
         send(message, version: exchange.request.version) { response in

@@ -182,7 +182,12 @@ final class ShareRequests: FeaturePart {
         else { return nil }
         return (
             leader.term.leaderEpoch,
-            .with { ($0.nodeId, $0.host, $0.port, $0.rack) = (node.id.rawValue, endpoint.host, Int32(endpoint.port), node.rack) }
+            .with {
+                $0.nodeId = node.id.rawValue
+                $0.host = endpoint.host
+                $0.port = Int32(endpoint.port)
+                $0.rack = node.rack
+            }
         )
     }
 

@@ -11,16 +11,27 @@ struct ShareResponseBuilder {
     private var topicPlaces: [KafkaUUID: Int] = [:]
     private var places: [SharedPartition: Int] = [:]
 
-    init(_ exchange: ShareExchange, _ shares: ShareRequests) { (self.exchange, self.shares) = (exchange, shares) }
+    init(_ exchange: ShareExchange, _ shares: ShareRequests) {
+        self.exchange = exchange
+        self.shares = shares
+    }
 
     mutating func list(_ partition: SharedPartition) { update(partition) { _ in } }
 
     mutating func setAcknowledged(_ partition: SharedPartition, _ failure: ShareFailure?) {
-        update(partition) { if let failure { ($0.acknowledgeErrorCode, $0.acknowledgeErrorMessage) = (failure.code, failure.message) } }
+        update(partition) {
+            if let failure {
+                $0.acknowledgeErrorCode = failure.code
+                $0.acknowledgeErrorMessage = failure.message
+            }
+        }
     }
 
     mutating func setFailed(_ partition: SharedPartition, _ failure: ShareFailure) {
-        update(partition) { ($0.errorCode, $0.errorMessage) = (failure.code, failure.message) }
+        update(partition) {
+            $0.errorCode = failure.code
+            $0.errorMessage = failure.message
+        }
     }
 
     mutating func setAcquired(_ partition: SharedPartition, _ taken: Acquisition) {
@@ -32,9 +43,16 @@ struct ShareResponseBuilder {
             for batch in taken.batches { records.writeImmutableBuffer(batch) }
         }
         let ranges: [ShareFetchResponse.AcquiredRecord] = taken.ranges.map { offsets, count in
-            .with { ($0.firstOffset, $0.lastOffset, $0.deliveryCount) = (offsets.lowerBound, offsets.upperBound - 1, count) }
+            .with {
+                $0.firstOffset = offsets.lowerBound
+                $0.lastOffset = offsets.upperBound - 1
+                $0.deliveryCount = count
+            }
         }
-        update(partition) { ($0.records, $0.acquiredRecords) = (records, ranges) }
+        update(partition) {
+            $0.records = records
+            $0.acquiredRecords = ranges
+        }
     }
 
     func makeFetchResponse() -> ShareFetchResponse {
@@ -65,7 +83,12 @@ struct ShareResponseBuilder {
         response.errorMessage = nil
         response.acquisitionLockTimeoutMs = fetch.acquisitionLockTimeoutMs
         response.nodeEndpoints = fetch.nodeEndpoints.map { node in
-            .with { ($0.nodeId, $0.host, $0.port, $0.rack) = (node.nodeId, node.host, node.port, node.rack) }
+            .with {
+                $0.nodeId = node.nodeId
+                $0.host = node.host
+                $0.port = node.port
+                $0.rack = node.rack
+            }
         }
         response.topics = fetch.topics.map { topic in
             let partitions: [ShareAcknowledgeResponse.Partition] = topic.partitions.map { result in
@@ -77,7 +100,10 @@ struct ShareResponseBuilder {
                     $0.currentLeader.leaderEpoch = result.currentLeader.leaderEpoch
                 }
             }
-            return .with { ($0.topicId, $0.partitions) = (topic.topicId, partitions) }
+            return .with {
+                $0.topicId = topic.topicId
+                $0.partitions = partitions
+            }
         }
         return response
     }

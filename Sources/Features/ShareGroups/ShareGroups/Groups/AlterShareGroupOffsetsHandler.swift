@@ -83,7 +83,10 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
                     Self.failure(.coordinatorNotAvailable, "A partition is unavailable. The others may have been reset."))
             }
             let results = message.topics.map { Self.result(for: $0, metadata) { result.partitions[$0] ?? .unknownTopicOrPartition } }
-            let response = Response.with { ($0.topics, $0.errorMessage) = (results, nil) }
+            let response = Response.with {
+                $0.topics = results
+                $0.errorMessage = nil
+            }
             let isReset = result.partitions.values.allSatisfy(\.isNone)
             if isReset { restoreDeliveries(message, request, then: response) } else { request.respond(response) }
         }
@@ -122,7 +125,10 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         var calls: [ShareStateRequest] = []
         var places: [Int] = []
         for asked in message.redrives {
-            var entry = Response.Redrive.with { ($0.topic, $0.partitionIndex) = (asked.topic, asked.partitionIndex) }
+            var entry = Response.Redrive.with {
+                $0.topic = asked.topic
+                $0.partitionIndex = asked.partitionIndex
+            }
             if !access.allows(.read, on: .topic, asked.topic) {
                 entry.errorCode = .topicAuthorizationFailed
             } else if Self.isMeant(asked.topic, by: asked.topicId, in: metadata),
@@ -162,13 +168,24 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         let id = metadata.topics[asked.topic]?.id ?? .zero
         let partitions = asked.partitions.map(\.partitionIndex).map { index -> Response.Partition in
             let code = code(GroupTopicPartition(topic: id, partition: index))
-            return .with { ($0.partitionIndex, $0.errorCode, $0.errorMessage) = (index, code, code.isNone ? nil : code.message) }
+            return .with {
+                $0.partitionIndex = index
+                $0.errorCode = code
+                $0.errorMessage = code.isNone ? nil : code.message
+            }
         }
-        return .with { ($0.topic, $0.topicId, $0.partitions) = (asked.topic, id, partitions) }
+        return .with {
+            $0.topic = asked.topic
+            $0.topicId = id
+            $0.partitions = partitions
+        }
     }
 
     private static func failure(_ code: ErrorCode, _ message: String? = nil) -> Response {
-        .with { ($0.errorCode, $0.errorMessage) = (code, message ?? code.message) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = message ?? code.message
+        }
     }
 }
 

@@ -45,16 +45,28 @@ struct DeleteShareGroupOffsetsHandler: RequestHandler {
             guard result.code.isNone else { return request.respond(Self.failure(result.code, result.message)) }
             let codes = Dictionary(result.partitions.sorted { $0.key < $1.key }.map { ($0.key.topic, $0.value) }) { $0.isNone ? $1 : $0 }
             let topics = zip(message.topics, ids).map { Self.result(for: $0.topic, $1, codes[$1] ?? .unknownTopicOrPartition) }
-            request.respond(Response.with { ($0.topics, $0.errorMessage) = (topics, nil) })
+            request.respond(
+                Response.with {
+                    $0.topics = topics
+                    $0.errorMessage = nil
+                })
         }
     }
 
     private static func result(for name: String, _ id: KafkaUUID, _ code: ErrorCode) -> Response.Topic {
         let message = code.isNone ? nil : messages[code] ?? code.message
-        return .with { ($0.topic, $0.topicId, $0.errorCode, $0.errorMessage) = (name, id, code, message) }
+        return .with {
+            $0.topic = name
+            $0.topicId = id
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 
     private static func failure(_ code: ErrorCode, _ message: String? = nil) -> Response {
-        .with { ($0.errorCode, $0.errorMessage) = (code, message ?? code.message) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = message ?? code.message
+        }
     }
 }

@@ -75,18 +75,28 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
         guard request.context.take(work: wanted.count + count) else { return done(Self.tooLarge(asked.groupId)) }
         let ranges = asked.includeDelivery ? min(max(0, asked.unfinishedMax), Int32(max(1, Self.rangesMax / max(1, count)))) : 0
         let operation = ShareStateOperation.describe(from: max(0, asked.unfinishedFrom), rangesMax: ranges)
-        var group = Response.Group.with { ($0.groupId, $0.errorMessage) = (asked.groupId, nil) }
+        var group = Response.Group.with {
+            $0.groupId = asked.groupId
+            $0.errorMessage = nil
+        }
         var calls: [ShareStateRequest] = []
         var places = [(topic: Int, partition: Int)]()
         for (name, partitions) in wanted {
             let isAllowed = access.allows(.describe, on: .topic, name)
-            var topic = Response.Topic.with { ($0.topic, $0.topicId) = (name, isAllowed ? metadata.topics[name]?.id ?? .zero : .zero) }
+            var topic = Response.Topic.with {
+                $0.topic = name
+                $0.topicId = isAllowed ? metadata.topics[name]?.id ?? .zero : .zero
+            }
             for index in partitions {
                 if ownIDs.contains(topic.topicId), let record = metadata.partition(name, index) {
                     calls.append(ShareStateRequest(group: asked.groupId, partition: record.group, operation: operation))
                     places.append((group.topics.count, topic.partitions.count))
                 }
-                var partition = Response.Partition.with { ($0.partitionIndex, $0.startOffset, $0.errorMessage) = (index, -1, nil) }
+                var partition = Response.Partition.with {
+                    $0.partitionIndex = index
+                    $0.startOffset = -1
+                    $0.errorMessage = nil
+                }
                 if !isAllowed {
                     partition.errorCode = .topicAuthorizationFailed
                     partition.errorMessage = ErrorCode.topicAuthorizationFailed.message
@@ -104,7 +114,11 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler {
     }
 
     private static func failure(_ name: String, _ code: ErrorCode, _ message: String? = nil) -> Response.Group {
-        .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (name, code, message) }
+        .with {
+            $0.groupId = name
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 
     private static func tooLarge(_ name: String) -> Response.Group {

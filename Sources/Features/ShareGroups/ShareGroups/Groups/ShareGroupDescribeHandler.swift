@@ -62,7 +62,11 @@ struct ShareGroupDescribeHandler: RequestHandler {
     }
 
     private static func failure(_ name: String, _ code: ErrorCode, _ message: String? = nil) -> Group {
-        .with { ($0.groupId, $0.errorCode, $0.errorMessage) = (name, code, message) }
+        .with {
+            $0.groupId = name
+            $0.errorCode = code
+            $0.errorMessage = message
+        }
     }
 
     /// The approximate encoded size.

@@ -59,6 +59,10 @@ struct ShareGroupHeartbeatHandler: RequestHandler {
     }
 
     private static func failure(_ code: ErrorCode, _ message: String? = nil) -> ShareGroupHeartbeatResponse {
-        .with { ($0.errorCode, $0.errorMessage, $0.memberId) = (code, message, nil) }
+        .with {
+            $0.errorCode = code
+            $0.errorMessage = message
+            $0.memberId = nil
+        }
     }
 }

@@ -14,7 +14,10 @@ package final class ArchiveFlushes: Sendable {
         /// The partitions that this node leads, and whose records are all in the archive.
         package var flushed: [RaftGroupID] = []
 
-        package init(waiting: Int = 0, failing: Int = 0) { (self.waiting, self.failing) = (waiting, failing) }
+        package init(waiting: Int = 0, failing: Int = 0) {
+            self.waiting = waiting
+            self.failing = failing
+        }
     }
 
     private struct State {
@@ -38,7 +41,10 @@ package final class ArchiveFlushes: Sendable {
     private let isActive = Atomic(false)
     private let state = Mutex(State())
 
-    init(_ environment: any NodeEnvironment) { (cores, clock) = (environment.cores, environment.clock) }
+    init(_ environment: any NodeEnvironment) {
+        cores = environment.cores
+        clock = environment.clock
+    }
 
     /// Adds a service that every flush waits for.
     /// - Returns: the number under which it reports.

@@ -21,7 +21,10 @@ package final class ArchiveCompactor: ArchiveCompacting {
     /// The last stable offset of the newest recovery point that this leader knows to be in the archive.
     private var recoveryStableOffset: Int64 = 0
 
-    init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger) {
+        self.partition = partition
+        self.ledger = ledger
+    }
 
     package var isRunning: Bool { cleaning != nil }
 

@@ -52,7 +52,10 @@ final class ArchiveMerger {
     /// The archive's end at the last search that found nothing.
     private var searchedEnd: Int64?
 
-    init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger) {
+        self.partition = partition
+        self.ledger = ledger
+    }
 
     private var rules: Rules {
         let settings = partition.settings

@@ -59,11 +59,21 @@ final class ObjectLedger {
 
     // MARK: - Disabling tiered storage
 
-    func leaveArchive() { (hasLeftArchive, needsListing) = (true, true) }
+    func leaveArchive() {
+        hasLeftArchive = true
+        needsListing = true
+    }
 
     /// Everything that the store listed has been deleted.
-    func noteEmptied() { (strays, needsListing) = ([], false) }
+    func noteEmptied() {
+        strays = []
+        needsListing = false
+    }
 
     /// Tiered storage is enabled again. New uploads may get the names of obsolete objects, so these must not be deleted.
-    func reenterArchive() { (obsolete, hasLeftArchive, needsListing) = ([], false, true) }
+    func reenterArchive() {
+        obsolete = []
+        hasLeftArchive = false
+        needsListing = true
+    }
 }

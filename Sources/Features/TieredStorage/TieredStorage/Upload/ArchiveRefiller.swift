@@ -39,7 +39,13 @@ final class ArchiveRefiller {
 
     func isDue(at now: Instant) -> Bool { !isIdle && now >= backoff.pausedUntil }
 
-    func forget() { (gaps, lost, hasSurveyed, waitingBytes, backoff) = ([], [], false, 0, StoreBackoff()) }
+    func forget() {
+        gaps = []
+        lost = []
+        hasSurveyed = false
+        waitingBytes = 0
+        backoff = StoreBackoff()
+    }
 
     func begin(_ found: [Gap]) {
         gaps = Deque(found)

@@ -21,7 +21,10 @@ final class ArchiveUploads {
         var segment: ArchivedSegment?
         let done: () -> Void
 
-        init(_ copy: LogCopy, done: @escaping () -> Void) { (self.copy, self.done) = (copy, done) }
+        init(_ copy: LogCopy, done: @escaping () -> Void) {
+            self.copy = copy
+            self.done = done
+        }
     }
 
     private let partition: ArchiveSource

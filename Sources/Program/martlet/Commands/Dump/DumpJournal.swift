@@ -81,10 +81,20 @@ struct DumpJournal: AsyncParsableCommand {
             result.first = "\(first)"
             result.last = "\(last)"
             result.bytes = Int64(bytes)
-        case .released(let group, let position): (result.kind, result.group, result.last) = ("released", group.rawValue, "\(position)")
-        case .restarted(let group, let position): (result.kind, result.group, result.last) = ("restarted", group.rawValue, "\(position)")
-        case .removed(let group): (result.kind, result.group) = ("removed", group.rawValue)
-        case .damaged(let reason): (result.kind, result.reason) = ("damaged", reason)
+        case .released(let group, let position):
+            result.kind = "released"
+            result.group = group.rawValue
+            result.last = "\(position)"
+        case .restarted(let group, let position):
+            result.kind = "restarted"
+            result.group = group.rawValue
+            result.last = "\(position)"
+        case .removed(let group):
+            result.kind = "removed"
+            result.group = group.rawValue
+        case .damaged(let reason):
+            result.kind = "damaged"
+            result.reason = reason
         }
         return result
     }

@@ -124,7 +124,13 @@ struct AlterTopic: AsyncParsableCommand {
                 request.validateOnly = true
                 // Kafka's controller lets a request with the default timeout of 0 expire at once.
                 request.timeoutMs = Int32((cluster.timeout * 1000).rounded(.up))
-                request.topics = [.with { ($0.name, $0.count, $0.assignments) = (name, count, nil) }]
+                request.topics = [
+                    .with {
+                        $0.name = name
+                        $0.count = count
+                        $0.assignments = nil
+                    }
+                ]
             }
         }
         let alteration = IncrementalAlterConfigsRequest.with { request in
@@ -134,7 +140,11 @@ struct AlterTopic: AsyncParsableCommand {
                     resource.resourceType = 2
                     resource.resourceName = name
                     resource.configs = changes.map { change in
-                        .with { ($0.name, $0.value, $0.configOperation) = (change.key, change.value, change.value == nil ? 1 : 0) }
+                        .with {
+                            $0.name = change.key
+                            $0.value = change.value
+                            $0.configOperation = change.value == nil ? 1 : 0
+                        }
                     }
                 }
             ]

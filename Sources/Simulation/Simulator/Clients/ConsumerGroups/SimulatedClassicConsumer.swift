@@ -94,7 +94,12 @@ final class SimulatedClassicConsumer: SimulatedGroupProtocol {
         if session.acceptMemberID(from: response) { return }
         guard response.errorCode == .none else { return try handle(response.errorCode, in: "JoinGroup", world) }
         // A consumer group admits a removed member again under its old id, so success does not prove that it never left.
-        if view.mayBeRemoved(in: world) { (view.epoch, view.admittedAt, view.displacedBy, wasAssignedByServer) = (0, nil, nil, nil) }
+        if view.mayBeRemoved(in: world) {
+            view.epoch = 0
+            view.admittedAt = nil
+            view.displacedBy = nil
+            wasAssignedByServer = nil
+        }
         try enter(response)
         try process.history.accepted(view, epoch: response.generationId, sentAt: joinSentAt, world)
         let isAssignedByServer = response.leader.isEmpty

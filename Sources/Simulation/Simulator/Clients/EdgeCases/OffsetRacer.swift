@@ -136,7 +136,12 @@ final class OffsetRacer: SimulatedClient {
             $0.groupId = group.group
             $0.producerId = producers[id].id
             $0.producerEpoch = producers[id].epoch
-            $0.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.committedOffset = offset }]) }]
+            $0.topics = [
+                .with {
+                    $0.name = topic
+                    $0.partitions = [.with { $0.committedOffset = offset }]
+                }
+            ]
         }
         ask(request, 5, of: group, world) {
             $0.topics.first?.partitions.first?.errorCode
@@ -162,7 +167,12 @@ final class OffsetRacer: SimulatedClient {
         let request = OffsetFetchRequest.with {
             $0.requireStable = true
             $0.groupId = group.group
-            $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic, [0]) }]
+            $0.topics = [
+                .with {
+                    $0.name = topic
+                    $0.partitionIndexes = [0]
+                }
+            ]
         }
         ask(request, 7, of: group, world) {
             $0.errorCode.isNone ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode

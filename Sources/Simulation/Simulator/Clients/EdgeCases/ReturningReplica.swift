@@ -68,7 +68,10 @@ final class ReturningReplica: SimulatedClient {
     private func advance(isOff: Bool, _ world: SimulatedWorld) {
         let node = world.nodes[victim]
         let now = world.queue.now
-        func enter(_ next: Stage, for time: ClosedRange<Int64>) { (stage, due) = (next, now + Int64.random(in: time, using: &random)) }
+        func enter(_ next: Stage, for time: ClosedRange<Int64>) {
+            stage = next
+            due = now + Int64.random(in: time, using: &random)
+        }
         func restart() {
             node.staysDown = false
             world.start(victim)
@@ -104,7 +107,12 @@ final class ReturningReplica: SimulatedClient {
     private func reassign(to replicas: [NodeID], _ world: SimulatedWorld) {
         guard let link = cluster.link(to: Int.random(in: world.nodes.indices, using: &random), world) else { return }
         var request = AlterPartitionReassignmentsRequest()
-        request.topics = [.with { ($0.name, $0.partitions) = (topic.name, [.with { $0.replicas = replicas.map(\.rawValue) }]) }]
+        request.topics = [
+            .with {
+                $0.name = topic.name
+                $0.partitions = [.with { $0.replicas = replicas.map(\.rawValue) }]
+            }
+        ]
         isRequesting = true
         link.ask(request, 1...1, world) { [unowned self] (_, _) throws(SimulationFailure) in isRequesting = false }
         link.flush(world)

@@ -81,7 +81,12 @@ final class TopicRecreator: SimulatedClient {
         guard let topicID, let link = links.toCoordinator(world) else { return }
         var request = OffsetCommitRequest()
         request.groupId = links.group
-        request.topics = [.with { ($0.topicId, $0.partitions) = (topicID, [.with { $0.committedOffset = round }]) }]
+        request.topics = [
+            .with {
+                $0.topicId = topicID
+                $0.partitions = [.with { $0.committedOffset = round }]
+            }
+        ]
         isRequesting = true
         link.ask(request, 10...10, world) { [unowned self] (response, _) throws(SimulationFailure) in
             if try succeeded(response?.topics.first?.partitions.first?.errorCode) { next = .fetch(expected: round) }
@@ -93,7 +98,12 @@ final class TopicRecreator: SimulatedClient {
         guard let topicID, let link = links.toCoordinator(world) else { return }
         var group = OffsetFetchRequest.OffsetFetchRequestGroup()
         group.groupId = links.group
-        group.topics = [.with { ($0.topicId, $0.partitionIndexes) = (topicID, [0]) }]
+        group.topics = [
+            .with {
+                $0.topicId = topicID
+                $0.partitionIndexes = [0]
+            }
+        ]
         isRequesting = true
         link.ask(OffsetFetchRequest.with { $0.groups = [group] }, 10...10, world) {
             [unowned self] (response, world) throws(SimulationFailure) in

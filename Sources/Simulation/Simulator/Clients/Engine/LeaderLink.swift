@@ -12,7 +12,11 @@ struct LeaderLink {
     private static let patience: Int64 = 1_500_000_000
 
     /// - Parameter firstNumber: the number of the first request. The links of one client need separate ranges.
-    init(client: Int, group: RaftGroupID, firstNumber: UInt64 = 1) { (self.client, self.group, nextNumber) = (client, group, firstNumber) }
+    init(client: Int, group: RaftGroupID, firstNumber: UInt64 = 1) {
+        self.client = client
+        self.group = group
+        nextNumber = firstNumber
+    }
 
     /// Whether a response is outstanding. Gives up on one that is overdue.
     mutating func isWaiting(_ world: SimulatedWorld) -> Bool {

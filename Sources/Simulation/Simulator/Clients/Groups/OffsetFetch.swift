@@ -20,16 +20,25 @@ struct OffsetFetch {
         if isBatch {
             var group = OffsetFetchRequest.OffsetFetchRequestGroup()
             group.groupId = history.name
-            if let member { (group.memberId, group.memberEpoch) = (member.id, member.epoch) }
+            if let member {
+                group.memberId = member.id
+                group.memberEpoch = member.epoch
+            }
             group.topics = byTopic.sorted { $0.key < $1.key }.map { topic in
-                .with { ($0.name, $0.partitionIndexes) = (topic.key, topic.value) }
+                .with {
+                    $0.name = topic.key
+                    $0.partitionIndexes = topic.value
+                }
             }
             if asksAll { group.topics = nil }
             request.groups = [group]
         } else {
             request.groupId = history.name
             request.topics = byTopic.sorted { $0.key < $1.key }.map { topic in
-                .with { ($0.name, $0.partitionIndexes) = (topic.key, topic.value) }
+                .with {
+                    $0.name = topic.key
+                    $0.partitionIndexes = topic.value
+                }
             }
             if asksAll { request.topics = nil }
         }
@@ -85,7 +94,10 @@ extension GroupHistory {
             var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
             partition.partitionIndex = place.partition
             partition.committedOffset = commit.value
-            return .with { ($0.name, $0.partitions) = (place.topic, [partition]) }
+            return .with {
+                $0.name = place.topic
+                $0.partitions = [partition]
+            }
         }
         return request
     }

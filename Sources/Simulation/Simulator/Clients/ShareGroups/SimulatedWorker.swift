@@ -105,7 +105,9 @@ final class SimulatedWorker: SimulatedClient {
             case .none:
                 memberEpoch = response.memberEpoch
                 assigned = response.assignment?.topicPartitions.flatMap(\.partitions) ?? assigned
-            case .unknownMemberId, .fencedMemberEpoch: (memberEpoch, assigned) = (0, [])
+            case .unknownMemberId, .fencedMemberEpoch:
+                memberEpoch = 0
+                assigned = []
             default: throw failure("gets \(response.errorCode) for its heartbeat")
             }
         }
@@ -136,11 +138,20 @@ final class SimulatedWorker: SimulatedClient {
             var partition = ShareAcknowledgeRequest.Partition()
             partition.partitionIndex = index
             partition.acknowledgementBatches = done.filter { $0.partition == index }.map { record in
-                .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (record.offset, record.offset, Self.types(of: record)) }
+                .with {
+                    $0.firstOffset = record.offset
+                    $0.lastOffset = record.offset
+                    $0.acknowledgeTypes = Self.types(of: record)
+                }
             }
             return partition
         }
-        request.topics = [.with { ($0.topicId, $0.partitions) = (topic.id, partitions) }]
+        request.topics = [
+            .with {
+                $0.topicId = topic.id
+                $0.partitions = partitions
+            }
+        ]
         link.ask(request, 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard try continues(at: node, after: response?.errorCode), let results = response?.topics.flatMap(\.partitions) else { return }
             for record in done { try note(results.first { $0.partitionIndex == record.partition }?.errorCode, for: record, world) }
@@ -164,12 +175,26 @@ final class SimulatedWorker: SimulatedClient {
             var partition = ShareFetchRequest.Partition()
             partition.partitionIndex = index
             partition.acknowledgementBatches = done.filter { $0.partition == index }.map { record in
-                .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (record.offset, record.offset, Self.types(of: record)) }
+                .with {
+                    $0.firstOffset = record.offset
+                    $0.lastOffset = record.offset
+                    $0.acknowledgeTypes = Self.types(of: record)
+                }
             }
             return partition
         }
-        request.topics = [.with { ($0.topicId, $0.partitions) = (topic.id, partitions) }]
-        request.forgottenTopicsData = [.with { ($0.topicId, $0.partitions) = (topic.id, all.filter { !led.contains($0) }) }]
+        request.topics = [
+            .with {
+                $0.topicId = topic.id
+                $0.partitions = partitions
+            }
+        ]
+        request.forgottenTopicsData = [
+            .with {
+                $0.topicId = topic.id
+                $0.partitions = all.filter { !led.contains($0) }
+            }
+        ]
         let requested = all.map { moment($0, world) }
         let limit = isStrict ? Int(request.maxRecords) : .max
         link.ask(request, isStrict ? 2...2 : 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in

@@ -154,11 +154,24 @@ final class Transformer: SimulatedClient {
             $0.requireStable = true
             if isBatch {
                 $0.groups = [
-                    .with { ($0.groupId, $0.topics) = (loop.name, [.with { ($0.name, $0.partitionIndexes) = (topic.name, [0]) }]) }
+                    .with {
+                        $0.groupId = loop.name
+                        $0.topics = [
+                            .with {
+                                $0.name = topic.name
+                                $0.partitionIndexes = [0]
+                            }
+                        ]
+                    }
                 ]
             } else {
                 $0.groupId = loop.name
-                $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic.name, [0]) }]
+                $0.topics = [
+                    .with {
+                        $0.name = topic.name
+                        $0.partitionIndexes = [0]
+                    }
+                ]
             }
         }
         let before = loop.end
@@ -195,7 +208,12 @@ final class Transformer: SimulatedClient {
             $0.v3AndBelowTransactionalId = loop.name
             $0.v3AndBelowProducerId = producer.id
             $0.v3AndBelowProducerEpoch = producer.epoch
-            $0.v3AndBelowTopics = [.with { ($0.name, $0.partitions) = (topic.name, unwritten) }]
+            $0.v3AndBelowTopics = [
+                .with {
+                    $0.name = topic.name
+                    $0.partitions = unwritten
+                }
+            ]
         }
         ask(request, 0...3, of: transactions, world) { response in
             response.resultsByTopicV3AndBelow.first?.resultsByPartition.first?.partitionErrorCode
@@ -244,7 +262,12 @@ final class Transformer: SimulatedClient {
                 request.topicData = [
                     .with { data in
                         data.name = topic.name
-                        data.partitionData = [.with { ($0.index, $0.records) = (partition, .bytes(batch)) }]
+                        data.partitionData = [
+                            .with {
+                                $0.index = partition
+                                $0.records = .bytes(batch)
+                            }
+                        ]
                     }
                 ]
             }
@@ -273,7 +296,12 @@ final class Transformer: SimulatedClient {
             $0.groupId = loop.name
             $0.producerId = producer.id
             $0.producerEpoch = producer.epoch
-            $0.topics = [.with { ($0.name, $0.partitions) = (topic.name, [.with { $0.committedOffset = Int64(number) + 1 }]) }]
+            $0.topics = [
+                .with {
+                    $0.name = topic.name
+                    $0.partitions = [.with { $0.committedOffset = Int64(number) + 1 }]
+                }
+            ]
         }
         ask(request, isOld ? 0...4 : 5...5, of: groups, world) {
             $0.topics.first?.partitions.first?.errorCode

@@ -134,7 +134,12 @@ final class ClientLink {
     func introduce(as software: String, version: String, _ world: SimulatedWorld) {
         guard !isIntroduced else { return }
         isIntroduced = true
-        ask(ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = (software, version) }, 3...4, world) { _, _ in }
+        ask(
+            ApiVersionsRequest.with {
+                $0.clientSoftwareName = software
+                $0.clientSoftwareVersion = version
+            }, 3...4, world
+        ) { _, _ in }
     }
 
     /// Sends all queued requests, in one piece or split at random points.

@@ -78,7 +78,10 @@ final class ClusterLinks {
     }
 
     /// Schedules a metadata refresh, and keeps the cached leaders until then. Like the Java client, it avoids nodes that owe a response.
-    func refreshThroughIdleLink() { (isStale, usesOnlyIdleLinks) = (true, true) }
+    func refreshThroughIdleLink() {
+        isStale = true
+        usesOnlyIdleLinks = true
+    }
 
     /// Call this when a node has served a request that only the controller can serve.
     func learnController(_ node: Int) { controller = node }

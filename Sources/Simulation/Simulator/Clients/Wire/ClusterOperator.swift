@@ -89,7 +89,12 @@ final class ClusterOperator: SimulatedClient {
         request.topics = moves.map { move in
             .with {
                 $0.name = move.topic
-                $0.partitions = [.with { ($0.partitionIndex, $0.replicas) = (move.partition, move.replicas) }]
+                $0.partitions = [
+                    .with {
+                        $0.partitionIndex = move.partition
+                        $0.replicas = move.replicas
+                    }
+                ]
             }
         }
         isRequesting = true
@@ -141,7 +146,13 @@ final class ClusterOperator: SimulatedClient {
             .with {
                 $0.resourceType = 4
                 $0.resourceName = "\(node)"
-                $0.configs = [.with { ($0.name, $0.configOperation, $0.value) = ("node.state", state == nil ? 1 : 0, state) }]
+                $0.configs = [
+                    .with {
+                        $0.name = "node.state"
+                        $0.configOperation = state == nil ? 1 : 0
+                        $0.value = state
+                    }
+                ]
             }
         }
         isRequesting = true

@@ -39,7 +39,12 @@ struct FetchSessionClient {
             partition.fetchOffset = new.offset
             partition.partitionMaxBytes = new.bytesMax
             partition.currentLeaderEpoch = new.epoch
-            request.topics.append(.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) })
+            request.topics.append(
+                .with {
+                    $0.topic = place.topic
+                    $0.topicId = place.topicID
+                    $0.partitions = [partition]
+                })
         }
         told = Dictionary(uniqueKeysWithValues: wanted.map { ($0.number, $0.told) })
         isRequesting = true
@@ -49,7 +54,11 @@ struct FetchSessionClient {
     /// Adds partitions to the request's forgotten topics.
     static func forget(_ places: [PartitionPlace], in request: inout FetchRequest) {
         request.forgottenTopicsData = places.map { place in
-            .with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [place.partition]) }
+            .with {
+                $0.topic = place.topic
+                $0.topicId = place.topicID
+                $0.partitions = [place.partition]
+            }
         }
     }
 

@@ -57,9 +57,20 @@ final class Guest: SimulatedClient {
     /// No rule lets a guest describe the first topic, so its leader must deny that whichever node has forwarded the request.
     private func probeForwardedPrincipal(_ link: ClientLink, _ world: SimulatedWorld) {
         guard let place = world.places.first else { return }
-        let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
-        link.ask(ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }, 1...8, world) {
+        let partition = ListOffsetsRequest.ListOffsetsPartition.with {
+            $0.partitionIndex = place.partition
+            $0.timestamp = -2
+        }
+        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
+            $0.name = place.topic
+            $0.partitions = [partition]
+        }
+        link.ask(
+            ListOffsetsRequest.with {
+                $0.replicaId = -1
+                $0.topics = [topic]
+            }, 1...8, world
+        ) {
             (response, _) throws(SimulationFailure) in
             guard let code = response?.topics.first?.partitions.first?.errorCode else { return }
             if code != .topicAuthorizationFailed, code != .notLeaderOrFollower {

@@ -195,11 +195,19 @@ final class IdempotentProducer: SimulatedClient {
             guard let batch = queues[one.queue].batches.first(where: { $0.attempt == one.attempt }) else { continue }
             // Copy the batch, because the leader writes the offset into the bytes that it gets.
             let bytes = ByteBuffer(bytes: batch.batch.readableBytesView)
-            let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (place.partition, .bytes(bytes)) }
+            let data = ProduceRequest.PartitionProduceData.with {
+                $0.index = place.partition
+                $0.records = .bytes(bytes)
+            }
             if request.topicData.last?.topicId == place.topicID {
                 request.topicData[request.topicData.count - 1].partitionData.append(data)
             } else {
-                request.topicData.append(.with { ($0.name, $0.topicId, $0.partitionData) = (place.topic, place.topicID, [data]) })
+                request.topicData.append(
+                    .with {
+                        $0.name = place.topic
+                        $0.topicId = place.topicID
+                        $0.partitionData = [data]
+                    })
             }
         }
         // An acknowledgement counts even if the producer has restarted meanwhile.

@@ -102,8 +102,19 @@ struct KeptQuotas: KeptRules {
         done: @escaping (ErrorCode?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         let entry = AlterClientQuotasRequest.EntryData.with {
-            $0.entity = [.with { ($0.entityType, $0.entityName) = ("client-id", program(rule)) }]
-            $0.ops = [.with { ($0.key, $0.value, $0.remove) = ("producer_byte_rate", rate ?? 0, rate == nil) }]
+            $0.entity = [
+                .with {
+                    $0.entityType = "client-id"
+                    $0.entityName = program(rule)
+                }
+            ]
+            $0.ops = [
+                .with {
+                    $0.key = "producer_byte_rate"
+                    $0.value = rate ?? 0
+                    $0.remove = rate == nil
+                }
+            ]
         }
         link.ask(AlterClientQuotasRequest.with { $0.entries = [entry] }, 0...1, world) { (response, world) throws(SimulationFailure) in
             try done(response?.entries.first?.errorCode, world)

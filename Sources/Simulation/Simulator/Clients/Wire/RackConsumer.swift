@@ -69,7 +69,13 @@ final class RackConsumer: SimulatedClient {
         partition.currentLeaderEpoch = guess.epoch
         partition.partitionMaxBytes = finishing ? 1 << 20 : Int32.random(in: 0...20_000, using: &random)
         var request = FetchRequest()
-        request.topics = [.with { ($0.topic, $0.topicId, $0.partitions) = (place.topic, place.topicID, [partition]) }]
+        request.topics = [
+            .with {
+                $0.topic = place.topic
+                $0.topicId = place.topicID
+                $0.partitions = [partition]
+            }
+        ]
         request.rackId = rack
         // Responses arrive in order, so a long poll on one partition would delay another that is catching up.
         request.maxWaitMs = finishing ? 0 : Int32.random(in: 0...300, using: &random)
@@ -122,10 +128,21 @@ final class RackConsumer: SimulatedClient {
         guard let node = cluster.leader(of: place.topic, place.partition)?.node, let link = cluster.link(to: node, world),
             link.openCount < 5
         else { return }
-        let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
+        let partition = ListOffsetsRequest.ListOffsetsPartition.with {
+            $0.partitionIndex = place.partition
+            $0.timestamp = -2
+        }
+        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
+            $0.name = place.topic
+            $0.partitions = [partition]
+        }
         positions[number].isRequesting = true
-        link.ask(ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }, 1...8, world) {
+        link.ask(
+            ListOffsetsRequest.with {
+                $0.replicaId = -1
+                $0.topics = [topic]
+            }, 1...8, world
+        ) {
             [unowned self] (response, _) throws(SimulationFailure) in
             positions[number].isRequesting = false
             guard let response = response?.topics.first?.partitions.first, response.errorCode == .none else {

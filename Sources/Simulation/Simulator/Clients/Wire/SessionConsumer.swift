@@ -227,9 +227,18 @@ final class SessionConsumer: SimulatedClient {
             else { continue }
             let trimmed = world.model(place.group).trimmed
             let requestedAt = world.queue.now
-            let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.partitionIndex, $0.timestamp) = (place.partition, -2) }
-            let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
-            let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }
+            let partition = ListOffsetsRequest.ListOffsetsPartition.with {
+                $0.partitionIndex = place.partition
+                $0.timestamp = -2
+            }
+            let topic = ListOffsetsRequest.ListOffsetsTopic.with {
+                $0.name = place.topic
+                $0.partitions = [partition]
+            }
+            let request = ListOffsetsRequest.with {
+                $0.replicaId = -1
+                $0.topics = [topic]
+            }
             link.ask(request, 1...8, world) { [unowned self] (response, world) throws(SimulationFailure) in
                 guard let response = response?.topics.first?.partitions.first, response.errorCode == .none else {
                     return cluster.forgetLeader(of: place.topic, place.partition)

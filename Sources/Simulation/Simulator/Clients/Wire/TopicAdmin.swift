@@ -143,9 +143,23 @@ final class TopicAdmin: SimulatedClient {
         topic.name = name
         topic.numPartitions = Int32(partitions)
         topic.replicationFactor = Int16(world.profile.nodes)
-        topic.configs = [.with { ($0.name, $0.value) = ("message.timestamp.after.max.ms", "\(Int64.max)") }]
-        if let bytesMax { topic.configs.append(.with { ($0.name, $0.value) = ("max.message.bytes", "\(bytesMax)") }) }
-        let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 2000) }
+        topic.configs = [
+            .with {
+                $0.name = "message.timestamp.after.max.ms"
+                $0.value = "\(Int64.max)"
+            }
+        ]
+        if let bytesMax {
+            topic.configs.append(
+                .with {
+                    $0.name = "max.message.bytes"
+                    $0.value = "\(bytesMax)"
+                })
+        }
+        let request = CreateTopicsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 2000
+        }
         ask(request, 7...7, of: number, exists: true, world) { response in
             response.topics.first { $0.name == name }?.errorCode
         } _: { (known, code, response) throws(SimulationFailure) in
@@ -166,7 +180,11 @@ final class TopicAdmin: SimulatedClient {
             $0.numPartitions = 1
             $0.replicationFactor = Int16(world.profile.nodes)
         }
-        let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
+        let request = CreateTopicsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 2000
+            $0.validateOnly = true
+        }
         link.ask(request, 1...7, world) { [unowned self] (response, _) throws(SimulationFailure) in
             isRequesting = false
             guard let code = response?.topics.first?.errorCode else { return }
@@ -207,7 +225,10 @@ final class TopicAdmin: SimulatedClient {
             $0.count = Int32(count)
             $0.assignments = nil
         }
-        let request = CreatePartitionsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 2000) }
+        let request = CreatePartitionsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 2000
+        }
         ask(request, 0...3, of: number, world) {
             $0.results.first?.errorCode
         } _: { (known, code, _) throws(SimulationFailure) in

@@ -21,9 +21,19 @@ struct TopicUse {
         let batch = batch(key, bytes: tooMuch ? messageBytesMax : 20, world)
         let hash = PartitionModel.hash(batch)
         if !tooMuch { model.produced(hash, by: -1, sequence: -1, count: 1) }
-        let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (partition, .bytes(batch)) }
-        let topicData = ProduceRequest.TopicProduceData.with { ($0.topicId, $0.partitionData) = (id, [data]) }
-        let request = ProduceRequest.with { ($0.acks, $0.timeoutMs, $0.topicData) = (-1, 3000, [topicData]) }
+        let data = ProduceRequest.PartitionProduceData.with {
+            $0.index = partition
+            $0.records = .bytes(batch)
+        }
+        let topicData = ProduceRequest.TopicProduceData.with {
+            $0.topicId = id
+            $0.partitionData = [data]
+        }
+        let request = ProduceRequest.with {
+            $0.acks = -1
+            $0.timeoutMs = 3000
+            $0.topicData = [topicData]
+        }
         link.ask(request, 13...13, world) { (response, world) throws(SimulationFailure) in
             let result = response?.responses.first?.partitionResponses.first
             done(world, result?.errorCode)
@@ -47,8 +57,15 @@ struct TopicUse {
         asked.partition = partition
         asked.fetchOffset = offset
         asked.partitionMaxBytes = 1 << 20
-        let fetchTopic = FetchRequest.FetchTopic.with { ($0.topicId, $0.partitions) = (id, [asked]) }
-        let request = FetchRequest.with { ($0.maxWaitMs, $0.minBytes, $0.topics) = (0, 0, [fetchTopic]) }
+        let fetchTopic = FetchRequest.FetchTopic.with {
+            $0.topicId = id
+            $0.partitions = [asked]
+        }
+        let request = FetchRequest.with {
+            $0.maxWaitMs = 0
+            $0.minBytes = 0
+            $0.topics = [fetchTopic]
+        }
         let requestedAt = world.queue.now
         link.ask(request, 13...17, world) { (response, world) throws(SimulationFailure) in
             let result = response?.responses.first?.partitions.first
@@ -73,9 +90,18 @@ struct TopicUse {
     func deleteRecords(_ link: ClientLink, _ world: SimulatedWorld, using random: inout SeededRandom, _ done: @escaping Done) {
         let offset = Int64.random(in: 0...model.acknowledgedEnd, using: &random)
         model.trimRequested(offset)
-        let asked = DeleteRecordsRequest.DeleteRecordsPartition.with { ($0.partitionIndex, $0.offset) = (partition, offset) }
-        let deleteTopic = DeleteRecordsRequest.DeleteRecordsTopic.with { ($0.name, $0.partitions) = (topic.name, [asked]) }
-        let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([deleteTopic], 3000) }
+        let asked = DeleteRecordsRequest.DeleteRecordsPartition.with {
+            $0.partitionIndex = partition
+            $0.offset = offset
+        }
+        let deleteTopic = DeleteRecordsRequest.DeleteRecordsTopic.with {
+            $0.name = topic.name
+            $0.partitions = [asked]
+        }
+        let request = DeleteRecordsRequest.with {
+            $0.topics = [deleteTopic]
+            $0.timeoutMs = 3000
+        }
         link.ask(request, 0...2, world) { (response, world) throws(SimulationFailure) in
             let result = response?.topics.first?.partitions.first
             done(world, result?.errorCode)

@@ -46,7 +46,11 @@ final class TopicWatcher: SimulatedClient {
             $0.numPartitions = 1
             $0.replicationFactor = Int16(world.profile.nodes)
         }
-        let request = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs, $0.validateOnly) = ([topic], 2000, true) }
+        let request = CreateTopicsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 2000
+            $0.validateOnly = true
+        }
         link.ask(request, 1...7, world) { [unowned self] (response, world) throws(SimulationFailure) in
             isRequesting = false
             guard let code = response?.topics.first?.errorCode else { return }

@@ -68,7 +68,10 @@ final class WireClient: SimulatedClient {
     }
 
     private func requestVersions(_ world: SimulatedWorld) {
-        let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("simulated", "1.0") }
+        let request = ApiVersionsRequest.with {
+            $0.clientSoftwareName = "simulated"
+            $0.clientSoftwareVersion = "1.0"
+        }
         link.ask(request, 0...4, world) { [index] (response, _) throws(SimulationFailure) in
             guard let response else { return }
             if response.errorCode != .none || response.apiKeys.isEmpty {
@@ -94,9 +97,15 @@ final class WireClient: SimulatedClient {
         asked.partitionIndex = place.partition
         asked.timestamp = -1
         asked.currentLeaderEpoch = leader.epoch
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with { ($0.name, $0.partitions) = (place.topic, [asked]) }
+        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
+            $0.name = place.topic
+            $0.partitions = [asked]
+        }
         let end = world.model(place.group).acknowledgedEnd
-        let request = ListOffsetsRequest.with { ($0.replicaId, $0.topics) = (-1, [topic]) }
+        let request = ListOffsetsRequest.with {
+            $0.replicaId = -1
+            $0.topics = [topic]
+        }
         link.ask(request, 4...7, world) { [group = place.group] (response, _) throws(SimulationFailure) in
             guard let response = response?.topics.first?.partitions.first, response.errorCode == .none, response.offset < end else {
                 return
@@ -110,9 +119,18 @@ final class WireClient: SimulatedClient {
         let model = world.model(place.group)
         let offset = Int64.random(in: 0...max(1, position), using: &random)
         model.trimRequested(offset)
-        let partition = DeleteRecordsRequest.DeleteRecordsPartition.with { ($0.partitionIndex, $0.offset) = (place.partition, offset) }
-        let topic = DeleteRecordsRequest.DeleteRecordsTopic.with { ($0.name, $0.partitions) = (place.topic, [partition]) }
-        let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 3000) }
+        let partition = DeleteRecordsRequest.DeleteRecordsPartition.with {
+            $0.partitionIndex = place.partition
+            $0.offset = offset
+        }
+        let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
+            $0.name = place.topic
+            $0.partitions = [partition]
+        }
+        let request = DeleteRecordsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 3000
+        }
         link.ask(request, 0...2, world) { [group = place.group] (response, world) throws(SimulationFailure) in
             guard let response = response?.topics.first?.partitions.first else { return }
             switch response.errorCode {
@@ -172,9 +190,19 @@ final class WireClient: SimulatedClient {
         _ batch: ByteBuffer, _ world: SimulatedWorld,
         _ check: @escaping (ProduceResponse.PartitionProduceResponse, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
-        let data = ProduceRequest.PartitionProduceData.with { ($0.index, $0.records) = (place.partition, .bytes(batch)) }
-        let topic = ProduceRequest.TopicProduceData.with { ($0.name, $0.partitionData) = (place.topic, [data]) }
-        let request = ProduceRequest.with { ($0.acks, $0.timeoutMs, $0.topicData) = (-1, 3000, [topic]) }
+        let data = ProduceRequest.PartitionProduceData.with {
+            $0.index = place.partition
+            $0.records = .bytes(batch)
+        }
+        let topic = ProduceRequest.TopicProduceData.with {
+            $0.name = place.topic
+            $0.partitionData = [data]
+        }
+        let request = ProduceRequest.with {
+            $0.acks = -1
+            $0.timeoutMs = 3000
+            $0.topicData = [topic]
+        }
         let before = world.committed(place.group).electionCount
         link.ask(request, 3...12, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard let response = response?.responses.first?.partitionResponses.first else { return }
@@ -208,7 +236,10 @@ final class WireClient: SimulatedClient {
         partition.fetchOffset = asked
         partition.currentLeaderEpoch = leader.epoch
         partition.partitionMaxBytes = Int32.random(in: 0...20_000, using: &random)
-        let topic = FetchRequest.FetchTopic.with { ($0.topic, $0.partitions) = (place.topic, [partition]) }
+        let topic = FetchRequest.FetchTopic.with {
+            $0.topic = place.topic
+            $0.partitions = [partition]
+        }
         var request = FetchRequest()
         request.maxWaitMs = Int32.random(in: 0...300, using: &random)
         request.minBytes = Int32.random(in: 0...2, using: &random)

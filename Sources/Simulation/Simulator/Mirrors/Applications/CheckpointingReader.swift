@@ -46,7 +46,12 @@ final class CheckpointingReader: MovingApplication {
         }
         let request = OffsetForLeaderEpochRequest.with {
             $0.replicaId = -1
-            $0.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }]
+            $0.topics = [
+                .with {
+                    $0.topic = partition.topic
+                    $0.partitions = [wanted]
+                }
+            ]
         }
         client.kafka.send(request, to: leader.broker) { [self] result in
             defer { done() }

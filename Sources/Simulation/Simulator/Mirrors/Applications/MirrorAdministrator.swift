@@ -13,7 +13,10 @@ struct MirrorAdministrator {
     private let pair: ClusterPair
     private let cluster: LinkedCluster
 
-    init(of cluster: LinkedCluster, _ pair: ClusterPair) { (self.pair, self.cluster) = (pair, cluster) }
+    init(of cluster: LinkedCluster, _ pair: ClusterPair) {
+        self.pair = pair
+        self.cluster = cluster
+    }
 
     // MARK: - Links
 
@@ -95,20 +98,38 @@ struct MirrorAdministrator {
             $0.name = name
             $0.numPartitions = partitions
             $0.replicationFactor = Int16(min(3, cluster.world.nodes.count))
-            $0.configs = settings.map { setting in .with { ($0.name, $0.value) = (setting.key, setting.value) } }
+            $0.configs = settings.map { setting in
+                .with {
+                    $0.name = setting.key
+                    $0.value = setting.value
+                }
+            }
         }
         try repeatRequest(CreateTopicsRequest.with { $0.topics = [topic] }) { cluster.metadata.topics[name] != nil }
     }
 
     func deleteTopic(_ name: String) throws(SimulationFailure) {
-        let topic = DeleteTopicsRequest.DeleteTopicState.with { ($0.name, $0.topicId) = (nil, cluster.metadata.topics[name]?.id ?? .zero) }
-        let request = DeleteTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        let topic = DeleteTopicsRequest.DeleteTopicState.with {
+            $0.name = nil
+            $0.topicId = cluster.metadata.topics[name]?.id ?? .zero
+        }
+        let request = DeleteTopicsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 1000
+        }
         try repeatRequest(request) { cluster.metadata.topic(id: topic.topicId) == nil }
     }
 
     func grow(_ name: String, to count: Int32) throws(SimulationFailure) {
-        let topic = CreatePartitionsRequest.CreatePartitionsTopic.with { ($0.name, $0.count, $0.assignments) = (name, count, nil) }
-        let request = CreatePartitionsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        let topic = CreatePartitionsRequest.CreatePartitionsTopic.with {
+            $0.name = name
+            $0.count = count
+            $0.assignments = nil
+        }
+        let request = CreatePartitionsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 1000
+        }
         try repeatRequest(request) { cluster.partitions(of: name).count == count }
     }
 
@@ -116,7 +137,12 @@ struct MirrorAdministrator {
         let resource = IncrementalAlterConfigsRequest.AlterConfigsResource.with {
             $0.resourceType = 2
             $0.resourceName = name
-            $0.configs = [.with { ($0.name, $0.value) = (key, value) }]
+            $0.configs = [
+                .with {
+                    $0.name = key
+                    $0.value = value
+                }
+            ]
         }
         let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
         try repeatRequest(request) { cluster.metadata.topics[name]?.configs[key] == value }
@@ -125,9 +151,17 @@ struct MirrorAdministrator {
     func trim(_ partition: PairedPartition, before offset: Int64) throws(SimulationFailure) {
         let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
             $0.name = partition.topic
-            $0.partitions = [.with { ($0.partitionIndex, $0.offset) = (partition.index, offset) }]
+            $0.partitions = [
+                .with {
+                    $0.partitionIndex = partition.index
+                    $0.offset = offset
+                }
+            ]
         }
-        let request = DeleteRecordsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 1000) }
+        let request = DeleteRecordsRequest.with {
+            $0.topics = [topic]
+            $0.timeoutMs = 1000
+        }
         try repeatRequest(request, toLeaderOf: cluster.group(of: partition) ?? .metadata) { cluster.log(partition).start >= offset }
     }
 

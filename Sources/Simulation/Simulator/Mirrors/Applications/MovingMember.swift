@@ -58,7 +58,9 @@ final class MovingMember: MovingApplication {
             switch code {
             case .coordinatorLoadInProgress: if epoch == 0, client.cluster.phase(of: topic) != nil { pair.reached(.joinHeld) }
             case .unknownMemberId, .groupIdNotFound: reset()
-            case .rebalanceInProgress, .illegalGeneration, .fencedMemberEpoch: (epoch, assigned) = (0, [])
+            case .rebalanceInProgress, .illegalGeneration, .fencedMemberEpoch:
+                epoch = 0
+                assigned = []
             case .memberIdRequired, .staleMemberEpoch: break
             case _ where code.retriable: client.kafka.forgetCoordinator(of: group.name)
             default: pair.fail("the \(client.cluster) responds to \(Message.apiKey) of \(client.name) with \(code)")
@@ -111,7 +113,15 @@ final class MovingMember: MovingApplication {
             $0.memberEpoch = epoch
             $0.subscribedTopicNames = [topic]
             $0.rebalanceTimeoutMs = Int32(MirrorProfile.sessionTimeout.milliseconds)
-            $0.topicPartitions = assigned.isEmpty ? [] : [.with { ($0.topicId, $0.partitions) = (topicID, assigned) }]
+            $0.topicPartitions =
+                assigned.isEmpty
+                ? []
+                : [
+                    .with {
+                        $0.topicId = topicID
+                        $0.partitions = assigned
+                    }
+                ]
         }
         send(request, version: 1, code: \.errorCode) { [self] response in
             guard let response, response.errorCode == .none else { return done() }
@@ -153,7 +163,12 @@ final class MovingMember: MovingApplication {
         let request = OffsetFetchRequest.with {
             $0.groupId = group.name
             $0.requireStable = true
-            $0.topics = [.with { ($0.name, $0.partitionIndexes) = (topic, assigned) }]
+            $0.topics = [
+                .with {
+                    $0.name = topic
+                    $0.partitionIndexes = assigned
+                }
+            ]
         }
         send(request, version: 7, code: \.errorCode) { [self, before = group.committed] response in
             defer { done() }
@@ -187,7 +202,12 @@ final class MovingMember: MovingApplication {
             $0.groupId = group.name
             $0.memberId = session.memberID
             $0.generationIdOrMemberEpoch = epoch
-            $0.topics = [.with { ($0.name, $0.partitions) = (topic, [position]) }]
+            $0.topics = [
+                .with {
+                    $0.name = topic
+                    $0.partitions = [position]
+                }
+            ]
         }
         let code = { (response: OffsetCommitResponse) in response.topics.first?.partitions.first?.errorCode ?? .unknownServerError }
         send(request, version: 9, code: code) { [self] response in

@@ -36,7 +36,11 @@ final class MovingProducer: MovingApplication {
 
     private var isMirrored: Bool { client.cluster.phase(of: partition.topic)?.followsSource ?? false }
 
-    func reset() { (producerID, sequences, unacknowledged) = (nil, [:], []) }
+    func reset() {
+        producerID = nil
+        sequences = [:]
+        unacknowledged = []
+    }
 
     func step(isStopping: Bool, done: @escaping () -> Void) {
         guard let producerID else { return initialize(done) }
@@ -111,7 +115,10 @@ final class MovingTransactor: MovingApplication {
     private var sequences: [PairedPartition: Int32] = [:]
     private var transaction = ApplicationHistory.Transaction()
 
-    init(_ name: String, _ pair: ClusterPair) { (client, self.pair) = (RoamingClient(name, in: pair.source, pair), pair) }
+    init(_ name: String, _ pair: ClusterPair) {
+        client = RoamingClient(name, in: pair.source, pair)
+        self.pair = pair
+    }
 
     var isClean: Bool {
         switch state {
@@ -124,7 +131,10 @@ final class MovingTransactor: MovingApplication {
     /// Whether all records are written, and the next step commits them.
     var isAboutToCommit: Bool { if case .ending(true) = state { transaction.isCommitted == false } else { false } }
 
-    func reset() { (state, coordinator) = (.uninitialized(isClean: true), nil) }
+    func reset() {
+        state = .uninitialized(isClean: true)
+        coordinator = nil
+    }
 
     func step(isStopping: Bool, done: @escaping () -> Void) {
         guard let coordinator else { return findCoordinator(done) }
@@ -139,7 +149,12 @@ final class MovingTransactor: MovingApplication {
     private func findCoordinator(_ done: @escaping () -> Void) {
         client.kafka.rotate()
         client.kafka.metadata(topics: []) { [self] _ in
-            client.kafka.sendToAny(FindCoordinatorRequest.with { ($0.key, $0.keyType) = (client.name, 1) }, versions: 3...3) { [self] in
+            client.kafka.sendToAny(
+                FindCoordinatorRequest.with {
+                    $0.key = client.name
+                    $0.keyType = 1
+                }, versions: 3...3
+            ) { [self] in
                 if let response = client.response($0), response.errorCode == .none { coordinator = response.nodeId }
                 done()
             }
@@ -156,7 +171,10 @@ final class MovingTransactor: MovingApplication {
     }
 
     private func initialize(at coordinator: Int32, _ done: @escaping () -> Void) {
-        let request = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = (client.name, 5000) }
+        let request = InitProducerIdRequest.with {
+            $0.transactionalId = client.name
+            $0.transactionTimeoutMs = 5000
+        }
         client.kafka.send(request, to: coordinator, versions: 4...4) { [self] result in
             defer { done() }
             let response = client.response(result)
@@ -176,7 +194,10 @@ final class MovingTransactor: MovingApplication {
             $0.v3AndBelowProducerId = producer.id
             $0.v3AndBelowProducerEpoch = producer.epoch
             $0.v3AndBelowTopics = [MirrorTopics.orders, [MirrorTopics.table]].map { topic in
-                .with { ($0.name, $0.partitions) = (topic[0].topic, topic.map(\.index)) }
+                .with {
+                    $0.name = topic[0].topic
+                    $0.partitions = topic.map(\.index)
+                }
             }
         }
         client.kafka.send(request, to: coordinator, versions: 3...3) { [self] result in
@@ -221,7 +242,11 @@ final class MovingTransactor: MovingApplication {
             $0.committed = commits
         }
         client.kafka.send(request, to: coordinator, versions: 3...3) { [self] result in
-            if succeeded(client.response(result)?.errorCode) { (transaction.isCommitted, state, progress) = (commits, .idle, progress + 1) }
+            if succeeded(client.response(result)?.errorCode) {
+                transaction.isCommitted = commits
+                state = .idle
+                progress = progress + 1
+            }
             done()
         }
     }

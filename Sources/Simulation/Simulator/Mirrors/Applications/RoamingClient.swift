@@ -112,7 +112,12 @@ final class RoamingClient {
                 $0.maxWaitMs = 200
                 $0.minBytes = 1
                 $0.isolationLevel = isCommitted ? 1 : 0
-                $0.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }]
+                $0.topics = [
+                    .with {
+                        $0.topic = partition.topic
+                        $0.partitions = [wanted]
+                    }
+                ]
             }
             kafka.send(request, to: leader.broker, versions: 12...12) { [self] result in
                 let data = response(result)?.responses.first?.partitions.first
@@ -151,7 +156,12 @@ final class RoamingClient {
             $0.acks = -1
             $0.timeoutMs = 3000
             $0.transactionalId = options.isTransactional ? name : nil
-            $0.topicData = [.with { ($0.name, $0.partitionData) = (partition.topic, [data]) }]
+            $0.topicData = [
+                .with {
+                    $0.name = partition.topic
+                    $0.partitionData = [data]
+                }
+            ]
         }
         kafka.send(request, to: leader.broker, for: .produce, versions: 11...11) { [self] result in
             let outcome = response(result)?.responses.first?.partitionResponses.first
@@ -195,7 +205,10 @@ final class Deployment {
     private var isRunning = false
     private(set) var pending: Change?
 
-    init(_ application: any MovingApplication, _ pair: ClusterPair) { (self.application, self.pair) = (application, pair) }
+    init(_ application: any MovingApplication, _ pair: ClusterPair) {
+        self.application = application
+        self.pair = pair
+    }
 
     var summary: String { "\(application.client.name) on the \(application.client.cluster) (\(application.client.lastError))" }
 

@@ -19,7 +19,11 @@ struct ArchiveCommands {
     private let pair: ClusterPair
     private let world: SimulatedWorld
 
-    init(_ admin: DrillAdmin) { (self.admin, pair, world) = (admin, admin.pair, admin.world) }
+    init(_ admin: DrillAdmin) {
+        self.admin = admin
+        pair = admin.pair
+        world = admin.world
+    }
 
     func restore(_ topics: [String]) throws(SimulationFailure) {
         var request = RestoreRequest()
@@ -155,7 +159,14 @@ extension ArchiveCommands: RestoreCluster {
     }
 
     func startOffsets(ofShareGroup group: String) throws -> [String: [Int32: Int64]] {
-        let request = DescribeShareGroupOffsetsRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (group, nil) }] }
+        let request = DescribeShareGroupOffsetsRequest.with {
+            $0.groups = [
+                .with {
+                    $0.groupId = group
+                    $0.topics = nil
+                }
+            ]
+        }
         let response = try admin.send(request, version: 1, toCoordinatorOf: group) { $0.groups.allSatisfy(\.errorCode.isNone) }
         var offsets: [String: [Int32: Int64]] = [:]
         for topic in response.groups.flatMap(\.topics) {
@@ -172,7 +183,11 @@ extension ArchiveCommands: RestoreCluster {
             var topic = AlterShareGroupOffsetsRequest.Topic()
             topic.topic = name
             topic.partitions = entries.map { entry in
-                .with { ($0.partitionIndex, $0.startOffset, $0.deliveryState) = (entry.partition, entry.offset, entry.deliveryState) }
+                .with {
+                    $0.partitionIndex = entry.partition
+                    $0.startOffset = entry.offset
+                    $0.deliveryState = entry.deliveryState
+                }
             }
             if entries.contains(where: { $0.deliveryState.readableBytes > 0 }) { pair.saw(.drill(.deliveryStateRestored)) }
             request.topics.append(topic)

@@ -20,7 +20,12 @@ struct DiskLoss {
     private let pair: ClusterPair
     private let world: SimulatedWorld
 
-    init(_ admin: DrillAdmin, _ ledger: DrillLedger) { (self.admin, self.ledger, pair, world) = (admin, ledger, admin.pair, admin.world) }
+    init(_ admin: DrillAdmin, _ ledger: DrillLedger) {
+        self.admin = admin
+        self.ledger = ledger
+        pair = admin.pair
+        world = admin.world
+    }
 
     /// Needs no recovery, because the node has no partition's only replica.
     func rollBackNode() throws(SimulationFailure) {

@@ -11,12 +11,16 @@ import RecordFormats
 /// The operator's requests in a ``Drill``. Each runs the simulation, and is repeated until it has succeeded.
 struct DrillAdmin {
     /// Kafka's resource types for settings.
-    private static let (brokerResource, groupResource): (Int8, Int8) = (4, 32)
+    private static let brokerResource: Int8 = 4
+    private static let groupResource: Int8 = 32
 
     let cluster: LinkedCluster
     let pair: ClusterPair
 
-    init(of cluster: LinkedCluster, _ pair: ClusterPair) { (self.cluster, self.pair) = (cluster, pair) }
+    init(of cluster: LinkedCluster, _ pair: ClusterPair) {
+        self.cluster = cluster
+        self.pair = pair
+    }
 
     var world: SimulatedWorld { cluster.world }
 
@@ -56,9 +60,23 @@ struct DrillAdmin {
     func createTopic(
         _ name: String, partitions: Int32 = 1, replicas: Int16, configs: [String: String] = [:], validateOnly: Bool = false
     ) throws(SimulationFailure) -> CreateTopicsResponse {
-        var request = CreateTopicsRequest.with { ($0.validateOnly, $0.timeoutMs) = (validateOnly, 1000) }
-        request.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, partitions, replicas) }]
-        request.topics[0].configs = configs.sorted { $0.key < $1.key }.map { name, value in .with { ($0.name, $0.value) = (name, value) } }
+        var request = CreateTopicsRequest.with {
+            $0.validateOnly = validateOnly
+            $0.timeoutMs = 1000
+        }
+        request.topics = [
+            .with {
+                $0.name = name
+                $0.numPartitions = partitions
+                $0.replicationFactor = replicas
+            }
+        ]
+        request.topics[0].configs = configs.sorted { $0.key < $1.key }.map { name, value in
+            .with {
+                $0.name = name
+                $0.value = value
+            }
+        }
         // An attempt without a response may have created the topic.
         let accepted: [ErrorCode] = validateOnly ? [.none] : [.none, .topicAlreadyExists]
         return try send(request, version: 7) { $0.topics.allSatisfy { accepted.contains($0.errorCode) } }
@@ -74,7 +92,11 @@ struct DrillAdmin {
         resource.resourceType = group == nil ? Self.brokerResource : Self.groupResource
         resource.resourceName = group ?? ""
         resource.configs = updates.map { update in
-            .with { ($0.name, $0.value, $0.configOperation) = (update.name, update.value, update.value == nil ? 1 : 0) }
+            .with {
+                $0.name = update.name
+                $0.value = update.value
+                $0.configOperation = update.value == nil ? 1 : 0
+            }
         }
         let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
         try send(request, version: 1) { $0.responses.allSatisfy(\.errorCode.isNone) }
@@ -101,7 +123,10 @@ struct DrillAdmin {
     // MARK: - Offsets
 
     func committedOffsets(of group: String) throws(SimulationFailure) -> [String: [Int32: Int64]] {
-        let request = OffsetFetchRequest.with { ($0.groupId, $0.topics) = (group, nil) }
+        let request = OffsetFetchRequest.with {
+            $0.groupId = group
+            $0.topics = nil
+        }
         var offsets: [String: [Int32: Int64]] = [:]
         for topic in try send(request, version: 7, toCoordinatorOf: group, until: { $0.errorCode.isNone }).topics {
             for partition in topic.partitions { offsets[topic.name, default: [:]][partition.partitionIndex] = partition.committedOffset }
@@ -110,11 +135,19 @@ struct DrillAdmin {
     }
 
     func commit(_ offsets: [String: [RecoveryPoint.Offset]], of group: String, memberID: String = "") throws(SimulationFailure) {
-        var request = OffsetCommitRequest.with { ($0.groupId, $0.memberId) = (group, memberID) }
+        var request = OffsetCommitRequest.with {
+            $0.groupId = group
+            $0.memberId = memberID
+        }
         for (name, entries) in offsets.sorted(by: { $0.key < $1.key }) {
             var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
             topic.name = name
-            topic.partitions = entries.map { entry in .with { ($0.partitionIndex, $0.committedOffset) = (entry.partition, entry.offset) } }
+            topic.partitions = entries.map { entry in
+                .with {
+                    $0.partitionIndex = entry.partition
+                    $0.committedOffset = entry.offset
+                }
+            }
             request.topics.append(topic)
         }
         try send(request, version: 9, toCoordinatorOf: group) { $0.topics.flatMap(\.partitions).allSatisfy(\.errorCode.isNone) }
@@ -141,7 +174,11 @@ struct DrillAdmin {
 
 extension DescribeClusterRequest {
     init(registry method: String, _ target: String, _ body: String) {
-        self = .with { ($0.registryMethod, $0.registryTarget, $0.registryBody) = (method, target, ByteBuffer(string: body)) }
+        self = .with {
+            $0.registryMethod = method
+            $0.registryTarget = target
+            $0.registryBody = ByteBuffer(string: body)
+        }
     }
 }
 

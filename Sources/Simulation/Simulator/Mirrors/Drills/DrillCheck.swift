@@ -13,7 +13,11 @@ struct DrillCheck {
     private let admin: DrillAdmin
     private let pair: ClusterPair
 
-    init(_ ledger: DrillLedger, _ admin: DrillAdmin) { (self.ledger, self.admin, pair) = (ledger, admin, admin.pair) }
+    init(_ ledger: DrillLedger, _ admin: DrillAdmin) {
+        self.ledger = ledger
+        self.admin = admin
+        pair = admin.pair
+    }
 
     func run() throws(SimulationFailure) {
         var logs: [PairedPartition: [Record]] = [:]

@@ -32,7 +32,11 @@ final class DrillConsumer: MovingApplication {
         self.pair = pair
     }
 
-    func reset() { (position, validatedEpoch, committed) = (.unknown, nil, nil) }
+    func reset() {
+        position = .unknown
+        validatedEpoch = nil
+        committed = nil
+    }
 
     func step(isStopping: Bool, done: @escaping () -> Void) {
         switch position {
@@ -50,7 +54,12 @@ final class DrillConsumer: MovingApplication {
 
     private func fetchCommittedOffset(_ done: @escaping () -> Void) {
         var request = OffsetFetchRequest.with { $0.groupId = group }
-        request.topics = [.with { ($0.name, $0.partitionIndexes) = (partition.topic, [partition.index]) }]
+        request.topics = [
+            .with {
+                $0.name = partition.topic
+                $0.partitionIndexes = [partition.index]
+            }
+        ]
         client.kafka.send(request, toCoordinatorOf: group, versions: 7...7) { [self] result in
             defer { done() }
             guard let response = client.response(result), response.errorCode == .none, let found = response.topics.first?.partitions.first,
@@ -75,7 +84,12 @@ final class DrillConsumer: MovingApplication {
             $0.leaderEpoch = epoch
         }
         var request = OffsetForLeaderEpochRequest.with { $0.replicaId = -1 }
-        request.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }]
+        request.topics = [
+            .with {
+                $0.topic = partition.topic
+                $0.partitions = [wanted]
+            }
+        ]
         client.kafka.send(request, to: leader.broker) { [self] result in
             defer { done() }
             let found = client.response(result)?.topics.first?.partitions.first
@@ -111,7 +125,12 @@ final class DrillConsumer: MovingApplication {
             $0.committedOffset = offset
         }
         var request = OffsetCommitRequest.with { $0.groupId = group }
-        request.topics = [.with { ($0.name, $0.partitions) = (partition.topic, [entry]) }]
+        request.topics = [
+            .with {
+                $0.name = partition.topic
+                $0.partitions = [entry]
+            }
+        ]
         client.kafka.send(request, toCoordinatorOf: group, versions: 9...9) { [self] result in
             let code = client.response(result)?.topics.first?.partitions.first?.errorCode
             if code == ErrorCode.none { committed = offset } else { client.kafka.forgetCoordinator(of: group) }

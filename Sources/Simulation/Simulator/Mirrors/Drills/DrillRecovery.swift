@@ -18,12 +18,19 @@ struct DrillRecovery {
     /// By topic, the first result that reports a loss.
     private var losses: [String: Result] = [:]
 
-    init(_ admin: DrillAdmin, lostTopics: [String]) { (self.admin, pair, self.lostTopics) = (admin, admin.pair, lostTopics) }
+    init(_ admin: DrillAdmin, lostTopics: [String]) {
+        self.admin = admin
+        pair = admin.pair
+        self.lostTopics = lostTopics
+    }
 
     /// Repeat it until the cluster is healthy.
     mutating func requestElections(from node: SimulatedNode) throws(SimulationFailure) {
         for name in ReplicatedState.electionNames.map(String?.some) + [nil] {
-            var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 500) }
+            var request = ElectLeadersRequest.with {
+                $0.electionType = 1
+                $0.timeoutMs = 500
+            }
             request.reportsLoss = true
             request.refusesEmptyRestart = !acceptsLoss
             request.topicPartitions = name.map { name in [.with { $0.topic = name }] }
@@ -69,8 +76,18 @@ struct DrillRecovery {
     /// The offset of the first record after the recovery.
     private func end(ofEpoch epoch: Int32, in partition: PairedPartition) throws(SimulationFailure) -> Int64 {
         if lostTopics.contains(partition.topic) { return 0 }
-        let wanted = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with { ($0.partition, $0.leaderEpoch) = (partition.index, epoch) }
-        let request = OffsetForLeaderEpochRequest.with { $0.topics = [.with { ($0.topic, $0.partitions) = (partition.topic, [wanted]) }] }
+        let wanted = OffsetForLeaderEpochRequest.OffsetForLeaderPartition.with {
+            $0.partition = partition.index
+            $0.leaderEpoch = epoch
+        }
+        let request = OffsetForLeaderEpochRequest.with {
+            $0.topics = [
+                .with {
+                    $0.topic = partition.topic
+                    $0.partitions = [wanted]
+                }
+            ]
+        }
         // It goes to random nodes until it reaches the leader.
         let response = try admin.send(request, version: 4) { $0.topics.flatMap(\.partitions).allSatisfy(\.errorCode.isNone) }
         guard let end = response.topics.first?.partitions.first?.endOffset, end >= 0 else {

@@ -24,7 +24,10 @@ final class DrillWorker: MovingApplication {
         self.pair = pair
     }
 
-    func reset() { (memberEpoch, assigned) = (0, []) }
+    func reset() {
+        memberEpoch = 0
+        assigned = []
+    }
 
     func step(isStopping: Bool, done: @escaping () -> Void) {
         var request = ShareGroupHeartbeatRequest()
@@ -65,7 +68,12 @@ final class DrillWorker: MovingApplication {
         request.maxWaitMs = 50
         request.maxRecords = 100
         request.maxBytes = 1 << 20
-        request.topics = [.with { ($0.topicId, $0.partitions) = (id, [ShareFetchRequest.Partition()]) }]
+        request.topics = [
+            .with {
+                $0.topicId = id
+                $0.partitions = [ShareFetchRequest.Partition()]
+            }
+        ]
         client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
             let response = client.response(result)
             let found = response?.topics.first?.partitions.first
@@ -91,9 +99,18 @@ final class DrillWorker: MovingApplication {
         request.shareSessionEpoch = -1
         partition.acknowledgementBatches = offsets.map { offset in
             let verdict: DeliveryHistory.Verdict = offset.isMultiple(of: 4) ? .reject : .accept
-            return .with { ($0.firstOffset, $0.lastOffset, $0.acknowledgeTypes) = (offset, offset, [verdict.rawValue]) }
+            return .with {
+                $0.firstOffset = offset
+                $0.lastOffset = offset
+                $0.acknowledgeTypes = [verdict.rawValue]
+            }
         }
-        request.topics = [.with { ($0.topicId, $0.partitions) = (id, [partition]) }]
+        request.topics = [
+            .with {
+                $0.topicId = id
+                $0.partitions = [partition]
+            }
+        ]
         client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
             _ = client.response(result)
             done()

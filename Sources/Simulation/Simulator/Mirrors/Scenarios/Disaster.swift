@@ -9,7 +9,12 @@ struct Disaster {
     private let pair: ClusterPair
     private let (source, target): (LinkedCluster, LinkedCluster)
 
-    init(_ stage: MirrorStage) { (self.stage, pair, source, target) = (stage, stage.pair, stage.source, stage.target) }
+    init(_ stage: MirrorStage) {
+        self.stage = stage
+        pair = stage.pair
+        source = stage.source
+        target = stage.target
+    }
 
     func run() throws(SimulationFailure) {
         if target.metadata.mirrors.links[0].settings.forwardsWrites { try stage.roll([stage.producers[0]], to: target) }

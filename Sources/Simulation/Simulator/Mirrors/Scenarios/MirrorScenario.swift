@@ -47,7 +47,12 @@ struct PlannedMove {
     private let (source, target): (LinkedCluster, LinkedCluster)
     private let link = MirrorAdministrator.link
 
-    init(_ stage: MirrorStage) { (self.stage, pair, source, target) = (stage, stage.pair, stage.source, stage.target) }
+    init(_ stage: MirrorStage) {
+        self.stage = stage
+        pair = stage.pair
+        source = stage.source
+        target = stage.target
+    }
 
     func cutOver() throws(SimulationFailure) {
         try expectDryRunToObject()

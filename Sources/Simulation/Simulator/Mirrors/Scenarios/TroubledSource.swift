@@ -12,7 +12,12 @@ struct TroubledSource {
     private let (source, target): (LinkedCluster, LinkedCluster)
     private let victim = MirrorTopics.trimmed
 
-    init(_ stage: MirrorStage) { (self.stage, pair, source, target) = (stage, stage.pair, stage.source, stage.target) }
+    init(_ stage: MirrorStage) {
+        self.stage = stage
+        pair = stage.pair
+        source = stage.source
+        target = stage.target
+    }
 
     func goDownAndSlow() throws(SimulationFailure) {
         try moveReaderAheadOfMirror()

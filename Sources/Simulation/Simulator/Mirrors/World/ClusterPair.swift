@@ -145,5 +145,8 @@ final class ApplicationRuntime: SourceRuntime {
         for (ticket, value) in arrivals.values.withLock({ exchange(&$0, with: []) }) { waiting.removeValue(forKey: ticket)?(value) }
     }
 
-    func end() { (timers, waiting) = (Timers(), [:]) }
+    func end() {
+        timers = Timers()
+        waiting = [:]
+    }
 }

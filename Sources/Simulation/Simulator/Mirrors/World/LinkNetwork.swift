@@ -195,7 +195,10 @@ struct SimulatedConnector: SourceConnector {
         let calls: Calls
         let id: Int
 
-        init(_ calls: Calls) { (self.calls, id) = (calls, calls.makeID()) }
+        init(_ calls: Calls) {
+            self.calls = calls
+            id = calls.makeID()
+        }
 
         func send(_ frame: ByteBuffer, response: @escaping @Sendable (ByteBuffer) -> Void) {
             calls.add(.send(frame, response: response), on: id)

@@ -97,7 +97,10 @@ extension DescribeGroupsResponse.DescribedGroup {
         var description = Self()
         description.groupId = name
         description.groupState = "Dead"
-        if version >= 6 { (description.errorCode, description.errorMessage) = (.groupIdNotFound, "Group \(name) \(reason).") }
+        if version >= 6 {
+            description.errorCode = .groupIdNotFound
+            description.errorMessage = "Group \(name) \(reason)."
+        }
         return description
     }
 }

@@ -91,7 +91,12 @@ extension LeaveGroupResponse {
         }
         for identity in request.members {
             let code = leave(identity)
-            members.append(.with { ($0.memberId, $0.groupInstanceId, $0.errorCode) = (identity.memberId, identity.groupInstanceId, code) })
+            members.append(
+                .with {
+                    $0.memberId = identity.memberId
+                    $0.groupInstanceId = identity.groupInstanceId
+                    $0.errorCode = code
+                })
         }
     }
 }

@@ -119,7 +119,10 @@ package struct AssignmentJob: Equatable, Sendable {
     ) -> [ConsumerChange.MemberTarget] {
         var byName = NameTable<Int32>()
         var byID = [KafkaUUID: Int32]()
-        for (index, topic) in topics.enumerated() { (byName[topic.name], byID[topic.id]) = (Int32(index), Int32(index)) }
+        for (index, topic) in topics.enumerated() {
+            byName[topic.name] = Int32(index)
+            byID[topic.id] = Int32(index)
+        }
         var input = input
         var numbers: [TopicSubscription: Int] = [:]
         let lists = subscribed.map { subscription, names in (subscription, names.compactMap { byName[$0.text] }.sorted()) }

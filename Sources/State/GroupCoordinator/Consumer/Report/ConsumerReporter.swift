@@ -16,7 +16,12 @@ struct ConsumerReporter {
     }
 
     func listEntry(of name: String, _ logged: ConsumerMembership) -> ListGroupsResponse.ListedGroup {
-        .with { ($0.groupId, $0.protocolType, $0.groupState, $0.groupType) = (name, "consumer", logged.state.rawValue, "consumer") }
+        .with {
+            $0.groupId = name
+            $0.protocolType = "consumer"
+            $0.groupState = logged.state.rawValue
+            $0.groupType = "consumer"
+        }
     }
 
     /// One group of ConsumerGroupDescribe. A member's assignment includes what it has yet to revoke (KAFKA-20431).
@@ -129,7 +134,11 @@ struct ConsumerReporter {
     {
         partitions.byTopic.compactMap { run in
             guard let name = logged.topics[run.topic]?.name ?? state.catalog.name(ofTopic: run.topic) else { return nil }
-            return .with { ($0.topicId, $0.topicName, $0.partitions) = (run.topic, name, run.partitions) }
+            return .with {
+                $0.topicId = run.topic
+                $0.topicName = name
+                $0.partitions = run.partitions
+            }
         }
     }
 }

@@ -32,7 +32,12 @@ package final class ConsumerHeartbeats {
             let contents = try HeartbeatContents(request, version: version, state.catalog.settings, state.limits)
             if request.memberEpoch < 0 {
                 try leave(request, &decision)
-                return decision.respond(reply, .with { ($0.memberId, $0.memberEpoch) = (request.memberId, request.memberEpoch) })
+                return decision.respond(
+                    reply,
+                    .with {
+                        $0.memberId = request.memberId
+                        $0.memberEpoch = request.memberEpoch
+                    })
             }
             let (group, member) =
                 request.memberEpoch == 0 ? try join(contents, from: client, &decision) : try update(contents, from: client, &decision)
@@ -283,7 +288,10 @@ package final class ConsumerHeartbeats {
         if isChanged || open.wantsAssignment {
             var assignment = ConsumerGroupHeartbeatResponse.Assignment()
             assignment.topicPartitions = progress.assigned.map(\.item).byTopic.map { run in
-                .with { ($0.topicId, $0.partitions) = (run.topic, run.partitions) }
+                .with {
+                    $0.topicId = run.topic
+                    $0.partitions = run.partitions
+                }
             }
             response.assignment = assignment
         }

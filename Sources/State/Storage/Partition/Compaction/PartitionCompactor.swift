@@ -78,7 +78,10 @@ package final class PartitionCompactor {
     /// What compaction has done on this replica since the node started.
     package private(set) var tally = CleaningTally()
 
-    init(_ partition: PartitionView, aborts: AbortIndexLookup) { (self.partition, self.aborts) = (partition, aborts) }
+    init(_ partition: PartitionView, aborts: AbortIndexLookup) {
+        self.partition = partition
+        self.aborts = aborts
+    }
 
     private var log: PartitionLog { partition.log }
 
@@ -144,7 +147,12 @@ package final class PartitionCompactor {
             guard !partition.isRemoved else { return done() }
             let saved = log.finishCleaning(result)
             tally.savedBytes += saved
-            if let failure = result.failure { noteFailure(failure) } else { (tally.last, tally.trouble) = (now, nil) }
+            if let failure = result.failure {
+                noteFailure(failure)
+            } else {
+                tally.last = now
+                tally.trouble = nil
+            }
             partition.environment.log(
                 .debug,
                 "Raft group \(partition.group): compacted \(result.bytesRead) bytes up to offset \(log.cleanedUpTo), which saved \(saved) bytes"

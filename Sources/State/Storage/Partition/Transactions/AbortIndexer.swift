@@ -29,7 +29,10 @@ final class AbortIndexer {
     /// The number of proposals and lookups that the next ``AbortIndexCommand/indexAborted`` must wait for.
     private var holds = 0
 
-    init(_ partition: PartitionState, lookup: AbortIndexLookup) { (self.partition, self.lookup) = (partition, lookup) }
+    init(_ partition: PartitionState, lookup: AbortIndexLookup) {
+        self.partition = partition
+        self.lookup = lookup
+    }
 
     /// Whether the image lists enough aborted transactions to index them.
     static func isDue(in partition: PartitionState) -> Bool {

@@ -44,7 +44,10 @@ struct DeadLetterBatch: Sendable {
         options.baseSequence = 0
         options.timestampType = policy.timestampType
         options.maxTimestamp = now
-        if case .codec(let codec, let level) = policy.compression { (options.codec, options.compressionLevel) = (codec, level) }
+        if case .codec(let codec, let level) = policy.compression {
+            options.codec = codec
+            options.compressionLevel = level
+        }
         let limit = min(policy.batchBytesMax, Self.bytesMax)
         var builder = try makeBuilder(options, at: now, omission: nil)
         if builder.uncompressedByteCount > limit, policy.compression == .producer { builder.options.codec = .gzip }

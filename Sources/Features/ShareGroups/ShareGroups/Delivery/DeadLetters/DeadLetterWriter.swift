@@ -38,7 +38,10 @@ final class DeadLetterWriter {
     private static let sourceRemedy = "check the tiered storage and the disk that have the records"
     private static let permissionRemedy = "add the ACL, or run `martlet groups configure --dead-letter-topic` as a user who has it"
 
-    init(_ leader: SharePartitionLeader, targets: DeadLetterTargets) { (self.leader, self.targets) = (leader, targets) }
+    init(_ leader: SharePartitionLeader, targets: DeadLetterTargets) {
+        self.leader = leader
+        self.targets = targets
+    }
 
     var nextAttempt: Instant? { if case .paused(let end) = phase { end } else { nil } }
 
