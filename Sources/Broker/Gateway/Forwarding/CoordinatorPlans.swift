@@ -46,7 +46,12 @@ package struct CoordinatorPlans {
     func joinGroup(_ message: JoinGroupRequest) -> Whole<JoinGroupRequest>? {
         .whole(
             message, to: group(message.groupId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.memberId) = (code, message.memberId) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.memberId = message.memberId
+                }
+            })
     }
 
     func syncGroup(_ message: SyncGroupRequest) -> Whole<SyncGroupRequest>? {
@@ -106,7 +111,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -124,7 +132,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -182,7 +193,12 @@ package struct CoordinatorPlans {
     func initProducerID(_ message: InitProducerIdRequest) -> Whole<InitProducerIdRequest>? {
         .whole(
             message, to: transaction(message.transactionalId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.producerEpoch) = (code, -1) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.producerEpoch = -1
+                }
+            })
     }
 
     /// Only brokers send v4 and later, and they choose the coordinator themselves.

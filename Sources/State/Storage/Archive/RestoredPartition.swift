@@ -8,7 +8,10 @@ package struct RestoredPartition: Sendable {
     /// transaction that is still open. No coordinator would end these transactions.
     var batches: ByteBuffer
 
-    package init(snapshot: PartitionSnapshot, batches: ByteBuffer) { (self.snapshot, self.batches) = (snapshot, batches) }
+    package init(snapshot: PartitionSnapshot, batches: ByteBuffer) {
+        self.snapshot = snapshot
+        self.batches = batches
+    }
 
     /// As a log entry.
     var encoded: ByteBuffer {

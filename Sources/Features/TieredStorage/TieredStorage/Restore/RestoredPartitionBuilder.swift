@@ -15,7 +15,10 @@ struct RestoredPartitionBuilder: Sendable {
     private var kept: [RecordBatch] = []
 
     /// - Parameter abortedMax: once the image lists this many aborted transactions, it drops those that lie within a single object.
-    init(startOffset: Int64, abortedMax: Int) { (self.startOffset, self.abortedMax) = (startOffset, abortedMax) }
+    init(startOffset: Int64, abortedMax: Int) {
+        self.startOffset = startOffset
+        self.abortedMax = abortedMax
+    }
 
     /// Adds a whole object.
     /// - Parameter batches: may be empty if the object has no transactions.
