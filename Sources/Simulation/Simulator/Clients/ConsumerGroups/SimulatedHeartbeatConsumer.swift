@@ -132,10 +132,7 @@ final class SimulatedHeartbeatConsumer: SimulatedGroupProtocol {
         }
         if sendsAll || sendsOwned {
             request.topicPartitions = Set(view.owned.map(\.topic)).sorted().map { topic in
-                .with {
-                    $0.topicId = topic
-                    $0.partitions = view.owned.filter { $0.topic == topic }.map(\.index).sorted()
-                }
+                .init(topicId: topic, partitions: view.owned.filter { $0.topic == topic }.map(\.index).sorted())
             }
         }
         sendsAll = false

@@ -136,12 +136,7 @@ final class OffsetRacer: SimulatedClient {
             $0.groupId = group.group
             $0.producerId = producers[id].id
             $0.producerEpoch = producers[id].epoch
-            $0.topics = [
-                .with {
-                    $0.name = topic
-                    $0.partitions = [.with { $0.committedOffset = offset }]
-                }
-            ]
+            $0.topics = [.init(name: topic, partitions: [.with { $0.committedOffset = offset }])]
         }
         ask(request, 5, of: group, world) {
             $0.topics.first?.partitions.first?.errorCode
@@ -167,12 +162,7 @@ final class OffsetRacer: SimulatedClient {
         let request = OffsetFetchRequest.with {
             $0.requireStable = true
             $0.groupId = group.group
-            $0.topics = [
-                .with {
-                    $0.name = topic
-                    $0.partitionIndexes = [0]
-                }
-            ]
+            $0.topics = [.init(name: topic, partitionIndexes: [0])]
         }
         ask(request, 7, of: group, world) {
             $0.errorCode.isNone ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode

@@ -107,12 +107,7 @@ final class ReturningReplica: SimulatedClient {
     private func reassign(to replicas: [NodeID], _ world: SimulatedWorld) {
         guard let link = cluster.link(to: Int.random(in: world.nodes.indices, using: &random), world) else { return }
         var request = AlterPartitionReassignmentsRequest()
-        request.topics = [
-            .with {
-                $0.name = topic.name
-                $0.partitions = [.with { $0.replicas = replicas.map(\.rawValue) }]
-            }
-        ]
+        request.topics = [.init(name: topic.name, partitions: [.with { $0.replicas = replicas.map(\.rawValue) }])]
         isRequesting = true
         link.ask(request, 1...1, world) { [unowned self] (_, _) throws(SimulationFailure) in isRequesting = false }
         link.flush(world)

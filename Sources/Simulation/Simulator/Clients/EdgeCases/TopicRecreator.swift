@@ -81,12 +81,7 @@ final class TopicRecreator: SimulatedClient {
         guard let topicID, let link = links.toCoordinator(world) else { return }
         var request = OffsetCommitRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.topicId = topicID
-                $0.partitions = [.with { $0.committedOffset = round }]
-            }
-        ]
+        request.topics = [.init(topicId: topicID, partitions: [.with { $0.committedOffset = round }])]
         isRequesting = true
         link.ask(request, 10...10, world) { [unowned self] (response, _) throws(SimulationFailure) in
             if try succeeded(response?.topics.first?.partitions.first?.errorCode) { next = .fetch(expected: round) }

@@ -112,12 +112,7 @@ final class GroupAdmin: SimulatedClient {
         var request = OffsetCommitRequest()
         request.groupId = links.group
         request.retentionTimeMs = retention ?? -1
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitions: [partition])]
         ask(request, retention == nil ? 0...9 : 2...4, link, world) {
             $0.topics.first?.partitions.first?.errorCode
         } _: {
@@ -146,12 +141,7 @@ final class GroupAdmin: SimulatedClient {
         let partition = OffsetDeleteRequest.OffsetDeleteRequestPartition.with { $0.partitionIndex = place.partition }
         var request = OffsetDeleteRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitions: [partition])]
         ask(request, 0...0, link, world) {
             $0.errorCode == .none ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode
         } _: {
@@ -190,12 +180,7 @@ final class GroupAdmin: SimulatedClient {
     private func fetch(_ link: ClientLink, _ world: SimulatedWorld) {
         var request = OffsetFetchRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitionIndexes = [place.partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitionIndexes: [place.partition])]
         ask(request, 1...7, link, world, changes: false) { response in
             guard response.errorCode == .none else { return response.errorCode }
             return response.topics.first?.partitions.first?.errorCode

@@ -25,20 +25,14 @@ struct OffsetFetch {
                 group.memberEpoch = member.epoch
             }
             group.topics = byTopic.sorted { $0.key < $1.key }.map { topic in
-                .with {
-                    $0.name = topic.key
-                    $0.partitionIndexes = topic.value
-                }
+                .init(name: topic.key, partitionIndexes: topic.value)
             }
             if asksAll { group.topics = nil }
             request.groups = [group]
         } else {
             request.groupId = history.name
             request.topics = byTopic.sorted { $0.key < $1.key }.map { topic in
-                .with {
-                    $0.name = topic.key
-                    $0.partitionIndexes = topic.value
-                }
+                .init(name: topic.key, partitionIndexes: topic.value)
             }
             if asksAll { request.topics = nil }
         }
@@ -94,10 +88,7 @@ extension GroupHistory {
             var partition = OffsetCommitRequest.OffsetCommitRequestPartition()
             partition.partitionIndex = place.partition
             partition.committedOffset = commit.value
-            return .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
+            return .init(name: place.topic, partitions: [partition])
         }
         return request
     }

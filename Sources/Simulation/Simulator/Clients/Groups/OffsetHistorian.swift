@@ -108,12 +108,7 @@ final class OffsetHistorian: SimulatedClient {
         partition.committedOffset = new
         var request = OffsetCommitRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitions: [partition])]
         change(request, 0...9, causing: Event(kind: 1, old: offset, new: new), link, world) { $0.topics.first?.partitions.first?.errorCode }
     }
 
@@ -121,12 +116,7 @@ final class OffsetHistorian: SimulatedClient {
         let partition = OffsetDeleteRequest.OffsetDeleteRequestPartition.with { $0.partitionIndex = place.partition }
         var request = OffsetDeleteRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitions: [partition])]
         change(request, 0...0, causing: Event(kind: 4, old: offset, new: -1), link, world) {
             $0.errorCode == .none ? $0.topics.first?.partitions.first?.errorCode : $0.errorCode
         }

@@ -122,12 +122,7 @@ final class OffsetKeeper: SimulatedClient {
         request.generationIdOrMemberEpoch = session.generation
         request.memberId = session.memberID
         request.retentionTimeMs = Int64.random(in: 0...300, using: &random)
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitions: [partition])]
         ask(request, 2...4, link, world) {
             $0.topics.first?.partitions.first?.errorCode
         } _: { [unowned self] (_, code, world) in
@@ -138,12 +133,7 @@ final class OffsetKeeper: SimulatedClient {
     private func fetch(_ link: ClientLink, _ world: SimulatedWorld) {
         var request = OffsetFetchRequest()
         request.groupId = links.group
-        request.topics = [
-            .with {
-                $0.name = place.topic
-                $0.partitionIndexes = [place.partition]
-            }
-        ]
+        request.topics = [.init(name: place.topic, partitionIndexes: [place.partition])]
         ask(request, 2...7, link, world) { response in
             guard response.errorCode == .none else { return response.errorCode }
             return response.topics.first?.partitions.first?.errorCode

@@ -146,12 +146,7 @@ final class SimulatedWorker: SimulatedClient {
             }
             return partition
         }
-        request.topics = [
-            .with {
-                $0.topicId = topic.id
-                $0.partitions = partitions
-            }
-        ]
+        request.topics = [.init(topicId: topic.id, partitions: partitions)]
         link.ask(request, 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in
             guard try continues(at: node, after: response?.errorCode), let results = response?.topics.flatMap(\.partitions) else { return }
             for record in done { try note(results.first { $0.partitionIndex == record.partition }?.errorCode, for: record, world) }
@@ -183,18 +178,8 @@ final class SimulatedWorker: SimulatedClient {
             }
             return partition
         }
-        request.topics = [
-            .with {
-                $0.topicId = topic.id
-                $0.partitions = partitions
-            }
-        ]
-        request.forgottenTopicsData = [
-            .with {
-                $0.topicId = topic.id
-                $0.partitions = all.filter { !led.contains($0) }
-            }
-        ]
+        request.topics = [.init(topicId: topic.id, partitions: partitions)]
+        request.forgottenTopicsData = [.init(topicId: topic.id, partitions: all.filter { !led.contains($0) })]
         let requested = all.map { moment($0, world) }
         let limit = isStrict ? Int(request.maxRecords) : .max
         link.ask(request, isStrict ? 2...2 : 1...2, world) { [unowned self] (response, world) throws(SimulationFailure) in

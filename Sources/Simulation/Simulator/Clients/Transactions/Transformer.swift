@@ -156,22 +156,12 @@ final class Transformer: SimulatedClient {
                 $0.groups = [
                     .with {
                         $0.groupId = loop.name
-                        $0.topics = [
-                            .with {
-                                $0.name = topic.name
-                                $0.partitionIndexes = [0]
-                            }
-                        ]
+                        $0.topics = [.init(name: topic.name, partitionIndexes: [0])]
                     }
                 ]
             } else {
                 $0.groupId = loop.name
-                $0.topics = [
-                    .with {
-                        $0.name = topic.name
-                        $0.partitionIndexes = [0]
-                    }
-                ]
+                $0.topics = [.init(name: topic.name, partitionIndexes: [0])]
             }
         }
         let before = loop.end
@@ -208,12 +198,7 @@ final class Transformer: SimulatedClient {
             $0.v3AndBelowTransactionalId = loop.name
             $0.v3AndBelowProducerId = producer.id
             $0.v3AndBelowProducerEpoch = producer.epoch
-            $0.v3AndBelowTopics = [
-                .with {
-                    $0.name = topic.name
-                    $0.partitions = unwritten
-                }
-            ]
+            $0.v3AndBelowTopics = [.init(name: topic.name, partitions: unwritten)]
         }
         ask(request, 0...3, of: transactions, world) { response in
             response.resultsByTopicV3AndBelow.first?.resultsByPartition.first?.partitionErrorCode
@@ -296,12 +281,7 @@ final class Transformer: SimulatedClient {
             $0.groupId = loop.name
             $0.producerId = producer.id
             $0.producerEpoch = producer.epoch
-            $0.topics = [
-                .with {
-                    $0.name = topic.name
-                    $0.partitions = [.with { $0.committedOffset = Int64(number) + 1 }]
-                }
-            ]
+            $0.topics = [.init(name: topic.name, partitions: [.with { $0.committedOffset = Int64(number) + 1 }])]
         }
         ask(request, isOld ? 0...4 : 5...5, of: groups, world) {
             $0.topics.first?.partitions.first?.errorCode

@@ -61,10 +61,7 @@ final class Guest: SimulatedClient {
             $0.partitionIndex = place.partition
             $0.timestamp = -2
         }
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
-            $0.name = place.topic
-            $0.partitions = [partition]
-        }
+        let topic = ListOffsetsRequest.ListOffsetsTopic(name: place.topic, partitions: [partition])
         link.ask(
             ListOffsetsRequest.with {
                 $0.replicaId = -1

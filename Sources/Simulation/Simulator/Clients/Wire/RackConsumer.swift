@@ -132,10 +132,7 @@ final class RackConsumer: SimulatedClient {
             $0.partitionIndex = place.partition
             $0.timestamp = -2
         }
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
-            $0.name = place.topic
-            $0.partitions = [partition]
-        }
+        let topic = ListOffsetsRequest.ListOffsetsTopic(name: place.topic, partitions: [partition])
         positions[number].isRequesting = true
         link.ask(
             ListOffsetsRequest.with {

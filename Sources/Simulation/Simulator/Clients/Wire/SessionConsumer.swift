@@ -231,10 +231,7 @@ final class SessionConsumer: SimulatedClient {
                 $0.partitionIndex = place.partition
                 $0.timestamp = -2
             }
-            let topic = ListOffsetsRequest.ListOffsetsTopic.with {
-                $0.name = place.topic
-                $0.partitions = [partition]
-            }
+            let topic = ListOffsetsRequest.ListOffsetsTopic(name: place.topic, partitions: [partition])
             let request = ListOffsetsRequest.with {
                 $0.replicaId = -1
                 $0.topics = [topic]

@@ -57,10 +57,7 @@ struct TopicUse {
         asked.partition = partition
         asked.fetchOffset = offset
         asked.partitionMaxBytes = 1 << 20
-        let fetchTopic = FetchRequest.FetchTopic.with {
-            $0.topicId = id
-            $0.partitions = [asked]
-        }
+        let fetchTopic = FetchRequest.FetchTopic(topicId: id, partitions: [asked])
         let request = FetchRequest.with {
             $0.maxWaitMs = 0
             $0.minBytes = 0
@@ -94,10 +91,7 @@ struct TopicUse {
             $0.partitionIndex = partition
             $0.offset = offset
         }
-        let deleteTopic = DeleteRecordsRequest.DeleteRecordsTopic.with {
-            $0.name = topic.name
-            $0.partitions = [asked]
-        }
+        let deleteTopic = DeleteRecordsRequest.DeleteRecordsTopic(name: topic.name, partitions: [asked])
         let request = DeleteRecordsRequest.with {
             $0.topics = [deleteTopic]
             $0.timeoutMs = 3000

@@ -97,10 +97,7 @@ final class WireClient: SimulatedClient {
         asked.partitionIndex = place.partition
         asked.timestamp = -1
         asked.currentLeaderEpoch = leader.epoch
-        let topic = ListOffsetsRequest.ListOffsetsTopic.with {
-            $0.name = place.topic
-            $0.partitions = [asked]
-        }
+        let topic = ListOffsetsRequest.ListOffsetsTopic(name: place.topic, partitions: [asked])
         let end = world.model(place.group).acknowledgedEnd
         let request = ListOffsetsRequest.with {
             $0.replicaId = -1
@@ -123,10 +120,7 @@ final class WireClient: SimulatedClient {
             $0.partitionIndex = place.partition
             $0.offset = offset
         }
-        let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
-            $0.name = place.topic
-            $0.partitions = [partition]
-        }
+        let topic = DeleteRecordsRequest.DeleteRecordsTopic(name: place.topic, partitions: [partition])
         let request = DeleteRecordsRequest.with {
             $0.topics = [topic]
             $0.timeoutMs = 3000

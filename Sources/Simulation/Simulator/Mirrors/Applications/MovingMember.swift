@@ -116,12 +116,7 @@ final class MovingMember: MovingApplication {
             $0.topicPartitions =
                 assigned.isEmpty
                 ? []
-                : [
-                    .with {
-                        $0.topicId = topicID
-                        $0.partitions = assigned
-                    }
-                ]
+                : [.init(topicId: topicID, partitions: assigned)]
         }
         send(request, version: 1, code: \.errorCode) { [self] response in
             guard let response, response.errorCode == .none else { return done() }
@@ -163,12 +158,7 @@ final class MovingMember: MovingApplication {
         let request = OffsetFetchRequest.with {
             $0.groupId = group.name
             $0.requireStable = true
-            $0.topics = [
-                .with {
-                    $0.name = topic
-                    $0.partitionIndexes = assigned
-                }
-            ]
+            $0.topics = [.init(name: topic, partitionIndexes: assigned)]
         }
         send(request, version: 7, code: \.errorCode) { [self, before = group.committed] response in
             defer { done() }
@@ -202,12 +192,7 @@ final class MovingMember: MovingApplication {
             $0.groupId = group.name
             $0.memberId = session.memberID
             $0.generationIdOrMemberEpoch = epoch
-            $0.topics = [
-                .with {
-                    $0.name = topic
-                    $0.partitions = [position]
-                }
-            ]
+            $0.topics = [.init(name: topic, partitions: [position])]
         }
         let code = { (response: OffsetCommitResponse) in response.topics.first?.partitions.first?.errorCode ?? .unknownServerError }
         send(request, version: 9, code: code) { [self] response in

@@ -194,10 +194,7 @@ final class MovingTransactor: MovingApplication {
             $0.v3AndBelowProducerId = producer.id
             $0.v3AndBelowProducerEpoch = producer.epoch
             $0.v3AndBelowTopics = [MirrorTopics.orders, [MirrorTopics.table]].map { topic in
-                .with {
-                    $0.name = topic[0].topic
-                    $0.partitions = topic.map(\.index)
-                }
+                .init(name: topic[0].topic, partitions: topic.map(\.index))
             }
         }
         client.kafka.send(request, to: coordinator, versions: 3...3) { [self] result in

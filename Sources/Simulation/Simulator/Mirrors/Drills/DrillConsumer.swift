@@ -54,12 +54,7 @@ final class DrillConsumer: MovingApplication {
 
     private func fetchCommittedOffset(_ done: @escaping () -> Void) {
         var request = OffsetFetchRequest.with { $0.groupId = group }
-        request.topics = [
-            .with {
-                $0.name = partition.topic
-                $0.partitionIndexes = [partition.index]
-            }
-        ]
+        request.topics = [.init(name: partition.topic, partitionIndexes: [partition.index])]
         client.kafka.send(request, toCoordinatorOf: group, versions: 7...7) { [self] result in
             defer { done() }
             guard let response = client.response(result), response.errorCode == .none, let found = response.topics.first?.partitions.first,
@@ -125,12 +120,7 @@ final class DrillConsumer: MovingApplication {
             $0.committedOffset = offset
         }
         var request = OffsetCommitRequest.with { $0.groupId = group }
-        request.topics = [
-            .with {
-                $0.name = partition.topic
-                $0.partitions = [entry]
-            }
-        ]
+        request.topics = [.init(name: partition.topic, partitions: [entry])]
         client.kafka.send(request, toCoordinatorOf: group, versions: 9...9) { [self] result in
             let code = client.response(result)?.topics.first?.partitions.first?.errorCode
             if code == ErrorCode.none { committed = offset } else { client.kafka.forgetCoordinator(of: group) }

@@ -68,12 +68,7 @@ final class DrillWorker: MovingApplication {
         request.maxWaitMs = 50
         request.maxRecords = 100
         request.maxBytes = 1 << 20
-        request.topics = [
-            .with {
-                $0.topicId = id
-                $0.partitions = [ShareFetchRequest.Partition()]
-            }
-        ]
+        request.topics = [.init(topicId: id, partitions: [ShareFetchRequest.Partition()])]
         client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
             let response = client.response(result)
             let found = response?.topics.first?.partitions.first
@@ -105,12 +100,7 @@ final class DrillWorker: MovingApplication {
                 $0.acknowledgeTypes = [verdict.rawValue]
             }
         }
-        request.topics = [
-            .with {
-                $0.topicId = id
-                $0.partitions = [partition]
-            }
-        ]
+        request.topics = [.init(topicId: id, partitions: [partition])]
         client.kafka.send(request, to: broker, for: .fetch, versions: 1...1) { [self] result in
             _ = client.response(result)
             done()
