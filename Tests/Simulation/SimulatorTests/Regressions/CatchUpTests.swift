@@ -23,6 +23,33 @@ import Testing
         try cluster.run(until: "another replica leads") { cluster.leader(among: [2, 3]) != nil }
     }
 
+    /// The node is killed after it has installed a snapshot, and before its journal records that. Random runs almost never get there.
+    @Test func aRestartDropsTheEntriesThatConflictWithAnInstalledSnapshot() throws {
+        let cluster = try ScriptedCluster(nodes: 3) {
+            $0.limits.raft.appliedEntriesKept = 0
+            $0.syncMax = .milliseconds(50)
+        }
+        try cluster.createPartition(on: [1, 2, 3])
+        try #require(try cluster.append(.record(), on: 1) == .success(0))
+        let deposed: Replica = try #require(cluster.replica(on: 1)).replica
+        cluster.isolate(1)
+        for _ in 0..<20 { _ = try cluster.beginAppend(.record(), on: 1) }
+        try cluster.run(until: "another node leads") { cluster.leader(among: [2, 3]) != nil }
+        let leader = try #require(cluster.leader(among: [2, 3]))
+        try #require(try cluster.append(.record(), on: leader) == .success(1))
+        try cluster.run(for: .seconds(5))
+        let stale = deposed.raft.last
+
+        cluster.healNetwork()
+        try cluster.run(until: "node 1 has installed a snapshot") { deposed.checkpointed.term > stale.term }
+        let mark = deposed.checkpointed
+        try #require(stale.index > mark.index)
+        cluster.kill(1)
+        cluster.start(1)
+        try cluster.run(until: "node 1 has the committed records") { cluster.replica(on: 1)?.highWatermark == 2 }
+        #expect(try #require(cluster.replica(on: 1)).replica.raft.last.term >= mark.term)
+    }
+
     /// The snapshot takes many round trips, and the leader commits several entries during each snapshot.
     @Test func aMemberCatchesUpWithOneImageWhileTheLeaderKeepsWriting() throws {
         let cluster = try ScriptedCluster(nodes: 3) {
