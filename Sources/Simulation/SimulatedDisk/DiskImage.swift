@@ -27,11 +27,6 @@ struct DiskImage: Sendable {
     /// The path of the change during which ``DiskFaults/changesUntilKill`` ran out.
     var killedAt: String?
 
-    init(faults: DiskFaults, random: SeededRandom) {
-        self.faults = faults
-        self.random = random
-    }
-
     private static let inputOutputError: Int32 = 5
     private static let notADirectory: Int32 = 20
     private static let isADirectory: Int32 = 21

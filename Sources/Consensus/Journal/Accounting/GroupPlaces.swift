@@ -15,8 +15,6 @@ struct GroupPlaces: Sendable {
     /// The last segment that added this group to its `slots`. Avoids adding it for every record.
     var listedBy: UInt64 = 0
 
-    init(group: RaftGroupID) { self.group = group }
-
     /// The total size of the records in `entries`.
     var entryBytes: Int64 { entries.reduce(0) { $0 + Int64($1.length) } }
 

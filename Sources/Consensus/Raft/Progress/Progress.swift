@@ -27,11 +27,6 @@ struct Progress: Sendable {
     /// Snapshot state: ticks since the offer.
     var offerElapsed: Int32 = 0
 
-    init(id: VoterID, next: LogIndex) {
-        self.id = id
-        self.next = next
-    }
-
     mutating func becomeProbe() {
         // Pipelined appends may be lost, so resume after the last acknowledged entry.
         next = match.next
