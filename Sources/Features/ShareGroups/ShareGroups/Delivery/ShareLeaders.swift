@@ -13,6 +13,7 @@ import Storage
 package final class ShareLeaders: CorePart {
     package let runtime: CoreRuntime
     let localNode: LocalNode
+    let limits: ShareLimits
     let cluster: ClusterState
     let engine: any StorageEngine
     let budget: ShareBudget
@@ -32,6 +33,7 @@ package final class ShareLeaders: CorePart {
     ) {
         self.runtime = runtime
         self.localNode = localNode
+        limits = localNode.limits.shares
         self.cluster = cluster
         self.engine = engine
         self.budget = budget

@@ -65,10 +65,10 @@ final class SharePartitionLeader {
         reader = ShareLogReader(partition: id, engine: host.engine, runtime: host.runtime)
         cutter = BatchCutter(runtime: host.runtime)
         settingsVersion = host.cluster.metadata.version
-        settings = ShareDeliverySettings(of: group, in: host.cluster, limits: host.localNode.limits.shares)
+        settings = ShareDeliverySettings(of: group, in: host.cluster, limits: host.limits)
         let environment = host.runtime.environment
         dispatcher = Dispatcher(
-            state, rules: settings.rules, keyedMax: host.localNode.limits.shares.orderedRecordsMax,
+            state, rules: settings.rules, keyedMax: host.limits.orderedRecordsMax,
             random: environment.random(for: "retry jitter"), at: DeliveryTime(environment.clock.now, environment.clock.wallTime))
     }
 
@@ -235,7 +235,7 @@ final class SharePartitionLeader {
     private func refreshSettings() {
         let version = host.cluster.metadata.version
         guard version != settingsVersion else { return }
-        let new = ShareDeliverySettings(of: group, in: host.cluster, limits: host.localNode.limits.shares)
+        let new = ShareDeliverySettings(of: group, in: host.cluster, limits: host.limits)
         if new.committedOnly != settings.committedOnly { windows.shrink(to: 0) }
         if new != settings { schedule() }
         settings = new
@@ -255,7 +255,7 @@ final class SharePartitionLeader {
         }
         guard !isTrimming, state.hasStarted,
             let trim = state.neededTrim(
-                logStart: partition.offsets.lowerBound, failedRangesMax: host.localNode.limits.shares.failedRangesMax)
+                logStart: partition.offsets.lowerBound, failedRangesMax: host.limits.failedRangesMax)
         else { return }
         deletions.proposed(trim)
         isTrimming = propose(trim) { [weak self] _ in self?.isTrimming = false } == nil
@@ -322,7 +322,7 @@ final class SharePartitionLeader {
 
     /// Whether the state may grow. Reports the limit if not.
     func hasRoom() -> Bool {
-        let isAtLimit = state.rangeCount >= host.localNode.limits.shares.unfinishedRangesMax
+        let isAtLimit = state.rangeCount >= host.limits.unfinishedRangesMax
         guard isAtLimit || state.byteCount > Self.little.bytes && !charge.allowsGrowth else { return true }
         stalls.note(isAtLimit ? "limits.shares.unfinished-ranges-max" : ShareBudget.setting)
         return false
@@ -337,7 +337,7 @@ final class SharePartitionLeader {
             return (offset, false)
         }
         guard readAhead > 0 else { return nil }
-        let isAtLimit = dispatcher.keyedCount >= host.localNode.limits.shares.orderedRecordsMax
+        let isAtLimit = dispatcher.keyedCount >= host.limits.orderedRecordsMax
         var mayGrow = !isAtLimit && (dispatcher.keyedCount <= Self.little.keyedRecords || charge.allowsGrowth)
         if !settings.rules.ordersByKey { mayGrow = state.rangeCount == 0 || hasRoom() }
         let start = max(postponed?.below ?? 0, partition.offsets.lowerBound)

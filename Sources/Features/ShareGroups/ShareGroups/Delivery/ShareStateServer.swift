@@ -103,7 +103,7 @@ package struct ShareStateServer {
         _ done: @escaping (Outcome) -> Void
     ) {
         let group = Name(request.group)
-        let isAtLimit = shares.table.count >= host.localNode.limits.shares.partitionGroupsMax
+        let isAtLimit = shares.table.count >= host.limits.partitionGroupsMax
         if action != .delete, shares.table[group] == nil, isAtLimit || host.budget.isFull {
             let limit = isAtLimit ? "limits.shares.partition-groups-max" : ShareBudget.setting
             host.rejections.note(
@@ -157,7 +157,7 @@ package struct ShareStateServer {
             guard let leader, !leader.isStopped, case .success(let records) = found else { return done(.failure(.notLeaderOrFollower)) }
             let compacted = Set(zip(doubtful, records).filter { $1 == nil }.map(\.0))
             let log = leader.partition.offsets
-            let room = leader.hasRoom() ? host.localNode.limits.shares.unfinishedRangesMax - leader.state.rangeCount : 0
+            let room = leader.hasRoom() ? host.limits.unfinishedRangesMax - leader.state.rangeCount : 0
             let (outcomes, plan) = leader.dispatcher.planRedrive(of: offsets, keys: keys, isForced: isForced, room: room, leader.state) {
                 log.contains($0) && !compacted.contains($0)
             }
