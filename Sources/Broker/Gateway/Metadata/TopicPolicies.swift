@@ -29,9 +29,21 @@ package struct TopicPolicies {
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
         var policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
         for part in featureParts { part.restrict(&policy, of: topic, in: image) }
+        if policy.validator == nil, SchemaValidation(topic.configs) != nil { policy.validator = MissingValidator() }
         policies[topic.id] = policy
         return policy
     }
+}
+
+/// Keeps unchecked records out of a topic whose settings need a feature that this node lacks.
+private final class MissingValidator: BatchValidator {
+    let needsWorker = false
+
+    func check(_ batch: RecordBatch, limit: Int, isCurrent: Bool) -> BatchVerdict {
+        .undecided(batch, message: "The records cannot be validated: this node was built without the feature that checks them")
+    }
+
+    func catchUp(done: @escaping @Sendable (Bool) -> Void) { done(false) }
 }
 
 extension TopicRecordPolicy {

@@ -51,6 +51,32 @@ import Testing
         #expect(fetched.recordBytes == [0: batch.readableBytes])
     }
 
+    private func enableValidation(on fixture: NodeFixture) throws {
+        var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
+        resource.resourceType = 2
+        resource.resourceName = NodeFixture.topic
+        resource.configs = [
+            .with {
+                $0.name = "confluent.value.schema.validation"
+                $0.value = "true"
+            }
+        ]
+        let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
+        let response = try fixture.ask(request, version: 1, on: fixture.connect(), as: IncrementalAlterConfigsResponse.self)
+        try #require(response.responses.map(\.errorCode) == [ErrorCode.none])
+    }
+
+    @Test func aNodeWithoutTheRegistryAcceptsNoRecordsThatNeedValidation() throws {
+        let fixture = try NodeFixture()
+        try enableValidation(on: fixture)
+        fixture.featuresAfterRestart = []
+        try fixture.restart()
+
+        let request = NodeFixture.produce(try GatewayFixture.batch(at: 0))
+        let response = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(response.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.notEnoughReplicas])
+    }
+
     @Test func aListedFeatureGetsTheEventsOfEachCore() throws {
         let fixture = try NodeFixture()
         fixture.featuresAfterRestart = allFeatures + [ProbeFeature.self]
