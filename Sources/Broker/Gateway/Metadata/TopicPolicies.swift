@@ -26,6 +26,8 @@ package struct TopicPolicies {
             version = image.version
         }
         if let known = policies[topic.id] { return known }
+        // The caller's record may be from an older image, and must not decide what is cached for this version.
+        let topic = image.topic(id: topic.id) ?? topic
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
         var policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
         for part in featureParts { part.restrict(&policy, of: topic, in: image) }

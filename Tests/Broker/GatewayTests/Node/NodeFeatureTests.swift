@@ -77,6 +77,19 @@ import Testing
         #expect(response.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.notEnoughReplicas])
     }
 
+    /// Another core may publish metadata between a handler's lookup of a topic and that of its policy.
+    @Test func anOutdatedTopicRecordDoesNotHideANewRule() throws {
+        let fixture = try NodeFixture()
+        let cluster = fixture.cores[0].gateway.cluster
+        let outdated = try #require(cluster.metadata.topics[NodeFixture.topic])
+        #expect(cluster.policy(of: outdated).validator == nil)
+        try enableValidation(on: fixture)
+
+        _ = cluster.policy(of: outdated)
+        let current = try #require(cluster.metadata.topics[NodeFixture.topic])
+        #expect(cluster.policy(of: current).validator != nil)
+    }
+
     @Test func aListedFeatureGetsTheEventsOfEachCore() throws {
         let fixture = try NodeFixture()
         fixture.featuresAfterRestart = allFeatures + [ProbeFeature.self]
