@@ -106,4 +106,32 @@ import Testing
         try image.replay(encoded: [good])
         #expect(image.mode(of: .defaults) == .readOnly)
     }
+
+    @Test func thePlainReaderAcceptsOnlyWhatTheParserReadsTheSameWay() throws {
+        try registry.register("orders-value", TestRegistry.avro("a"))
+        let written = try #require(registry.log.last?.1)
+        let value = Array(written.utf8)
+        try #require(PlainVersionReader.read(value) != nil)
+        var variants = [value]
+        for place in value.indices {
+            variants.append(Array(value[..<place]))
+            for text in ["", "\"", "\\", "\\n", "0", "01", "F", "-", "é", "\n", "2147483647", "2147483648", "99999999999999999999"] {
+                var changed = value
+                changed.replaceSubrange(place...place, with: text.utf8)
+                variants.append(changed)
+            }
+        }
+        for variant in variants {
+            guard let (name, version) = PlainVersionReader.read(variant) else { continue }
+            let key = VersionKey(subject: try Subject(parsing: name), number: version.number)
+            #expect(try RegistryRecord.parseVersion(variant).value == RegistryRecord.version(key, version).value)
+        }
+    }
+
+    @Test func aGUIDHas32HexadecimalDigitsOfEitherCase() {
+        let text = "01234567-89ab-cdef-0f1e-2d3c4b5a6978"
+        #expect(SchemaGUID(text)?.description == text)
+        #expect(SchemaGUID(text.uppercased())?.description == text)
+        for wrong in ["", text + "0", String(text.dropLast()), "g\(text.dropFirst())"] { #expect(SchemaGUID(wrong) == nil) }
+    }
 }

@@ -8,9 +8,19 @@ struct SchemaGUID: Hashable, Sendable, CustomStringConvertible {
     init(bytes: some Sequence<UInt8>) { for byte in bytes { value = value << 8 | UInt128(byte) } }
 
     init?(_ text: String) {
-        let digits = text.utf8.filter { $0 != UInt8(ascii: "-") }
-        guard digits.count == 32, let value = UInt128(String(decoding: digits, as: UTF8.self), radix: 16) else { return nil }
-        self.value = value
+        var count = 0
+        for byte in text.utf8 where byte != UInt8(ascii: "-") {
+            let digit: UInt8
+            switch byte {
+            case UInt8(ascii: "0")...UInt8(ascii: "9"): digit = byte - UInt8(ascii: "0")
+            case UInt8(ascii: "a")...UInt8(ascii: "f"): digit = byte - UInt8(ascii: "a") + 10
+            case UInt8(ascii: "A")...UInt8(ascii: "F"): digit = byte - UInt8(ascii: "A") + 10
+            default: return nil
+            }
+            value = value << 4 | UInt128(digit)
+            count += 1
+        }
+        guard count == 32 else { return nil }
     }
 
     init(of content: SchemaContent, by formula: ContractBytes.Formula = .confluent) throws {
