@@ -17,8 +17,13 @@ final class AdminConnection: ChannelDuplexHandler {
 
     /// How long the client has to read the last response and close.
     private static let farewellMax: Duration = .seconds(2)
+    /// A body up to this size shares a buffer with its head, and so one write and one TLS record.
+    private static let copiedBytesMax = 8 << 10
 
     private let router: any HTTPRouter
+    /// The place of NIO's encoder in the pipeline. What is written there is not encoded again.
+    private let output: ChannelHandlerContext
+    private var heads = ResponseHeads()
     private let certificate: AdminRequest.Certificate
     private let address: String
     private let isLocal: Bool
@@ -40,7 +45,8 @@ final class AdminConnection: ChannelDuplexHandler {
     private var consoleResponse: EventLoopPromise<AdminResponse>?
     private var isOfConsole = false
 
-    init(_ router: any HTTPRouter, from client: SocketAddress?, certificate: AdminRequest.Certificate) {
+    init(_ router: any HTTPRouter, from client: SocketAddress?, certificate: AdminRequest.Certificate, output: ChannelHandlerContext) {
+        self.output = output
         self.router = router
         self.certificate = certificate
         address = client?.ipAddress ?? ""
@@ -132,18 +138,24 @@ final class AdminConnection: ChannelDuplexHandler {
         router.slots.value.note(.waiting, of: context.channel)
         // Also time out a client that does not read its response.
         close(context, in: router.limits.idleMax)
-        var head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
-        head.headers.add(name: "Date", value: Self.date())
         hold(response.body.readableBytes, context)
-        if let events = response.events { return stream(events, head, to: request, context) }
-        head.headers.add(name: "Content-Length", value: "\(response.body.readableBytes)")
-        head.headers.add(name: "Connection", value: isEnding ? "close" : "keep-alive")
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
-        if request.method != .HEAD { context.write(wrapOutboundOut(.body(.byteBuffer(response.body))), promise: nil) }
+        if let events = response.events {
+            let head = HTTPResponseHead(version: request.version, status: response.status, headers: response.headers)
+            return stream(events, head, to: request, context)
+        }
+        let bodyBytes = request.method == .HEAD ? 0 : response.body.readableBytes
+        let isCopied = bodyBytes <= Self.copiedBytesMax
+        var bytes = heads.encode(response, version: request.version, isLast: isEnding, room: isCopied ? bodyBytes : 0, at: time(nil))
+        if !isCopied {
+            output.write(NIOAny(bytes), promise: nil)
+            bytes = response.body
+        } else if bodyBytes > 0 {
+            bytes.writeImmutableBuffer(response.body)
+        }
         let sent = context.eventLoop.makePromise(of: Void.self)
         // If it fails the connection is closed, or about to be.
         sent.futureResult.assumeIsolated().whenSuccess { self.goOn(context) }
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: sent)
+        output.writeAndFlush(NIOAny(bytes), promise: sent)
     }
 
     private func stream(
@@ -159,6 +171,7 @@ final class AdminConnection: ChannelDuplexHandler {
         context.channel.closeFuture.whenComplete { [router] _ in router.streams.value -= 1 }
         isEnding = true
         var head = head
+        head.headers.add(name: "Date", value: ResponseHeads.date(time(nil)))
         head.headers.add(name: "Connection", value: "close")
         context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
         sendNext(of: events, context)
@@ -216,16 +229,6 @@ final class AdminConnection: ChannelDuplexHandler {
             if self.deadline <= .now() { context.close(promise: nil) } else { self.watchDeadline(context) }
         }
         timer = (deadline, task)
-    }
-
-    /// The current time in HTTP's date format (RFC 9110, 5.6.7).
-    private static func date() -> String {
-        var now = time(nil)
-        var parts = tm()
-        gmtime_r(&now, &parts)
-        return String(unsafeUninitializedCapacity: 32) { room in
-            room.withMemoryRebound(to: CChar.self) { strftime($0.baseAddress!, $0.count, "%a, %d %b %Y %H:%M:%S GMT", &parts) }
-        }
     }
 }
 

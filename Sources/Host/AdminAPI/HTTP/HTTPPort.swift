@@ -72,9 +72,12 @@ final class HTTPPort: Sendable {
         limits.maxHeaderFieldSize = router.limits.headerBytesMax
         limits.maxHeaderListSize = router.limits.headBytesMax
         limits.maxHeaderFieldCount = router.limits.headersMax
-        try channel.pipeline.syncOperations.addHandlers([
-            HTTPResponseEncoder(), ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: limits)),
-            AdminConnection(router, from: channel.remoteAddress, certificate: certificate),
+        let pipeline = channel.pipeline.syncOperations
+        let encoder = HTTPResponseEncoder()
+        try pipeline.addHandler(encoder)
+        try pipeline.addHandlers([
+            ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: limits)),
+            AdminConnection(router, from: channel.remoteAddress, certificate: certificate, output: pipeline.context(handler: encoder)),
         ])
     }
 
