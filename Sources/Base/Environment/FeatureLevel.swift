@@ -102,6 +102,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let storedBacklogs = FeatureLevel(15)
     /// All nodes pause a share group's member while it has a record's last delivery.
     public static let isolatedDeliveries = FeatureLevel(15)
+    /// One call carries all markers of a transaction for one node.
+    public static let combinedMarkers = FeatureLevel(15)
     /// A link can have SeaweedMQ as its source.
     public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.

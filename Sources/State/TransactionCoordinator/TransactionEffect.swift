@@ -22,4 +22,6 @@ package struct TransactionOutcome: Equatable, Sendable {
     package var participants: [RaftGroupID]
     /// Whether records with the epoch of ``producer`` belong to the next transaction, which may begin before all markers are written.
     package var raisesEpoch: Bool
+    /// Whether this coordinator has sent these markers before.
+    package var isRetry: Bool
 }

@@ -185,6 +185,7 @@ import Testing
         host.perform { $0.markersWritten("t", 1, by: [RaftGroupID(5000)], &$1) }
         host.advance(Transactions.retryPause)
         #expect(host.told.map(\.participants.count) == [2, 1])
+        #expect(host.told.map(\.isRetry) == [false, true])
         host.changeLeader()
         host.advance(.zero)
         #expect(host.told.last?.participants.count == 2, "who has written it says so again")

@@ -52,6 +52,7 @@ struct PeerHandlers: Sendable {
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
+        table.add(WriteMarkersCall.self) { writeMarkers($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
         table.add(AbortTransactionsCall.self) { abortTransactions($0, respond: $2) }
         table.add(OpenTransactionCall.self) { findOpenTransaction($0, respond: $2) }
@@ -168,6 +169,16 @@ struct PeerHandlers: Sendable {
     private func writeMarker(_ call: WriteMarkerCall, respond: @escaping Respond<WriteMarkerCall>) {
         cores[owner(of: call.participant)].post { core in
             core.gateway.transactionParticipants.endTransaction(call.marker, in: call.participant) { respond($0) }
+        }
+    }
+
+    private func writeMarkers(_ call: WriteMarkersCall, respond: @escaping Respond<WriteMarkersCall>) {
+        guard !call.participants.isEmpty else { return respond([]) }
+        let results = Answers<RaftGroupID?>(count: call.participants.count)
+        for (index, participant) in call.participants.enumerated() {
+            writeMarker(WriteMarkerCall(participant: participant, marker: call.marker)) { isWritten in
+                if let all = results.add(isWritten ? participant : nil, at: index) { respond(all.compactMap { $0 }) }
+            }
         }
     }
 

@@ -37,12 +37,28 @@ final class TransactionMarkerSender: EffectPerformer {
         let end = TransactionEnd(
             producerID: outcome.producer.id, producerEpoch: outcome.producer.epoch, commits: outcome.commits, serial: outcome.serial,
             coordinatorEpoch: shard.replica.term.leaderEpoch, raisesEpoch: outcome.raisesEpoch)
+        let confirm: ([RaftGroupID]) -> Void = { [weak shard] written in
+            shard?.submit { transactions, decision in transactions.markersWritten(outcome.name, outcome.serial, by: written, &decision) }
+        }
+        // A retry sends each marker alone, so that a participant that is stuck does not keep the others unconfirmed.
+        let combines = !outcome.isRetry && shard.replica.featureLevel >= FeatureLevel.combinedMarkers
+        var remote: [(leader: NodeID, participants: [RaftGroupID])] = []
         for participant in outcome.participants {
-            sendMarker(end, to: participant) { [weak shard] isWritten in
-                guard isWritten else { return }
-                shard?.submit { transactions, decision in
-                    transactions.markersWritten(outcome.name, outcome.serial, by: [participant], &decision)
-                }
+            guard combines, let leader = gateway?.shared.leaders.leader(of: participant)?.node, leader != nodeID else {
+                sendMarker(end, to: participant) { if $0 { confirm([participant]) } }
+                continue
+            }
+            if let place = remote.firstIndex(where: { $0.leader == leader }) {
+                remote[place].participants.append(participant)
+            } else {
+                remote.append((leader, [participant]))
+            }
+        }
+        for (leader, participants) in remote {
+            gateway?.runtime.ask(for: Transactions.retryPause) {
+                peerClient.send(WriteMarkersCall(participants: participants, marker: end), to: leader, done: $0)
+            } done: { (response: [RaftGroupID]??) in
+                if let written = response ?? nil { confirm(written) }
             }
         }
     }

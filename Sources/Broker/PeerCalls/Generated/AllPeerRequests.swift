@@ -19,6 +19,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     HighestTermsCall.self,  // 142
     AbortTransactionsCall.self,  // 146
     FutureEpochReport.self,  // 147
+    WriteMarkersCall.self,  // 148
     DiskReport.self,  // 150
     RepairCall.self,  // 151
     FitnessReport.self,  // 155

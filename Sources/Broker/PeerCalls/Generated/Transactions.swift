@@ -34,6 +34,35 @@ package struct WriteMarkerCall: PeerCall {
     }
 }
 
+/// Has a node write a transaction's markers in several participants that it leads. The response lists those whose marker was written. Since
+/// `FeatureLevel.combinedMarkers`.
+package struct WriteMarkersCall: PeerCall {
+    package static let kind: UInt8 = 148
+    package typealias Response = [RaftGroupID]
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = false
+
+    package var participants: [RaftGroupID]
+    package var marker: TransactionEnd
+
+    package init(participants: [RaftGroupID], marker: TransactionEnd) {
+        self.participants = participants
+        self.marker = marker
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let participants = try [RaftGroupID](from: &reader)
+        let marker = try TransactionEnd(from: &reader)
+        self.init(participants: participants, marker: marker)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.participants.write(to: &writer)
+        self.marker.write(to: &writer)
+    }
+}
+
 extension TransactionEnd: PeerValue {
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let producerID = try Int64(from: &reader)

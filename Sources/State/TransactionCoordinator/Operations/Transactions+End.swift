@@ -103,7 +103,7 @@ extension Transactions {
         let raisesEpoch = !transaction.carried.isEmpty && transaction.producer.id == producer.id
         return TransactionOutcome(
             name: name, serial: transaction.serial, commits: commits,
-            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch)
+            producer: producer, participants: open.unwritten.sorted(), raisesEpoch: raisesEpoch, isRetry: open.sentAt != nil)
     }
 
     /// How long a participant has to confirm its marker before the marker is sent again.

@@ -231,6 +231,9 @@ import TransactionCoordinator
         try expectRequest(WriteMarkerCall(participant: RaftGroupID(4096), marker: end), bytes, "01")
         try expectResponse(of: WriteMarkerCall.self, true, "89", "01")
         try expectResponse(of: WriteMarkerCall.self, false, "89", "00")
+        let combined = WriteMarkersCall(participants: [RaftGroupID(4096)], marker: end)
+        try expectRequest(combined, "94", "00000001", String(bytes.dropFirst(2)), "01")
+        try expectResponse(of: WriteMarkersCall.self, [RaftGroupID(4096)], "94", "00000001", "0000000000001000")
     }
 
     @Test func clientTraces() throws {

@@ -31,6 +31,8 @@ final class ClusterFixture {
     var brokenLane: PeerFrame.Lane?
     /// While this is set, frames stay in the network.
     var delaysFrames = false
+    /// Sees each frame before it is delivered, and may change it.
+    var inspect: ((inout PeerFrame) -> Void)?
     /// The disks of the nodes that were stopped.
     private(set) var disks: [Int32: SimulatedDisk] = [:]
     /// How many empty frames were sent to each node, whether it got them or not.
@@ -44,8 +46,10 @@ final class ClusterFixture {
         voters = (1...nodes).map { VoterID(node: NodeID($0), directory: UInt64($0)) }
         self.configure = configure
         for id in 1...nodes { try start(id) }
+        var configuration = NodeConfiguration()
+        configure(&configuration)
         try run(until: "all nodes are ready") {
-            members.values.allSatisfy { $0.node.isReady && $0.cores[0].gateway.metadata.featureLevel == FeatureLevel.known.upperBound }
+            members.values.allSatisfy { $0.node.isReady && $0.cores[0].gateway.metadata.featureLevel == configuration.features.upperBound }
         }
     }
 
@@ -103,7 +107,8 @@ final class ClusterFixture {
     @discardableResult
     func deliver() -> Bool {
         guard !delaysFrames else { return false }
-        let frames = network.take()
+        var frames = network.take()
+        for index in frames.indices { inspect?(&frames[index].0) }
         for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
             if frame.lane != brokenLane, !paused.contains(receiver) { members[receiver]?.node.receive(frame, from: NodeID(sender)) }
