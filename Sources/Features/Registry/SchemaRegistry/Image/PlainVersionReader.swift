@@ -58,7 +58,16 @@ struct PlainVersionReader {
 
     /// Includes the quotes.
     private mutating func lastString(after label: StaticString) -> String? {
-        guard skip(label), position == RegistryRecord.startOfText(in: bytes) else { return nil }
-        return String(decoding: bytes[position...].dropLast(), as: UTF8.self)
+        guard skip(label), position + 3 <= bytes.count, bytes[position] == UInt8(ascii: "\"") else { return nil }
+        return bytes[position...].dropLast().withUnsafeBufferPointer { text in
+            // A schema is full of quotes, so a branch for each would be slow.
+            var unescaped: UInt8 = 0
+            for index in 1..<text.count - 1 {
+                let isQuote: UInt8 = text[index] == UInt8(ascii: "\"") ? 1 : 0
+                let isBare: UInt8 = text[index &- 1] == UInt8(ascii: "\\") ? 0 : 1
+                unescaped |= isQuote & isBare
+            }
+            return unescaped == 0 ? String(decoding: text, as: UTF8.self) : nil
+        }
     }
 }

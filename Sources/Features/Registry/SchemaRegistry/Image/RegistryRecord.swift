@@ -85,22 +85,16 @@ enum RegistryRecord: Sendable {
         return value
     }
 
-    /// Finds the opening quote of a version's schema text. That is the last member, and has a backslash before each quote.
-    static func startOfText(in bytes: [UInt8]) -> Int {
-        var start = bytes.count - 3
-        while start > 0, bytes[start] != UInt8(ascii: "\"") || bytes[start - 1] == UInt8(ascii: "\\") { start -= 1 }
-        return start
-    }
-
     private static func decodeVersion(_ bytes: [UInt8]) throws -> RegistryRecord {
         guard let (name, version) = PlainVersionReader.read(bytes) else { return try parseVersion(bytes) }
         return .version(VersionKey(subject: try subject(name), number: version.number), version)
     }
 
-    /// Does not parse the schema's text, which is most of the bytes.
+    /// Does not parse the schema's text, which is most of the bytes. It is the last member, and has a backslash before each quote.
     static func parseVersion(_ bytes: [UInt8]) throws -> RegistryRecord {
         let label = #","schema":"#.utf8
-        let start = startOfText(in: bytes)
+        var start = bytes.count - 3
+        while start > 0, bytes[start] != UInt8(ascii: "\"") || bytes[start - 1] == UInt8(ascii: "\\") { start -= 1 }
         guard start > label.count, bytes[(start - label.count)..<start].elementsEqual(label) else { throw FormatError("it has no schema") }
         let head = try JSONValue(parsing: bytes[..<(start - label.count)] + [UInt8(ascii: "}")])
         let key = VersionKey(subject: try subject(need(head["subject"]?.string)), number: try need(head["version"]?.int32))
