@@ -43,6 +43,7 @@ package struct VisibleBatches {
             case .bytes(let part): bytes.writeImmutableBuffer(part)
             case .file(let region):
                 guard let region = region as? DiskRegion else { violated("a file region in a read result must be a DiskRegion") }
+                if pieces.count == 1 { return try region.read() }
                 bytes.writeImmutableBuffer(try region.read())
             }
         }

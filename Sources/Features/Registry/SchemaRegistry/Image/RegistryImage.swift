@@ -88,7 +88,8 @@ package struct RegistryImage: Sendable {
     }
 
     private mutating func index(_ id: ContextID, as guid: SchemaGUID) {
-        if ids[guid]?.contains(id) != true { ids[guid, default: []].append(id) }
+        func add(to known: inout [ContextID]) { if !known.contains(id) { known.append(id) } }
+        add(to: &ids[guid, default: []])
         lastIDs[id.context] = max(lastIDs[id.context] ?? 0, id.id)
     }
 
@@ -100,11 +101,15 @@ package struct RegistryImage: Sendable {
             schemas[id]?.uses.append(key)
         } else {
             schemas[id] = Entry(schema: version.schema, uses: [key])
-            for guid in [version.schema.guid, version.schema.contentGUID] { index(id, as: guid) }
+            index(id, as: version.schema.guid)
+            if version.schema.contentGUID != version.schema.guid { index(id, as: version.schema.contentGUID) }
             byteCount += version.schema.content.byteCount
         }
-        let position = subjects[key.subject]?.lastIndex { $0.number < key.number }.map { $0 + 1 } ?? 0
-        subjects[key.subject, default: []].insert(version, at: position)
+        func insert(into versions: inout [SubjectVersion]) {
+            let position = versions.lastIndex { $0.number < key.number }.map { $0 + 1 } ?? 0
+            versions.insert(version, at: position)
+        }
+        insert(into: &subjects[key.subject, default: []])
         for reference in version.schema.content.references { referrers[reference.target, default: []].append(key) }
         byteCount += Self.bytes(of: key.subject)
     }
