@@ -33,6 +33,12 @@ final class RegistryFollower {
         var image: RegistryImage { draft.image.withLock { $0 } }
     }
 
+    /// The replay of a piece that is not the last. Meanwhile the next piece is read and decoded.
+    private enum Replay {
+        case idle
+        case running(next: (() -> Void)?)
+    }
+
     private struct Waiter {
         var number: Int
         var timer: Timers.ID
@@ -49,6 +55,7 @@ final class RegistryFollower {
     private let log: RegistryLog
     private let gate: RegistryGate
     private var progress = Progress()
+    private var replay = Replay.idle
     private var waiters: [Waiter] = []
     private var lastWaiter = 0
     private var isReading = false
@@ -142,13 +149,49 @@ final class RegistryFollower {
             }
         }
         progress.source = SeenEpoch(piece.epoch, at: now)
+        guard piece.next >= piece.end else { return load(piece, of: group, for: served) }
+        afterReplay { [weak self] in self?.loadLast(piece, of: group, for: served) }
+    }
+
+    /// At most one step waits, because the next read begins only after it.
+    private func afterReplay(_ step: @escaping () -> Void) {
+        if case .running = replay { replay = .running(next: step) } else { step() }
+    }
+
+    private func load(_ piece: RegistryLogPiece, of group: RaftGroupID, for served: Int) {
+        runtime.runOnLane { _ in
+            Result { try RegistryRecords(encoded: piece.records.map { ($0.key, $0.value) }) }
+        } done: { [weak self] result in
+            switch result {
+            case .failure(let error): self?.fail(toDecode: error)
+            case .success(let records):
+                self?.afterReplay { [weak self] in
+                    self?.beginReplay(of: records)
+                    self?.advance(by: piece, of: group, for: served)
+                }
+            }
+        }
+    }
+
+    private func beginReplay(of records: RegistryRecords) {
+        replay = .running(next: nil)
+        runtime.runOnLane { [draft = progress.draft] _ in
+            draft.image.withLock { $0.replay(decoded: records) }
+        } done: { [weak self] _ in
+            guard let self, case .running(let next) = replay else { return }
+            replay = .idle
+            next?()
+        }
+    }
+
+    private func loadLast(_ piece: RegistryLogPiece, of group: RaftGroupID, for served: Int) {
         guard !piece.records.isEmpty else { return advance(by: piece, of: group, for: served) }
         runtime.runOnLane { [draft = progress.draft] _ in
             Result { try draft.image.withLock { try $0.replay(encoded: piece.records.map { ($0.key, $0.value) }) } }
         } done: { [weak self] result in
             guard let self else { return }
             switch result {
-            case .failure(let error): fail("a record of its topic after offset \(progress.offset) cannot be decoded: \(error)")
+            case .failure(let error): fail(toDecode: error)
             case .success: advance(by: piece, of: group, for: served)
             }
         }
@@ -177,6 +220,10 @@ final class RegistryFollower {
         }
         isReading = false
         readNext()
+    }
+
+    private func fail(toDecode error: any Error) {
+        fail("a record of its topic after offset \(progress.offset) cannot be decoded: \(error)")
     }
 
     private func fail(_ cause: String) {

@@ -114,12 +114,25 @@ enum RegistryRecord: Sendable {
     }
 }
 
-extension RegistryImage {
-    /// - Throws: if a record cannot be decoded. It must not be skipped, because it may hold an id. The image is then unchanged.
-    package mutating func replay(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
-        let records = try encoded.map { key, value in
+/// Consecutive records of the registry's topic.
+package struct RegistryRecords: Sendable {
+    fileprivate let all: [RegistryRecord]
+
+    /// - Throws: if a record cannot be decoded. It must not be skipped, because it may hold an id.
+    package init(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
+        all = try encoded.map { key, value in
             try RegistryRecord(key: key.map { Array(buffer: $0) } ?? [], value: value.map { Array(buffer: $0) })
         }
-        for record in records { replay(record) }
+    }
+}
+
+extension RegistryImage {
+    package mutating func replay(decoded records: RegistryRecords) {
+        for record in records.all { replay(record) }
+    }
+
+    /// - Throws: if a record cannot be decoded. The image is then unchanged.
+    package mutating func replay(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
+        replay(decoded: try RegistryRecords(encoded: encoded))
     }
 }
