@@ -33,7 +33,7 @@ package final class RegistryGate: SchemaService {
     private let metadata: MetadataCell
     private let refusals: Refusals
     private let backend = Mutex<(any RegistryBackend)?>(nil)
-    private let published = Mutex(RegistryImage())
+    private let published = Mutex(LookUpCache(RegistryImage()))
     private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
     private let load = Mutex(Load())
 
@@ -48,12 +48,12 @@ package final class RegistryGate: SchemaService {
     package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
 
     /// This node's copy of the registry. It has only committed changes, but may lack the newest.
-    package var image: RegistryImage { published.withLock { $0 } }
+    package var image: RegistryImage { published.withLock { $0 }.image }
 
     package func publish(_ image: RegistryImage) {
         // The old image is freed outside the lock.
-        var image = image
-        published.withLock { swap(&$0, &image) }
+        var cache = LookUpCache(image)
+        published.withLock { swap(&$0, &cache) }
     }
 
     /// For most look-ups by id, it calls `done` before it returns.
@@ -61,6 +61,9 @@ package final class RegistryGate: SchemaService {
         _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
         done: @escaping @Sendable (RegistryResponse) -> Void
     ) {
+        // The cache is taken before the image, so it never gets a response that is older than its own image.
+        let cache = method == "GET" && body.readableBytes == 0 && localNode.authorization == nil ? published.withLock { $0 } : nil
+        if let response = cache?.response(to: target) { return done(response) }
         let request: RegistryRequest
         do {
             guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
@@ -71,7 +74,10 @@ package final class RegistryGate: SchemaService {
         } catch {
             return done(RegistryResponse(failure: error))
         }
-        if let response = operation(request, of: caller).immediateResponse() { return done(response) }
+        if let response = operation(request, of: caller).immediateResponse() {
+            cache?.keep(response, to: target)
+            return done(response)
+        }
         guard let backend = backend.withLock({ $0 }) else {
             return done(RegistryResponse(.unavailable, "This node has no schema registry"))
         }
