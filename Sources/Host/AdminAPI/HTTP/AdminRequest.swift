@@ -40,6 +40,11 @@ struct AdminRequest: Sendable {
         self.method = method
         self.isLocal = isLocal
         certificate = hasCertificate ? .verified : .absent
+        // Searching bytes is much faster than searching characters.
+        if target.utf8.first == UInt8(ascii: "/"), !target.utf8.contains(UInt8(ascii: "?")) {
+            path = target
+            return
+        }
         var target = Substring(target)
         // A request through a proxy has an absolute URL as its target (RFC 9112, 3.2.2).
         if !target.hasPrefix("/"), let scheme = target.firstRange(of: "://") {

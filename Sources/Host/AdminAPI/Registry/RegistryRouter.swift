@@ -10,6 +10,8 @@ import RecordFormats
 
 /// Authenticates the HTTP requests of the schema registry, and passes them to the node's `SchemaService`.
 final class RegistryRouter: HTTPRouter {
+    private typealias Respond = @Sendable (RegistryResponse) -> Void
+
     private static let mediaType = "application/vnd.schemaregistry.v1+json"
 
     let limits: AdminLimits
@@ -40,12 +42,14 @@ final class RegistryRouter: HTTPRouter {
     }
 
     func answer(_ request: AdminRequest, promise: EventLoopPromise<AdminResponse>?) -> EventLoopFuture<AdminResponse> {
-        let served = loop.makePromise(of: RegistryResponse.self)
-        if let refusal = refusal(of: request) { served.succeed(refusal) } else { authenticate(request, served) }
-        let wantsPlainJSON = request.headers.first(name: "Accept") == "application/json"
-        let response = served.futureResult.map { self.encode($0, as: wantsPlainJSON ? "application/json" : Self.mediaType) }
-        response.cascade(to: promise)
-        return response
+        let promise = promise ?? loop.makePromise(of: AdminResponse.self)
+        let type = request.headers.first(name: "Accept") == "application/json" ? "application/json" : Self.mediaType
+        let respond: Respond = { [self] response in
+            guard loop.inEventLoop else { return loop.execute { promise.succeed(self.encode(response, as: type)) } }
+            promise.succeed(encode(response, as: type))
+        }
+        if let refusal = refusal(of: request) { respond(refusal) } else { authenticate(request, respond) }
+        return promise.futureResult
     }
 
     private func refusal(of request: AdminRequest) -> RegistryResponse? {
@@ -60,21 +64,21 @@ final class RegistryRouter: HTTPRouter {
         return isAccepted ? nil : RegistryResponse(.wrongMediaType, "Set the header Content-Type to application/json or \(Self.mediaType)")
     }
 
-    private func authenticate(_ request: AdminRequest, _ served: EventLoopPromise<RegistryResponse>) {
+    private func authenticate(_ request: AdminRequest, _ respond: @escaping Respond) {
         guard let logins else {
-            guard case .of(let principal) = request.certificate else { return serve(request, as: .anonymous, served) }
-            return serve(request, as: principal, served)
+            guard case .of(let principal) = request.certificate else { return serve(request, as: .anonymous, respond) }
+            return serve(request, as: principal, respond)
         }
         guard let credentials = Self.credentials(in: request.authorization ?? "") else {
-            return served.succeed(RegistryResponse(.unauthenticated, "Unauthorized: send a Kafka user's name and password, or a token"))
+            return respond(RegistryResponse(.unauthenticated, "Unauthorized: send a Kafka user's name and password, or a token"))
         }
         let isStarted = logins.authenticate(credentials, from: request.address) { [self] principal in
-            if let principal { return serve(request, as: principal, served) }
+            if let principal { return serve(request, as: principal, respond) }
             loop.scheduleTask(in: TimeAmount(logins.refusalDelay)) {
-                served.succeed(RegistryResponse(.unauthenticated, "Unauthorized: the credentials are wrong"))
+                respond(RegistryResponse(.unauthenticated, "Unauthorized: the credentials are wrong"))
             }
         }
-        if !isStarted { served.succeed(RegistryResponse(.busy, "Too many clients are authenticating: retry later")) }
+        if !isStarted { respond(RegistryResponse(.busy, "Too many clients are authenticating: retry later")) }
     }
 
     private static func credentials(in header: String) -> RequestLogins.Credentials? {
@@ -86,13 +90,13 @@ final class RegistryRouter: HTTPRouter {
         return .basic(user: user, password: Array(pair.dropFirst(user.count + 1)))
     }
 
-    private func serve(_ request: AdminRequest, as principal: Principal, _ served: EventLoopPromise<RegistryResponse>) {
+    private func serve(_ request: AdminRequest, as principal: Principal, _ respond: @escaping Respond) {
         let target = request.query.map { "\(request.path)?\($0)" } ?? request.path
         let caller = RegistryCaller(principal, at: request.address)
         guard let registry = gateway.schemas else {
-            return served.succeed(RegistryResponse(.unavailable, "This node has no schema registry"))
+            return respond(RegistryResponse(.unavailable, "This node has no schema registry"))
         }
-        registry.serve(request.method.rawValue, target, body: request.body, from: caller) { served.succeed($0) }
+        registry.serve(request.method.rawValue, target, body: request.body, from: caller, done: respond)
     }
 
     private func encode(_ response: RegistryResponse, as type: String) -> AdminResponse {
