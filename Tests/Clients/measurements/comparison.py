@@ -1,13 +1,14 @@
 """Compares the program under test with Apache Kafka: `python -m measurements.comparison 'KAFKA/libs/*'`.
 
-Each server runs every load once to warm up, and then again for the figure. Prints the rows of the table in docs/operate/performance.md, from which
-`python -m measurements.chart` draws the chart.
+Each server runs every load once to warm up, and then again for the figure. Kafka repeats the warm-up, so that the JVM can compile its code.
+Prints the rows of the table in docs/operate/performance.md, from which `python -m measurements.chart` draws the chart.
 """
 
 import argparse
 import json
 import subprocess
 import sys
+import time
 
 from harness.apache_kafka import KafkaCluster, running_kafka
 from harness.cluster import Cluster
@@ -44,10 +45,13 @@ def run_load(cluster: Cluster | KafkaCluster, name: str) -> tuple[int, float]:
     return load.count, generate(cluster, load, load.count)["per_second"]
 
 
-def column(cluster: Cluster | KafkaCluster) -> list[str]:
+def column(cluster: Cluster | KafkaCluster, warm_up_seconds: float = 0) -> list[str]:
     cells = []
     for name in TITLES:
+        warm_up_end = time.monotonic() + warm_up_seconds
         run_load(cluster, name)
+        while time.monotonic() < warm_up_end:
+            run_load(cluster, name)
         settle(cluster)
         before = cpu_seconds(cluster)
         count, rate = run_load(cluster, name)
@@ -59,6 +63,7 @@ def column(cluster: Cluster | KafkaCluster) -> list[str]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("classpath", help="the jars of Kafka's server")
+    parser.add_argument("--warm-up", type=float, default=15, metavar="SECONDS", help="how long Kafka runs each load beforehand, at least (default: 15)")
     options = parser.parse_args()
     columns = []
     for size in (3, 1):
@@ -67,7 +72,7 @@ def main() -> None:
         with running_kafka(options.classpath, size) as kafka:
             for topic, partitions in TOPICS.items():
                 command(kafka, "topics", "create", topic, "--partitions", str(partitions), "--timeout", str(DEADLINE))
-            columns.append(column(kafka))
+            columns.append(column(kafka, options.warm_up))
     for row in zip(TITLES.values(), *columns):
         print(f"| {' | '.join(row)} |")
 

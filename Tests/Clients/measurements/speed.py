@@ -1,7 +1,8 @@
 """Compares the program under test with another build, under the same loads: `python -m measurements.speed BASELINE`.
 
-Each round starts a fresh cluster of each program, in alternating order, so that a busy machine affects both alike. A topic of 1,000 partitions is always
-present. The program under test generates the load for both. Prints one JSON line for each load: the medians over the rounds, and their ratios to the baseline.
+A cluster of each program runs throughout, with a topic of 1,000 partitions. Each round gives a load to one and then to the other, in alternating order,
+because a shared machine's speed drifts within a minute. The program under test generates the load for both.
+Prints one JSON line for each load: the medians over the rounds, and the medians of each round's ratios to the baseline.
 CPU is that of all server processes, for one record, commit or transaction.
 """
 
@@ -107,15 +108,30 @@ def generate(cluster: Cluster, load: Load, count: int) -> dict[str, float]:
     return {"per_second": count / (time.monotonic() - began)}
 
 
-def measure(cluster: Cluster, load: Load, scale: float) -> dict[str, float]:
-    count = int(load.count * scale)
-    # The first records create the partitions' files, and the first commits and transactions find their coordinators.
-    generate(cluster, load, max(64, count // 20))
-    settle(cluster)
+def measure(cluster: Cluster, load: Load, count: int) -> dict[str, float]:
     cpu, woken = cpu_seconds(cluster), wakeups(cluster)
     figures = generate(cluster, load, count)
     settle(cluster)
     return {"cpu_us": (cpu_seconds(cluster) - cpu) * 1e6 / count, "wakeups": (wakeups(cluster) - woken) / count, **figures}
+
+
+def medians(runs: list[dict[str, float]]) -> dict[str, float]:
+    return {figure: float(f"{statistics.median(run[figure] for run in runs):.3g}") for figure in runs[0]}
+
+
+def compare(clusters: dict[str, Cluster], load: Load, rounds: int, scale: float) -> dict[str, dict[str, float]]:
+    count = int(load.count * scale)
+    for cluster in clusters.values():
+        # The first records create the partitions' files, and the first commits and transactions find their coordinators.
+        generate(cluster, load, max(64, count // 20))
+        settle(cluster)
+    runs: dict[str, list[dict[str, float]]] = {side: [] for side in clusters}
+    for number in range(rounds):
+        for side in reversed(clusters) if number % 2 else clusters:
+            runs[side].append(measure(clusters[side], load, count))
+            print(f"round {number + 1}, {side}: {runs[side][-1]}", file=sys.stderr)
+    runs["ratios"] = [{figure: tested[figure] / baseline[figure] for figure in tested} for baseline, tested in zip(runs["baseline"], runs["tested"])]
+    return {name: medians(figures) for name, figures in runs.items()}
 
 
 def main() -> None:
@@ -123,25 +139,20 @@ def main() -> None:
     parser.add_argument("baseline", help="the program to compare with, such as the last release")
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS))
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--scale", type=float, default=1, help="multiplies the length of each run")
     parser.add_argument("--round-trip-ms", type=float, default=0, help="between any two nodes, added by a relay")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for the program under test")
     parser.add_argument("--tls", action="store_true", help="between the nodes, and for the loads of `martlet bench`")
     options = parser.parse_args()
-    sides = [("baseline", options.baseline, {}), ("tested", binary(), dict(setting.split("=", 1) for setting in options.set))]
-    runs: dict[tuple[str, str], list[dict[str, float]]] = {}
-    for number in range(options.rounds):
-        for side, program, settings in reversed(sides) if number % 2 else sides:
-            with running(program, options.nodes, options.round_trip_ms, settings, options.tls) as cluster:
-                for name in options.loads:
-                    runs.setdefault((name, side), []).append(measure(cluster, LOADS[name], options.scale))
-                    print(f"round {number + 1}, {side}, {name}: {runs[name, side][-1]}", file=sys.stderr)
-    for name in options.loads:
-        medians = {side: {figure: statistics.median(run[figure] for run in runs[name, side]) for figure in runs[name, side][0]} for side, _, _ in sides}
-        ratios = {figure: round(median / medians["baseline"][figure], 2) for figure, median in medians["tested"].items()}
-        rounded = {side: {figure: float(f"{median:.3g}") for figure, median in figures.items()} for side, figures in medians.items()}
-        print(json.dumps({"load": name, "nodes": options.nodes, **rounded, "ratios": ratios}))
+    settings = dict(setting.split("=", 1) for setting in options.set)
+    with (
+        running(options.baseline, options.nodes, options.round_trip_ms, {}, options.tls) as baseline,
+        running(binary(), options.nodes, options.round_trip_ms, settings, options.tls) as tested,
+    ):
+        for name in options.loads:
+            figures = compare({"baseline": baseline, "tested": tested}, LOADS[name], options.rounds, options.scale)
+            print(json.dumps({"load": name, "nodes": options.nodes, **figures}), flush=True)
 
 
 if __name__ == "__main__":
