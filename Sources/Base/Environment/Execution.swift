@@ -11,6 +11,12 @@ public protocol CoreHost: Sendable {
     var coreCount: Int { get }
     /// Schedules a turn on `core`. Multiple calls before that turn are coalesced.
     func wake(core: Int)
+    /// Whether one thread currently runs all cores. A core then wakes another without a system call. Only a hint.
+    var sharesOneThread: Bool { get }
+}
+
+extension CoreHost {
+    public var sharesOneThread: Bool { false }
 }
 
 /// A worker thread for blocking work. Jobs run one at a time, in order. In the simulator a job takes simulated time, and the node may crash

@@ -19,6 +19,8 @@ final class CoreMail {
     }
 
     func post(to core: Int, _ job: @escaping Inbox<GatewayCore>.Job) {
+        // On one thread the receiver runs after this core's reads anyway, and a turn here would only wake it.
+        if !isInTurn, unwoken.isEmpty, cores.sharesOneThread { return inboxes[core].post(job) }
         inboxes[core].postWithoutWaking(job)
         if unwoken.isEmpty, !isInTurn { cores.wake(core: index) }
         if !unwoken.contains(core) { unwoken.append(core) }

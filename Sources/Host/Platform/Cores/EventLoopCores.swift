@@ -30,6 +30,8 @@ package final class EventLoopCores: CoreHost {
 
     package func wake(core: Int) { cores[core].wake() }
 
+    package var sharesOneThread: Bool { pool.threadsWanted == 1 }
+
     /// Reports that a socket of the core has been read. Call it only on that core's loop.
     package func hasRead(core: Int) { cores[core].hasRead() }
 

@@ -29,4 +29,17 @@ import Testing
         mail.wakeReceivers(isInTurn: false)
         #expect(cores.wakes(of: 1) == 1)
     }
+
+    private struct OneThread: CoreHost {
+        let cores: any CoreHost
+        var coreCount: Int { cores.coreCount }
+        var sharesOneThread: Bool { true }
+        func wake(core: Int) { cores.wake(core: core) }
+    }
+
+    @Test func onOneThreadTheSenderNeedsNoTurn() {
+        let mail = CoreMail(of: 0, cores: OneThread(cores: cores), inboxes: inboxes)
+        for _ in 0..<10 { mail.post(to: 1) { _ in } }
+        #expect(cores.wakes(of: 0) == 0 && cores.wakes(of: 1) == 1)
+    }
 }
