@@ -31,4 +31,16 @@ import Testing
         #expect(times.checkpoints(per: step, of: 1000, after: .seconds(60)) == .max)
         #expect(times.checkpoints(per: step, of: 100, after: .seconds(1)) == .max)
     }
+
+    @Test func aCoreThatStaysBusyCallsBackgroundServicesOnceInAWindow() {
+        let service = Service()
+        let background = BackgroundServices(window: .milliseconds(10), [service])
+        var calls: [Int] = []
+        for (window, turns) in [50, 50, 3, 3].enumerated() {
+            service.turns = 0
+            for _ in 0..<turns { _ = background.turn(at: Instant.origin + .milliseconds(10 * window)) }
+            calls.append(service.turns)
+        }
+        #expect(calls == [4, 1, 1, 3])
+    }
 }
