@@ -70,11 +70,13 @@ extension Journal {
 
     /// Reports the durable batches to the client, with one call per core in ascending order.
     private func complete(_ batches: [JournalBatch]) {
-        var ids: [Int: [UInt64]] = [:]
+        var idsByCore: [[UInt64]] = []
         for batch in batches {
-            if let id = batch.id { ids[batch.core, default: []].append(id) }
+            guard let id = batch.id else { continue }
+            if idsByCore.count <= batch.core { idsByCore += repeatElement([], count: batch.core + 1 - idsByCore.count) }
+            idsByCore[batch.core].append(id)
         }
-        for (core, batches) in ids.sorted(by: { $0.key < $1.key }) { client.journaled(core: core, batches: batches) }
+        for (core, ids) in idsByCore.enumerated() where !ids.isEmpty { client.journaled(core: core, batches: ids) }
     }
 }
 
