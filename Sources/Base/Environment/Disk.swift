@@ -47,6 +47,8 @@ public protocol DiskFile: AnyObject, Sendable {
     func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int
     /// Writes the pieces consecutively from `offset`, in one system call if possible. Grows the file as needed.
     func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError)
+    /// Like ``write(at:_:)``, for a range that many small, synced writes will overwrite.
+    func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError)
     func truncate(to size: Int64) throws(DiskError)
     /// Makes all writes durable (`fdatasync`). After an error the file's state is unknown: the node must stop and must not retry the sync.
     func sync() throws(DiskError)
@@ -64,6 +66,10 @@ public protocol DiskFile: AnyObject, Sendable {
 }
 
 extension DiskFile {
+    public func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
+        try write(at: offset, pieces)
+    }
+
     /// For a file without a page cache.
     public func dropFromMemory(from offset: Int64, count: Int) {}
 

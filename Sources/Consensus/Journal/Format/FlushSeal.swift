@@ -23,12 +23,17 @@ enum FlushSeal {
         return start
     }()
 
-    /// - Parameter pieces: the bytes of a flush. The first piece begins with the whole header.
-    static func write(_ pieces: [UnsafeRawBufferPointer], at position: Int64, to file: any DiskFile) throws(DiskError) {
+    /// - Parameters:
+    ///   - pieces: the bytes of a flush. The first piece begins with the whole header.
+    ///   - preparesSmallFlushes: the pieces end with space that small flushes will overwrite.
+    static func write(
+        _ pieces: [UnsafeRawBufferPointer], at position: Int64, to file: any DiskFile, preparesSmallFlushes: Bool = false
+    ) throws(DiskError) {
         let first = pieces[0]
         try unsealed.withUnsafeBufferPointer { start throws(DiskError) in
             let header = [UnsafeRawBufferPointer(start), UnsafeRawBufferPointer(rebasing: first[bytes...])]
-            try file.write(at: position, header + pieces.dropFirst())
+            let all: [UnsafeRawBufferPointer] = header + pieces.dropFirst()
+            if preparesSmallFlushes { try file.writeForOverwriting(at: position, all) } else { try file.write(at: position, all) }
         }
         try file.write(at: position, [UnsafeRawBufferPointer(rebasing: first[..<bytes])])
     }

@@ -200,6 +200,7 @@ struct JournalWriter: Sendable {
 
     private static func write(_ pieces: [UnsafeRawBufferPointer], zeros count: Int, at end: Int64, to file: any DiskFile) throws(DiskError)
     {
+        let preparesSmallFlushes = count > 0 && pieces.reduce(0) { $0 + $1.count } <= smallFlushBytes
         try Self.zeros.withUnsafeBufferPointer { zeros throws(DiskError) in
             var pieces = pieces
             var left = count
@@ -208,11 +209,12 @@ struct JournalWriter: Sendable {
                 pieces.append(UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(zeros)[..<part]))
                 left -= part
             }
-            try FlushSeal.write(pieces, at: end, to: file)
+            try FlushSeal.write(pieces, at: end, to: file, preparesSmallFlushes: preparesSmallFlushes)
         }
     }
 
     private static let zeros = [UInt8](repeating: 0, count: 64 << 10)
+    private static let smallFlushBytes = 16 << 10
     private static let scratchBytesKept = 1 << 20
 
     /// How many zeros to write after a flush, so that the next flushes need not extend the file. After a large flush this pays off only if

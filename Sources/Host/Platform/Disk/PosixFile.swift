@@ -13,6 +13,8 @@ package final class PosixFile: DiskFile {
 
     /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
+    /// Linux caches a large write in large folios. Each later write or sync of a part of a folio visits all of its blocks.
+    private static let folioBytesMax = 16 << 10
 
     init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor, isDurable: Bool = true) {
         self.file = file
@@ -47,6 +49,17 @@ package final class PosixFile: DiskFile {
     package func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         let failure = pieces.count == 1 ? writeOne(at: offset, pieces[0]) : writeGathered(at: offset, pieces)
         if failure != 0 { throw DiskError(errno: failure, operation: "write", path: path) }
+    }
+
+    package func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
+        var position = offset
+        for piece in pieces {
+            for start in stride(from: 0, to: piece.count, by: Self.folioBytesMax) {
+                let part = UnsafeRawBufferPointer(rebasing: piece[start...].prefix(Self.folioBytesMax))
+                try write(at: position, [part])
+                position += Int64(part.count)
+            }
+        }
     }
 
     package func truncate(to size: Int64) throws(DiskError) {

@@ -33,6 +33,17 @@ import Testing
         #expect(try disk.list("").sorted() == ["first", "lock", "second"])
     }
 
+    @Test func aWriteForOverwritingStoresEveryByteInItsPlace() throws {
+        let file = try disk.open("file", .create)
+        let bytes: [UInt8] = (0..<70_000).map { UInt8($0 % 251) }
+        let ranges: [Range<Int>] = [0..<12, 12..<12, 12..<32_780, 32_780..<70_000]
+        try bytes.withUnsafeBytes { all in
+            try file.writeForOverwriting(at: 2, ranges.map { UnsafeRawBufferPointer(rebasing: all[$0]) })
+        }
+        let expected: [UInt8] = [0, 0] + bytes
+        #expect(try contents(file) == expected)
+    }
+
     @Test func otherUsersHaveNoAccessToNewFilesAndDirectories() throws {
         try disk.createDirectory("one/two")
         _ = try disk.open("one/two/file", .create)
