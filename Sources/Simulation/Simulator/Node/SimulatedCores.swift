@@ -9,13 +9,15 @@ final class SimulatedCores: CoreHost {
     }
 
     let coreCount: Int
+    let sharesOneThread: Bool
     private let key: NodeKey
     private let queue: EventQueue
     private let delayMax: Int64
     private let state: Mutex<State>
 
-    init(count: Int, key: NodeKey, queue: EventQueue, delayMax: Duration, random: SeededRandom) {
+    init(count: Int, sharesOneThread: Bool, key: NodeKey, queue: EventQueue, delayMax: Duration, random: SeededRandom) {
         coreCount = count
+        self.sharesOneThread = sharesOneThread
         self.key = key
         self.queue = queue
         self.delayMax = delayMax.nanosecondsSaturating

@@ -30,7 +30,7 @@ final class SimulatedEnvironment: NodeEnvironment {
 
     init(
         _ key: NodeKey, profile: Profile, queue: EventQueue, clock: SimulatedClock, disk: SimulatedDisk, archive: SimulatedStore?,
-        trace: Trace, random: SeededRandom, slowdown: DiskSlowdown? = nil
+        trace: Trace, random: SeededRandom, slowdown: DiskSlowdown? = nil, sharesOneThread: Bool = false
     ) {
         var random = random
         self.key = key
@@ -39,7 +39,8 @@ final class SimulatedEnvironment: NodeEnvironment {
         simulatedClock = clock
         simulatedDisk = disk
         simulatedCores = SimulatedCores(
-            count: profile.cores, key: key, queue: queue, delayMax: profile.wakeMax, random: random.fork())
+            count: profile.cores, sharesOneThread: sharesOneThread, key: key, queue: queue, delayMax: profile.wakeMax, random: random.fork()
+        )
         journalLane = SimulatedLane(
             .journal, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork(), slowdown: slowdown)
         backgroundLane = SimulatedLane(

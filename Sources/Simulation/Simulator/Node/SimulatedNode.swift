@@ -123,7 +123,7 @@ final class SimulatedNode {
         life += 1
         let environment = SimulatedEnvironment(
             key, profile: world.profile, queue: world.queue, clock: clock, disk: disk, archive: world.archive, trace: world.trace,
-            random: random.fork(), slowdown: slowdown)
+            random: random.fork(), slowdown: slowdown, sharesOneThread: world.seed % 17 == 16)
         configuration.publisher = world.published.map { SimulatedPublisher(history: $0, lane: environment.publishingLane) }
         configuration.servesRegistry = true
         let node = try Node(
