@@ -3,8 +3,12 @@
 import json
 from collections.abc import Callable
 
+import pytest
+
 from harness.node import Node
 from harness.schemas import REGISTRY, call, record, register
+
+pytestmark = pytest.mark.computes(seconds=2)
 
 
 def test_a_topic_of_many_pieces_is_replayed_in_order(new_node: Callable[..., Node]) -> None:
