@@ -23,6 +23,7 @@ package struct ArchiveReclaim: ArchiveProcedure {
     private let context: RestoreContext
     private let takesOver: Bool
     private let acceptsLoss: Bool
+    private let isDryRun: Bool
     private var phase = Phase.checking
 
     private var store: any ObjectStore { context.store }
@@ -31,9 +32,11 @@ package struct ArchiveReclaim: ArchiveProcedure {
     /// - Parameters:
     ///   - takesOver: go on although the owner is running.
     ///   - acceptsLoss: go on although the prefix is empty, or objects of this cluster are gone.
-    package init(takesOver: Bool, acceptsLoss: Bool, _ context: RestoreContext) {
+    ///   - isDryRun: finish after the checks, and change nothing.
+    package init(takesOver: Bool, acceptsLoss: Bool, isDryRun: Bool = false, _ context: RestoreContext) {
         self.takesOver = takesOver
         self.acceptsLoss = acceptsLoss
+        self.isDryRun = isDryRun
         self.context = context
     }
 
@@ -44,6 +47,10 @@ package struct ArchiveReclaim: ArchiveProcedure {
         case .watchingOwner(let owner, let check):
             guard try check.hasStopped() else { return .wait(OwnerCheck.interval) }
             phase = .requestingEpoch(after: owner)
+        case .requestingEpoch(let former) where isDryRun:
+            let change = former == nil ? "begin a new archive" : "become the owner of the archive"
+            context.report("cluster \(target.clusterID) would \(change) at \(context.address)")
+            return .finished(failures: [])
         case .requestingEpoch(let former):
             let reset = former == nil ? [ConfigUpdate(name: BrokerConfigs.archiveID.name, value: nil)] : []
             try context.cluster.configure(reset + [ConfigUpdate(name: epochKey, value: "\(former?.epoch ?? 0)")])
@@ -60,6 +67,9 @@ package struct ArchiveReclaim: ArchiveProcedure {
                         + "`martlet archive restore TOPIC --as NAME --read-only --owner-epoch \(former.epoch)`")
             }
             phase = .flushing
+        case .flushing where isDryRun:
+            context.report("cluster \(target.clusterID) already owns the archive, and would only flush it")
+            return .finished(failures: [])
         case .flushing:
             if let loss = try context.cluster.flush(within: Self.flushTimeMax).first {
                 throw ArchiveProblem("the cluster owns the archive, but it is incomplete: \(loss). Run `martlet archive verify`")

@@ -101,6 +101,7 @@ def test_a_late_reclaim_leaves_the_archive_to_its_owner(new_node: NewNode, store
     for name in inherited:
         bucket.delete_object(Bucket="records", Key=name)
     assert "t-0: offsets 0 to 2 are missing" in archive(former, "reclaim", "--take-over", status=1)
+    assert "would become the owner" in archive(former, "reclaim", "--take-over", "--accept-loss", "--dry-run")
     assert len(objects(store.endpoint, "manifest/owners/")) == 2
     archive(former, "reclaim", "--take-over", "--accept-loss", status=None)
     assert len(objects(store.endpoint, "manifest/owners/")) == 3
@@ -117,7 +118,11 @@ def test_an_emptied_prefix_is_reclaimed_only_with_consent(new_node: NewNode, sto
         bucket.delete_object(Bucket="records", Key=name)
     node.start()
     assert "--accept-loss" in archive(node, "reclaim", status=1)
+    assert "--accept-loss" in archive(node, "reclaim", "--dry-run", status=1)
+    assert "would begin a new archive" in archive(node, "reclaim", "--accept-loss", "--dry-run")
+    assert not objects(store.endpoint, "manifest/owners/")
     archive(node, "reclaim", "--accept-loss")
+    assert "already owns the archive" in archive(node, "reclaim", "--dry-run")
     inspect(node, "verify")
     assert objects(store.endpoint, "topics/t/")
 

@@ -3,10 +3,12 @@
 import dataclasses
 import os
 import pty
+import select
 import subprocess
 from collections.abc import Callable, Iterator
 
 import pytest
+from confluent_kafka import Producer
 
 from harness.node import Node, binary
 from harness.records import fresh
@@ -19,7 +21,7 @@ pytestmark = pytest.mark.computes
 
 @dataclasses.dataclass(frozen=True)
 class Doomed:
-    """A topic, a group or a subject."""
+    """A topic, a group, a subject or a user."""
 
     deletion: list[str]
     exists: Callable[[], bool]
@@ -35,7 +37,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
         started.stop()
 
 
-@pytest.fixture(params=["topics", "groups", "schemas"])
+@pytest.fixture(params=["topics", "groups", "schemas", "users"])
 def doomed(node: Node, request: pytest.FixtureRequest) -> Doomed:
     kind, name = request.param, fresh("doomed")
     node.martlet("topics", "create", name)
@@ -43,7 +45,17 @@ def doomed(node: Node, request: pytest.FixtureRequest) -> Doomed:
         node.martlet("groups", "reset-offsets", name, "--topic", name, "--to-earliest", "--create", "--execute")
     if kind == "schemas":
         register(node, name, record("total"))
+    if kind == "users":
+        subprocess.run([binary(), "users", "set", name, "--bootstrap", node.address], input=b"a password\n", timeout=DEADLINE, check=True)
     return Doomed([binary(), kind, "delete", name, "--bootstrap", node.address], lambda: name in node.martlet(kind, "list"))
+
+
+def shown(keyboard: int) -> str:
+    """What has been written to the terminal."""
+    output = b""
+    while select.select([keyboard], [], [], 0)[0]:
+        output += os.read(keyboard, 4096)
+    return output.decode()
 
 
 def on_terminal(command: list[str], typed: str = "", captures_errors: bool = False) -> subprocess.CompletedProcess[str]:
@@ -51,7 +63,10 @@ def on_terminal(command: list[str], typed: str = "", captures_errors: bool = Fal
     try:
         os.write(keyboard, typed.encode())
         errors = subprocess.PIPE if captures_errors else terminal
-        return subprocess.run(command, stdin=terminal, stdout=subprocess.PIPE, stderr=errors, text=True, timeout=DEADLINE, check=False)
+        result = subprocess.run(command, stdin=terminal, stdout=subprocess.PIPE, stderr=errors, text=True, timeout=DEADLINE, check=False)
+        if not captures_errors:
+            result.stderr = shown(keyboard)
+        return result
     finally:
         os.close(keyboard)
         os.close(terminal)
@@ -76,6 +91,28 @@ def test_execute_deletes_without_a_question(doomed: Doomed) -> None:
 def test_with_captured_output_only_a_command_that_always_asked_asks(doomed: Doomed, asks: bool) -> None:
     assert on_terminal(doomed.deletion, "no\n", captures_errors=True).returncode == int(asks)
     assert doomed.exists() == asks
+
+
+def test_an_abort_on_a_terminal_needs_a_yes(node: Node) -> None:
+    name = fresh("open")
+    node.martlet("topics", "create", name)
+    producer = Producer({"bootstrap.servers": node.address, "transactional.id": name, "transaction.timeout.ms": 600_000})
+    producer.init_transactions(DEADLINE)
+    producer.begin_transaction()
+    producer.produce(name, b"open")
+    assert producer.flush(DEADLINE) == 0
+    abort = [binary(), "transactions", "abort", name, "--bootstrap", node.address]
+    assert on_terminal(abort, "no\n").returncode == 1
+    assert "would be aborted" in on_terminal([*abort, "--dry-run"]).stdout
+    assert f"{name}: aborted" in on_terminal(abort, "yes\n").stdout
+    assert "no open transaction" in on_terminal([*abort, "--execute"]).stdout
+
+
+@pytest.mark.parametrize("command", ["restore", "reclaim"])
+def test_taking_an_archive_on_a_terminal_needs_a_yes(node: Node, command: str) -> None:
+    declined = on_terminal([binary(), "archive", command, "--bootstrap", node.address], "no\n")
+    assert declined.returncode == 1
+    assert "the answer was not yes" in declined.stderr
 
 
 def test_a_missing_topic_needs_no_answer(node: Node) -> None:

@@ -26,9 +26,9 @@ package struct ProcedureDriver: Sendable {
         }
     }
 
-    package func reclaim(takesOver: Bool, acceptsLoss: Bool) async throws {
+    package func reclaim(takesOver: Bool, acceptsLoss: Bool, isDryRun: Bool) async throws {
         // A reclaim has no partial result: it throws.
-        _ = try await run { ArchiveReclaim(takesOver: takesOver, acceptsLoss: acceptsLoss, $0) }
+        _ = try await run { ArchiveReclaim(takesOver: takesOver, acceptsLoss: acceptsLoss, isDryRun: isDryRun, $0) }
     }
 
     private func run(_ make: @escaping @Sendable (RestoreContext) -> any ArchiveProcedure) async throws -> [String] {

@@ -18,12 +18,14 @@ struct ReclaimArchive: AsyncParsableCommand {
     @OptionGroup var place: ArchivePlaceOptions
     @Flag(help: "Take the archive even if its owner is running. That cluster then stops archiving.") var takeOver = false
     @Flag(help: "Go on although the prefix is empty, or records that this cluster archived are gone.") var acceptLoss = false
+    @OptionGroup var confirmation: Confirmation
 
     func run() async throws {
+        try confirmation.require("Make this cluster the owner of the archive?")
         try await place.withStore { store in
             try await cluster.withClient { client in
                 let driver = ProcedureDriver(store, client, clock: MachineClock(), report: Console.line)
-                try await driver.reclaim(takesOver: takeOver, acceptsLoss: acceptLoss)
+                try await driver.reclaim(takesOver: takeOver, acceptsLoss: acceptLoss, isDryRun: confirmation.dryRun)
             }
         }
     }

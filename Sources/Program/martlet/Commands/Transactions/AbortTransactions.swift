@@ -25,6 +25,8 @@ struct AbortTransactions: AsyncParsableCommand {
 
     @Option(help: "The partition's number.") var partition: [Int32] = []
 
+    @OptionGroup var confirmation: Confirmation
+
     func validate() throws {
         try requireSingleValue(topic, of: "--topic")
         try requireSingleValue(partition, of: "--partition")
@@ -35,6 +37,9 @@ struct AbortTransactions: AsyncParsableCommand {
     }
 
     func run() async throws {
+        // Ask before the look-ups, which would be stale by the time of the answer.
+        let target = ids.isEmpty ? "the partition's oldest open transaction" : "the open transactions of \(ids.joined(separator: ", "))"
+        try confirmation.require("Abort \(target)? This cannot be undone.")
         try await cluster.withClient { client in
             if let topic = topic.first, let partition = partition.first {
                 return try await abort(in: TopicPartition(topic, partition), client)
@@ -46,9 +51,14 @@ struct AbortTransactions: AsyncParsableCommand {
                     Console.line("\(id) has no open transaction")
                     continue
                 }
+                let isCommitted = known.summary.state == "PrepareCommit"
+                if confirmation.dryRun {
+                    Console.line("\(id): \(isCommitted ? "already committed" : "would be aborted"); its producer would be fenced")
+                    continue
+                }
                 // If the commit or abort is already decided, this completes it.
                 try await client.abortTransaction(of: id, timeoutMs: known.timeoutMs)
-                Console.line("\(id): \(known.summary.state == "PrepareCommit" ? "already committed" : "aborted"); its producer is fenced")
+                Console.line("\(id): \(isCommitted ? "already committed" : "aborted"); its producer is fenced")
             }
         }
     }
@@ -62,7 +72,8 @@ struct AbortTransactions: AsyncParsableCommand {
                 "the transaction at offset \(oldest.offset) of \(place) belongs to \(known.summary.id): martlet transactions abort \(known.summary.id.shellWord)"
             )
         }
-        try await client.abort(oldest, in: place)
-        Console.line("\(place): aborted the transaction of producer \(oldest.producerID) that began at offset \(oldest.offset)")
+        if !confirmation.dryRun { try await client.abort(oldest, in: place) }
+        let outcome = confirmation.dryRun ? "would abort" : "aborted"
+        Console.line("\(place): \(outcome) the transaction of producer \(oldest.producerID) that began at offset \(oldest.offset)")
     }
 }

@@ -91,10 +91,14 @@ struct DeleteUser: AsyncParsableCommand {
 
     @Argument(help: "The user's name.") var name: String
 
+    @OptionGroup var confirmation: Confirmation
+
     func run() async throws {
+        try confirmation.require("Delete the user \(name) and its password?")
         try await cluster.withClient { client in
-            guard try await UserAdmin.delete(name, client) else { throw ValidationError("there is no user \(name)") }
+            let exists = confirmation.dryRun ? try await UserAdmin.user(name, client) != nil : try await UserAdmin.delete(name, client)
+            guard exists else { throw ValidationError("there is no user \(name)") }
         }
-        Console.line("\(name) deleted")
+        Console.line(confirmation.dryRun ? "\(name) would be deleted" : "\(name) deleted")
     }
 }
