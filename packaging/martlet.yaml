@@ -27,7 +27,8 @@ admin-listen: 127.0.0.1:9095
 #log-level: info
 #log-format: text
 
-# ---- An example for the first node of three. A node that has run on its own needs an empty data-dir first: see docs/operate/deploy.md.
+# ---- An example for the first node of three. One node that has run on its own can keep its data, and the others must
+# start empty: see docs/operate/deploy.md.
 
 # This node's id, and the list of all nodes. The list must be the same on every machine.
 #node.id: 1
