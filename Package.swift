@@ -159,11 +159,12 @@ layers["Broker"] = [
     module("ClusterHealth", ["Environment"], exclude: readme),
     module("PeerCalls", ["KafkaMessages", "ClusterMetadata", "TransactionCoordinator", "Storage"], exclude: readme),
     module("Gateway", ["ClusterHealth", "GroupCoordinator", "PeerCalls", "AdminProtocol", "RecordFormats"], exclude: readme),
+    module("FeatureInterfaces", ["Gateway"]),
     module("AdminHandlers", ["Gateway"], exclude: readme, flags: settingsSmall),
     module(
         "ArchiveRestore", ["DisplayText", "RecordFormats", "ClusterMetadata", "GroupCoordinator"], exclude: readme,
         flags: settingsUnoptimised),
-    module("Node", ["AdminHandlers", "PeerProtocol", "PrometheusText"], exclude: readme),
+    module("Node", ["AdminHandlers", "FeatureInterfaces", "PeerProtocol", "PrometheusText"], exclude: readme),
     module("NodeFixtures", ["AllFeatures", "SimulatedDisk"], path: "Tests/Broker/NodeFixtures"),
     executable("request-costs", ["NodeFixtures"], path: "Tests/Broker/RequestCosts"),
     tests("ClusterHealthTests", ["ClusterHealth"]),
@@ -210,10 +211,10 @@ layers["ClientSide"] = [
 ]
 
 layers["Program"] = [
-    module("NodeConfig", ["Platform", "ObjectStorage", "SeaweedMQ", "Node", yaml], exclude: readme, flags: settingsUnoptimised),
+    module("NodeConfig", ["Platform", "ObjectStorage", "SeaweedMQ", "AllFeatures", yaml], exclude: readme, flags: settingsUnoptimised),
     module("ClusterTools", ["Browsing", "NodeConfig", "ArchiveRestore"], flags: settingsUnoptimised),
     module("WebConsole", ["AdminAPI", "ClusterTools"], flags: settingsUnoptimised),
-    module("NodeServer", ["AllFeatures", "ClientListeners", "WebConsole"], exclude: readme, flags: settingsUnoptimised),
+    module("NodeServer", ["ClientListeners", "WebConsole"], exclude: readme, flags: settingsUnoptimised),
     module("SimulateOptions", [argumentParser], flags: settingsUnoptimised),
     executable("martlet-simulator", ["SimulateOptions", "Simulator"], flags: settingsUnoptimised),
     executable("martlet", ["Bench", "NodeServer", "SimulateOptions"], exclude: readme, flags: settingsUnoptimised),

@@ -10,15 +10,10 @@ package struct CoordinatorPlans {
     package typealias Whole<Message: RequestMessage> = RequestPlan<Message, Message.Response>
 
     let request: Request
-    let metadata: MetadataImage
+    package let metadata: MetadataImage
     let workers: RequestWorkers
 
-    private func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
-
-    /// Nil while a coordinator may be too old to know the APIs of share groups.
-    package var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
-
-    package func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
+    package func group(_ name: String) -> Destination? { metadata.shards.map { .shard($0.group(for: name)) } }
 
     private func transaction(_ name: String?) -> Destination? {
         guard let name, let shards = metadata.transactionShards else { return nil }
@@ -51,7 +46,12 @@ package struct CoordinatorPlans {
     func joinGroup(_ message: JoinGroupRequest) -> Whole<JoinGroupRequest>? {
         .whole(
             message, to: group(message.groupId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.memberId) = (code, message.memberId) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.memberId = message.memberId
+                }
+            })
     }
 
     func syncGroup(_ message: SyncGroupRequest) -> Whole<SyncGroupRequest>? {
@@ -111,7 +111,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -129,7 +132,10 @@ package struct CoordinatorPlans {
                     $0.name = topic.name
                     $0.topicId = topic.topicId
                     $0.partitions = topic.partitions.map { asked in
-                        .with { ($0.partitionIndex, $0.errorCode) = (asked.partitionIndex, code) }
+                        .with {
+                            $0.partitionIndex = asked.partitionIndex
+                            $0.errorCode = code
+                        }
                     }
                 }
             }
@@ -187,7 +193,12 @@ package struct CoordinatorPlans {
     func initProducerID(_ message: InitProducerIdRequest) -> Whole<InitProducerIdRequest>? {
         .whole(
             message, to: transaction(message.transactionalId), .inOrder, code: { $0.errorCode },
-            failure: { code in .with { ($0.errorCode, $0.producerEpoch) = (code, -1) } })
+            failure: { code in
+                .with {
+                    $0.errorCode = code
+                    $0.producerEpoch = -1
+                }
+            })
     }
 
     /// Only brokers send v4 and later, and they choose the coordinator themselves.

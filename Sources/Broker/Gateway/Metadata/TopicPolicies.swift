@@ -8,11 +8,17 @@ package struct TopicPolicies {
     package struct Policy {
         package var settings: TopicSettings
         package var records: TopicRecordPolicy
-        var schemas: SchemaValidation?
+        package var validator: (any BatchValidator)?
+        /// Whether the partitions forward batches to a `PartitionSource`, and may hold them for it.
+        package var forwardsWrites = false
+        package var allowsDeleteRecords = true
     }
 
+    private let featureParts: [any SharedPart]
     private var policies: [KafkaUUID: Policy] = [:]
     private var version: UInt64 = 0
+
+    init(featureParts: [any SharedPart]) { self.featureParts = featureParts }
 
     mutating func policy(of topic: TopicRecord, in image: MetadataImage, node: NodeID, staticConfigs: [String: String]) -> Policy {
         if version != image.version {
@@ -21,10 +27,23 @@ package struct TopicPolicies {
         }
         if let known = policies[topic.id] { return known }
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
-        let policy = Policy(settings: settings, records: TopicRecordPolicy(settings), schemas: SchemaValidation(topic.configs))
+        var policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
+        for part in featureParts { part.restrict(&policy, of: topic, in: image) }
+        if policy.validator == nil, SchemaValidation(topic.configs) != nil { policy.validator = MissingValidator() }
         policies[topic.id] = policy
         return policy
     }
+}
+
+/// Keeps unchecked records out of a topic whose settings need a feature that this node lacks.
+private final class MissingValidator: BatchValidator {
+    let needsWorker = false
+
+    func check(_ batch: RecordBatch, limit: Int, isCurrent: Bool) -> BatchVerdict {
+        .undecided(batch, message: "The records cannot be validated: this node was built without the feature that checks them")
+    }
+
+    func catchUp(done: @escaping @Sendable (Bool) -> Void) { done(false) }
 }
 
 extension TopicRecordPolicy {

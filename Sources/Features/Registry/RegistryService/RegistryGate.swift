@@ -1,9 +1,9 @@
 import Authorization
 package import ClusterMetadata
 package import Environment
+package import FeatureInterfaces
 package import Gateway
 import KafkaProtocol
-package import KafkaRecords
 package import NIOCore
 package import RecordFormats
 package import SchemaRegistry
@@ -44,6 +44,8 @@ package final class RegistryGate: SchemaService {
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
 
+    package var requestBytesMax: Int { localNode.limits.schemaRegistry.requestBytesMax }
+
     /// Call it before the node serves clients.
     package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
 
@@ -66,7 +68,7 @@ package final class RegistryGate: SchemaService {
         if let response = cache?.response(to: target) { return done(response) }
         let request: RegistryRequest
         do {
-            guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
+            guard body.readableBytes <= requestBytesMax else {
                 throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
             }
             request = try RegistryRequest(method: method, target: target, body: body)
@@ -94,12 +96,8 @@ package final class RegistryGate: SchemaService {
         backend.catchUp(done: done)
     }
 
-    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
-        -> BatchVerdict
-    {
-        var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
-        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
-        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+    package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {
+        if let rules = SchemaValidation(topic.configs) { policy.validator = TopicSchemaCheck(rules, topic: topic.name, registry: self) }
     }
 
     package func columns(ofTopic topic: String, reserved: Set<String>) -> (
