@@ -20,23 +20,23 @@ package final class NodeHealth: Sendable {
     private let localNode: LocalNode
     private let metadata: MetadataCell
     private let liveCluster: LiveCluster
-    private let archive: (any ArchiveMonitor)?
+    private let featureParts: [any SharedPart]
     private let sources: [any ProblemSource]
     private let metadataHeard = Mutex<Instant?>(nil)
 
     init(
-        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster, archive: (any ArchiveMonitor)?,
-        problems: NodeProblems, sources: [any ProblemSource]
+        release: String, localNode: LocalNode, metadata: MetadataCell, liveCluster: LiveCluster,
+        problems: NodeProblems, sources: [any ProblemSource], featureParts: [any SharedPart]
     ) {
         self.release = release
         self.localNode = localNode
         self.metadata = metadata
         self.liveCluster = liveCluster
-        self.archive = archive
+        self.featureParts = featureParts
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
-        self.sources =
-            [problems, ArchiveProblems(archive: archive), SettingProblems(localNode: localNode, liveCluster: liveCluster), cores] + sources
+        let settings = SettingProblems(localNode: localNode, liveCluster: liveCluster, featureParts: featureParts)
+        self.sources = [problems, settings, cores] + sources
     }
 
     private var environment: any NodeEnvironment { localNode.environment }
@@ -98,12 +98,7 @@ package final class NodeHealth: Sendable {
         report.metadataAge = metadataAge
         report.certificates = certificates.ends.sorted { $0.key < $1.key }.map { .init(file: $0.key, end: $0.value) }
         report.compactionFailures = compactionFailures(image).map { ("\($0.topic)-\($0.partition)", $0.cause) }
-        let archives = archive?.topics ?? []
-        if !archives.isEmpty {
-            report.archive = .init(
-                waitingBytes: archives.reduce(0) { $0 + $1.waitingBytes }, diskRoomBytes: diskRoom,
-                failure: archives.compactMap(\.trouble).first)
-        }
+        for part in featureParts { part.describe(in: &report, diskRoomBytes: diskRoom) }
         report.problems = localProblems(image, diskRoomBytes: diskRoom)
         return report
     }
@@ -120,7 +115,13 @@ package final class NodeHealth: Sendable {
         guard !causes.isEmpty else { return [] }
         return image.topicNamesInOrder.flatMap { name in
             (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
-                causes[partition.group].map { cause in .with { ($0.topic, $0.partition, $0.cause) = (name, Int32(index), cause) } }
+                causes[partition.group].map { cause in
+                    .with {
+                        $0.topic = name
+                        $0.partition = Int32(index)
+                        $0.cause = cause
+                    }
+                }
             }
         }
     }

@@ -7,18 +7,23 @@ import Replication
 package final class EmbeddedEngine: StorageEngine {
     private(set) var partitions: [RaftGroupID: Partition] = [:]
 
-    /// The local cache of archived segments.
-    package let cold = ColdSegments()
     package let futureEpochs = FutureLeaderEpochs()
 
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    private let archiverType: (any PartitionArchiving.Type)?
+    private var cold: (any ArchiveReading)?
+    private var makeArchiver: ((ArchiveSource) -> any PartitionArchiving)?
     private let observer = PartitionObserver()
 
-    /// - Parameter archiver: the implementation of tiered storage; nil if the node has none.
-    package init(archiver: (any PartitionArchiving.Type)?) { archiverType = archiver }
+    package init() {}
+
+    /// Registers the feature that keeps the part of each log that is not on this disk.
+    package func register(reader: any ArchiveReading, makeArchiver: @escaping (ArchiveSource) -> any PartitionArchiving) {
+        invariant(cold == nil && partitions.isEmpty, "at most one feature may register, before the first partition opens")
+        cold = reader
+        self.makeArchiver = makeArchiver
+    }
 
     package var count: Int { partitions.count }
 
@@ -26,7 +31,7 @@ package final class EmbeddedEngine: StorageEngine {
 
     package func insert(_ partition: Partition) {
         partition.state.cold = cold
-        partition.archiverType = archiverType
+        partition.makeArchiver = makeArchiver
         partition.state.observer = observer
         partition.state.countFollowerBytes()
         partitions[partition.group] = partition
@@ -59,15 +64,17 @@ package final class EmbeddedEngine: StorageEngine {
         partitions.values.filter { $0.hasArchive && isWanted($0) }.sorted { $0.group < $1.group }
     }
 
-    /// The partitions that are published to other systems, sorted by Raft group id.
-    package var published: [Partition] { partitions.values.filter { $0.settings.published != nil }.sorted { $0.group < $1.group } }
+    /// The partitions that a feature's service must visit, sorted by Raft group id.
+    package func partitions(needingTurnsOf slot: SectionSlot) -> [Partition] {
+        partitions.values.filter { $0.settings.features[slot]?.needsTurns == true }.sorted { $0.group < $1.group }
+    }
 
     /// The total size of the recent records that the partitions cache in memory.
     package var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
 
     /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.
     package func dropDeletedCopies() {
-        cold.dropCopies { group, segment in
+        cold?.dropCopies { group, segment in
             guard let partition = partitions[group] else { return true }
             return !partition.state.image.archive.has(segment) || segment.baseOffset < partition.logStart
         }

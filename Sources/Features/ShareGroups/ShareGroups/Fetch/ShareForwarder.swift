@@ -29,7 +29,10 @@ struct ShareForwarder {
                     $0.acknowledgeTypes = [records.kind.rawValue]
                 }
             }
-            return .with { ($0.topicId, $0.partitions) = (part.partition.topicID, [partition]) }
+            return .with {
+                $0.topicId = part.partition.topicID
+                $0.partitions = [partition]
+            }
         }
         send(message) { response in
             let found = (response?.topics ?? []).flatMap { topic in
@@ -57,7 +60,10 @@ struct ShareForwarder {
         message.shareAcquireMode = allowance.isStrict ? 1 : 0
         message.minBytes = Int32(clamping: bytesMin)
         message.topics = partitions.map { partition in
-            .with { ($0.topicId, $0.partitions) = (partition.topicID, [.with { $0.partitionIndex = partition.index }]) }
+            .with {
+                $0.topicId = partition.topicID
+                $0.partitions = [.with { $0.partitionIndex = partition.index }]
+            }
         }
         // The leader paces a new worker by the version of its requests.
         send(message, version: exchange.request.version) { response in
@@ -96,5 +102,21 @@ struct ShareForwarder {
         guard let forwarding = exchange.request.connection.forwarding else { return done(nil) }
         let channel = forwarding.shareChannel(of: exchange.holder.session, to: node)
         channel.send(message, version: version, clientID: exchange.request.clientID) { done($0.response) }
+    }
+}
+
+extension ForwardingSession {
+    func shareChannel(of session: UInt64, to node: NodeID) -> ForwardingChannel {
+        if let channel = featureChannels[session]?[node], channel.isOpen { return channel }
+        let channel = openChannel(to: node)
+        featureChannels[session, default: [:]][node] = channel
+        return channel
+    }
+
+    /// Closes each channel of a share session when its requests have their responses.
+    func closeShareChannels(of session: UInt64) {
+        for (_, channel) in (featureChannels.removeValue(forKey: session) ?? [:]).sorted(by: { $0.key < $1.key }) where channel.isOpen {
+            channel.send(ApiVersionsRequest(), version: 0, clientID: connection.latestClientID) { [weak channel] _ in channel?.close() }
+        }
     }
 }
