@@ -171,17 +171,21 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
     [
         ("OwnKey+Keys", 'static let fan = Self("disk.fan", .file)', "ServeFlags", "(help: .about(.fan), completion: .file()) var diskFan: String?"),
         ("BrokerConfigs+Keys", '// MARK: Fans\nstatic let fan = live("fan")', "BrokerConfigs+All", 'Section(title: "Fans", configs: [fan.definition])'),
+        ("ShareMemberConfigs", 'static let fan = GroupConfigs.key("share.fan")', "GroupConfigs+All", "Entry(config: ShareMemberConfigs.fan.definition),"),
+        ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "GroupConfigs+All", "ShareDeliveryConfigs.fan.entry,"),
+        ("ShareDeliveryConfigs", 'static let fan = BoundedKey("share.fan")', "BrokerConfigs+All", "ShareDeliveryConfigs.fan.high.definition]"),
+        ("ShareLimits", "/// Fans. Setting: tuning.\npackage var fans = 1", "ShareLimits+All", r'"limits.shares.fans": LimitKey(place: .count(\.shares.fans)'),
         ("TopicConfigs+Keys", 'static let fan = key("fan")', "TopicConfigs+All", "fan.definition,"),
         (
             "DiskLimits",
             "/// How long it spins. Setting: tuning.\npublic var spinMax: Duration = .zero",
             "LimitKeys+All",
-            r'"limits.disk.spin-max-ms": Declaration(place: .duration(\.disk.spinMax), isTuning: true, meaning: "How long it spins.")',
+            r'"limits.disk.spin-max-ms": LimitKey(place: .duration(\.disk.spinMax), isTuning: true, meaning: "How long it spins.")',
         ),
     ],
 )
 def test_a_new_setting_is_one_declaration(tmp_path: Path, file: str, declaration: str, generated: str, expected: str) -> None:
-    copied = [source for name in ("*Limits", "*+Keys", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
+    copied = [source for name in ("*Limits", "*+Keys", "Share*Configs", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
     write_tree(tmp_path, {str(source.relative_to(ROOT)): source.read_text() for source in copied})
     run(ROOT / "scripts/setting-tables", "--check", tmp_path)
     with next(tmp_path.rglob(f"{file}.swift")).open("a") as source:

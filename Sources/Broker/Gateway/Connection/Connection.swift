@@ -92,10 +92,10 @@ package final class Connection {
     }
 
     /// The client's address without its port.
-    var address: String { GroupSession.address(remote) }
+    package var address: String { GroupSession.address(remote) }
 
     /// The client id of the latest request, if any.
-    var latestClientID: String? { clientID.clientID }
+    package var latestClientID: String? { clientID.clientID }
 
     /// Requests started and not yet answered.
     package var requestsInFlight: Int { responses.count }

@@ -1,15 +1,16 @@
 package import ClusterMetadata
 package import Environment
+import FeatureInterfaces
 package import Gateway
 package import Node
 import Raft
 package import Storage
 
 /// Copies the partitions of mirrored topics.
-package struct MirrorFeature: NodeFeature {
+package struct MirrorFeature: NodeFeature, ImportingFeature {
     package static var partitionSection: (any FeatureSection.Type)? { MirrorSection.self }
     package static var metrics: (any FeatureMetrics.Type)? { MirrorMetrics.self }
-    package static var importer: (any ImportServer.Type)? { ImportSource.self }
+    package static var importer: any ImportServer.Type { ImportSource.self }
 
     private let rates = MirrorRates()
 
@@ -19,12 +20,24 @@ package struct MirrorFeature: NodeFeature {
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
     ) {
         guard let mirror = image.mirrors[topic.id] else { return }
-        partition.isLinked = true
         partition.copyEpochMin = mirror.epochMin
-        if mirror.phase.followsSource || mirror.phase.isPromoted { partition.mirroredSince = mirror.mirroredSince }
+        let isMirror = mirror.phase.followsSource || mirror.phase.isPromoted
+        partition.features[.mirroring] = PartitionLink(mirroredSince: isMirror ? mirror.mirroredSince : 0)
     }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates)] }
+}
+
+private struct PartitionLink: FeatureSettings {
+    let mirroredSince: UInt64
+    let needsTurns = false
+}
+
+extension PartitionSettings {
+    /// Whether the topic is or was part of a link to another cluster.
+    var isLinked: Bool { features[.mirroring] != nil }
+    /// The serial of the state with which the topic last became a mirror; 0 if it is none.
+    var mirroredSince: UInt64 { features[.mirroring].flatMap { $0 as? PartitionLink }?.mirroredSince ?? 0 }
 }
 
 /// Creates a core's ``MirrorHost`` when the cluster first has a mirrored topic.
@@ -53,7 +66,7 @@ private final class MirrorStarter: FeatureObserver {
         if let host { return host }
         let started = MirrorHost(
             node: context.nodeID, gateway: context.gateway, engine: context.engine, connector: context.configuration.sourceConnector,
-            rates: rates, pacing: context.configuration.mirrorPacing, limits: context.limits)
+            rates: rates, limits: context.limits)
         host = started
         return started
     }

@@ -1,4 +1,6 @@
 package import ClusterMetadata
+package import Environment
+import FeatureInterfaces
 package import Gateway
 package import Node
 package import PeerCalls
@@ -8,13 +10,14 @@ import SchemaRegistry
 
 /// The built-in schema registry.
 package struct RegistryFeature: NodeFeature {
+    package static let limitKeys = RegistryLimits.keys
     package static let adminRoutes = [
         AdminRoute { $0.shared.servesRegistry ? CallRegistryHandler(runtime: $0.runtime, registry: $0.shared.registry) : nil }
     ]
 
     package init(_ localNode: LocalNode) {}
 
-    package func makeSchemaService(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SchemaService)? {
+    package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         RegistryGate(localNode, metadata: metadata, refusals: refusals)
     }
 

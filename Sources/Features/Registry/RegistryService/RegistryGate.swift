@@ -1,9 +1,9 @@
 import Authorization
 package import ClusterMetadata
 package import Environment
+package import FeatureInterfaces
 package import Gateway
 import KafkaProtocol
-package import KafkaRecords
 package import NIOCore
 package import RecordFormats
 package import SchemaRegistry
@@ -33,7 +33,7 @@ package final class RegistryGate: SchemaService {
     private let metadata: MetadataCell
     private let refusals: Refusals
     private let backend = Mutex<(any RegistryBackend)?>(nil)
-    private let published = Mutex(RegistryImage())
+    private let published = Mutex(LookUpCache(RegistryImage()))
     private let authorizer = Mutex<(version: UInt64?, cache: Authorizer?)>((nil, nil))
     private let load = Mutex(Load())
 
@@ -44,16 +44,18 @@ package final class RegistryGate: SchemaService {
         parser = ParsedSchemas(limits: localNode.limits.schemaRegistry)
     }
 
+    package var requestBytesMax: Int { localNode.limits.schemaRegistry.requestBytesMax }
+
     /// Call it before the node serves clients.
     package func attach(_ backend: any RegistryBackend) { self.backend.withLock { $0 = backend } }
 
     /// This node's copy of the registry. It has only committed changes, but may lack the newest.
-    package var image: RegistryImage { published.withLock { $0 } }
+    package var image: RegistryImage { published.withLock { $0 }.image }
 
     package func publish(_ image: RegistryImage) {
         // The old image is freed outside the lock.
-        var image = image
-        published.withLock { swap(&$0, &image) }
+        var cache = LookUpCache(image)
+        published.withLock { swap(&$0, &cache) }
     }
 
     /// For most look-ups by id, it calls `done` before it returns.
@@ -61,9 +63,12 @@ package final class RegistryGate: SchemaService {
         _ method: String, _ target: String, body: ByteBuffer, from caller: RegistryCaller,
         done: @escaping @Sendable (RegistryResponse) -> Void
     ) {
+        // The cache is taken before the image, so it never gets a response that is older than its own image.
+        let cache = method == "GET" && body.readableBytes == 0 && localNode.authorization == nil ? published.withLock { $0 } : nil
+        if let response = cache?.response(to: target) { return done(response) }
         let request: RegistryRequest
         do {
-            guard body.readableBytes <= localNode.limits.schemaRegistry.requestBytesMax else {
+            guard body.readableBytes <= requestBytesMax else {
                 throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
             }
             request = try RegistryRequest(method: method, target: target, body: body)
@@ -71,7 +76,10 @@ package final class RegistryGate: SchemaService {
         } catch {
             return done(RegistryResponse(failure: error))
         }
-        if let response = operation(request, of: caller).immediateResponse() { return done(response) }
+        if let response = operation(request, of: caller).immediateResponse() {
+            cache?.keep(response, to: target)
+            return done(response)
+        }
         guard let backend = backend.withLock({ $0 }) else {
             return done(RegistryResponse(.unavailable, "This node has no schema registry"))
         }
@@ -88,12 +96,8 @@ package final class RegistryGate: SchemaService {
         backend.catchUp(done: done)
     }
 
-    package func check(_ batch: RecordBatch, of topic: String, by rules: SchemaValidation, limit: Int, isCurrent: Bool) throws(RecordsError)
-        -> BatchVerdict
-    {
-        var validator = RecordValidator(rules, topic: topic, image: image, parser: parser)
-        guard case .invalid(let faults, let mayBeOutdated) = try validator.validate(batch, limit: limit) else { return .accepted(batch) }
-        return mayBeOutdated && !isCurrent ? .schemaUnknown(batch) : .rejected(.rejected(faults))
+    package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {
+        if let rules = SchemaValidation(topic.configs) { policy.validator = TopicSchemaCheck(rules, topic: topic.name, registry: self) }
     }
 
     package func columns(ofTopic topic: String, reserved: Set<String>) -> (

@@ -51,6 +51,45 @@ import Testing
         #expect(fetched.recordBytes == [0: batch.readableBytes])
     }
 
+    private func enableValidation(on fixture: NodeFixture) throws {
+        var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
+        resource.resourceType = 2
+        resource.resourceName = NodeFixture.topic
+        resource.configs = [
+            .with {
+                $0.name = "confluent.value.schema.validation"
+                $0.value = "true"
+            }
+        ]
+        let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
+        let response = try fixture.ask(request, version: 1, on: fixture.connect(), as: IncrementalAlterConfigsResponse.self)
+        try #require(response.responses.map(\.errorCode) == [ErrorCode.none])
+    }
+
+    @Test func aNodeWithoutTheRegistryAcceptsNoRecordsThatNeedValidation() throws {
+        let fixture = try NodeFixture()
+        try enableValidation(on: fixture)
+        fixture.featuresAfterRestart = []
+        try fixture.restart()
+
+        let request = NodeFixture.produce(try GatewayFixture.batch(at: 0))
+        let response = try fixture.ask(request, version: 9, on: fixture.connect(), as: ProduceResponse.self)
+        #expect(response.responses.flatMap(\.partitionResponses).map(\.errorCode) == [.notEnoughReplicas])
+    }
+
+    /// Another core may publish metadata between a handler's lookup of a topic and that of its policy.
+    @Test func anOutdatedTopicRecordDoesNotHideANewRule() throws {
+        let fixture = try NodeFixture()
+        let cluster = fixture.cores[0].gateway.cluster
+        let outdated = try #require(cluster.metadata.topics[NodeFixture.topic])
+        #expect(cluster.policy(of: outdated).validator == nil)
+        try enableValidation(on: fixture)
+
+        _ = cluster.policy(of: outdated)
+        let current = try #require(cluster.metadata.topics[NodeFixture.topic])
+        #expect(cluster.policy(of: current).validator != nil)
+    }
+
     @Test func aListedFeatureGetsTheEventsOfEachCore() throws {
         let fixture = try NodeFixture()
         fixture.featuresAfterRestart = allFeatures + [ProbeFeature.self]

@@ -15,9 +15,11 @@ struct ApiVersionsHandler: RequestHandler {
     private let cluster: ClusterState
     /// In order of key, as every client expects.
     private let served: [ApiVersionsResponse.ApiVersion]
+    private let keysByLevel: [FeatureLevel?: [Int16]]
 
     init(cluster: ClusterState, routes: [Route]) {
         self.cluster = cluster
+        keysByLevel = Dictionary(grouping: routes, by: \.listedFrom).mapValues { $0.map(\.apiKey.rawValue) }
         served = routes.map { route in
             .with {
                 $0.apiKey = route.apiKey.rawValue
@@ -36,12 +38,6 @@ struct ApiVersionsHandler: RequestHandler {
 
     /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
-
-    private static let consumerProtocolKeys = [ApiKey.consumerGroupHeartbeat.rawValue, ApiKey.consumerGroupDescribe.rawValue]
-    private static let shareGroupKeys = [
-        ApiKey.shareGroupHeartbeat, .shareGroupDescribe, .shareFetch, .shareAcknowledge, .describeShareGroupOffsets,
-        .alterShareGroupOffsets, .deleteShareGroupOffsets,
-    ].map(\.rawValue)
 
     /// During a rolling upgrade, a request may be forwarded to a node that serves no later version.
     private static let versionsOfOlderNodes: [Int16: Int16] = [ApiKey.txnOffsetCommit.rawValue: 5, ApiKey.deleteGroups.rawValue: 2]
@@ -64,8 +60,9 @@ struct ApiVersionsHandler: RequestHandler {
         response.errorCode = checkDestination(of: message, request)
         guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
-        if !cluster.expectsConsumerProtocol { response.apiKeys.removeAll { Self.consumerProtocolKeys.contains($0.apiKey) } }
-        if !cluster.expects(.shareGroups) { response.apiKeys.removeAll { Self.shareGroupKeys.contains($0.apiKey) } }
+        for case (let level?, let keys) in keysByLevel where !cluster.expects(level) {
+            response.apiKeys.removeAll { keys.contains($0.apiKey) }
+        }
         if !cluster.expects(.offsetTopicIDs) {
             for (index, api) in response.apiKeys.enumerated() {
                 response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
@@ -89,24 +86,53 @@ struct ApiVersionsHandler: RequestHandler {
         let known = FeatureLevel.known
         let level = image.featureLevel.rawValue
         response.supportedFeatures = [
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.name, known.lowerBound.rawValue, known.upperBound.rawValue) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.transactionName, 0, FeatureLevel.transactionVersion) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.groupName, 0, FeatureLevel.groupVersion) },
-            .with { ($0.name, $0.minVersion, $0.maxVersion) = (FeatureLevel.shareName, 0, FeatureLevel.shareVersion) },
+            .with {
+                $0.name = FeatureLevel.name
+                $0.minVersion = known.lowerBound.rawValue
+                $0.maxVersion = known.upperBound.rawValue
+            },
+            .with {
+                $0.name = FeatureLevel.transactionName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.transactionVersion
+            },
+            .with {
+                $0.name = FeatureLevel.groupName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.groupVersion
+            },
+            .with {
+                $0.name = FeatureLevel.shareName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.shareVersion
+            },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
-            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.name, level, level) }
+            .with {
+                $0.name = FeatureLevel.name
+                $0.minVersionLevel = level
+                $0.maxVersionLevel = level
+            }
         ]
         guard image.transactionShards != nil else { return }
         let version = FeatureLevel.transactionVersion
         response.finalizedFeatures.append(
-            .with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (FeatureLevel.transactionName, version, version) })
+            .with {
+                $0.name = FeatureLevel.transactionName
+                $0.minVersionLevel = version
+                $0.maxVersionLevel = version
+            })
         let ofGroups = [
             (FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature),
         ]
         for (name, value) in ofGroups where value > 0 {
-            response.finalizedFeatures.append(.with { ($0.name, $0.minVersionLevel, $0.maxVersionLevel) = (name, value, value) })
+            response.finalizedFeatures.append(
+                .with {
+                    $0.name = name
+                    $0.minVersionLevel = value
+                    $0.maxVersionLevel = value
+                })
         }
     }
 

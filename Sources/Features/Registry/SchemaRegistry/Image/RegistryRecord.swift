@@ -34,7 +34,8 @@ enum RegistryRecord: Sendable {
         switch self {
         case .version(let key, let version):
             guard let version else { return nil }
-            let (schema, verbatim) = (version.schema, version.schema.isImported ? #""verbatim":true,"# : "")
+            let schema = version.schema
+            let verbatim = version.schema.isImported ? #""verbatim":true,"# : ""
             return #"{"subject":\#(key.subject.quoted),"version":\#(key.number),"id":\#(schema.id),"guid":"\#(schema.guid)","#
                 + #""deleted":\#(version.isDeleted),\#(verbatim)\#(schema.content.members)}"#
         case .subjectDeletion(let subject, let last): return last.map { #"{"subject":\#(subject.quoted),"version":\#($0)}"# }
@@ -85,8 +86,13 @@ enum RegistryRecord: Sendable {
         return value
     }
 
-    /// Does not parse the schema's text, which is most of the bytes. It is the last member, and has a backslash before each quote.
     private static func decodeVersion(_ bytes: [UInt8]) throws -> RegistryRecord {
+        guard let (name, version) = PlainVersionReader.read(bytes) else { return try parseVersion(bytes) }
+        return .version(VersionKey(subject: try subject(name), number: version.number), version)
+    }
+
+    /// Does not parse the schema's text, which is most of the bytes. It is the last member, and has a backslash before each quote.
+    static func parseVersion(_ bytes: [UInt8]) throws -> RegistryRecord {
         let label = #","schema":"#.utf8
         var start = bytes.count - 3
         while start > 0, bytes[start] != UInt8(ascii: "\"") || bytes[start - 1] == UInt8(ascii: "\\") { start -= 1 }
@@ -109,12 +115,25 @@ enum RegistryRecord: Sendable {
     }
 }
 
-extension RegistryImage {
-    /// - Throws: if a record cannot be decoded. It must not be skipped, because it may hold an id. The image is then unchanged.
-    package mutating func replay(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
-        let records = try encoded.map { key, value in
+/// Consecutive records of the registry's topic.
+package struct RegistryRecords: Sendable {
+    fileprivate let all: [RegistryRecord]
+
+    /// - Throws: if a record cannot be decoded. It must not be skipped, because it may hold an id.
+    package init(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
+        all = try encoded.map { key, value in
             try RegistryRecord(key: key.map { Array(buffer: $0) } ?? [], value: value.map { Array(buffer: $0) })
         }
-        for record in records { replay(record) }
+    }
+}
+
+extension RegistryImage {
+    package mutating func replay(decoded records: RegistryRecords) {
+        for record in records.all { replay(record) }
+    }
+
+    /// - Throws: if a record cannot be decoded. The image is then unchanged.
+    package mutating func replay(encoded: [(key: ByteBuffer?, value: ByteBuffer?)]) throws {
+        replay(decoded: try RegistryRecords(encoded: encoded))
     }
 }

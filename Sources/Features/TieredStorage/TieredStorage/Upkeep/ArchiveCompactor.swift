@@ -8,7 +8,7 @@ package import Storage
 ///
 /// Every record that a copy has lost has a newer record after it, and tombstones stay until all copies are compacted. A consumer can
 /// therefore begin in one copy and continue in another.
-package final class ArchiveCompactor: ArchiveCompacting {
+package final class ArchiveCompactor {
     private let partition: ArchiveSource
     private let ledger: ObjectLedger
     private var cleaning: ArchiveCleaning?
@@ -21,7 +21,10 @@ package final class ArchiveCompactor: ArchiveCompacting {
     /// The last stable offset of the newest recovery point that this leader knows to be in the archive.
     private var recoveryStableOffset: Int64 = 0
 
-    init(_ partition: ArchiveSource, ledger: ObjectLedger) { (self.partition, self.ledger) = (partition, ledger) }
+    init(_ partition: ArchiveSource, ledger: ObjectLedger) {
+        self.partition = partition
+        self.ledger = ledger
+    }
 
     package var isRunning: Bool { cleaning != nil }
 
