@@ -35,9 +35,6 @@ public struct Decision<Record, Effect> {
 
     @inlinable public mutating func log(_ record: Record) { logged.append(record) }
 
-    /// Replaces the newest record by one that includes its change.
-    @inlinable public mutating func amend(_ record: Record) { logged[logged.count - 1] = record }
-
     @inlinable
     public mutating func respond<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
         needsCurrentState = true

@@ -90,12 +90,6 @@ package final class Transactions: CoordinatorLogic {
         let record = TransactionRecord(name, at: decision.wallTime, change)
         image.replay(record)
         memory.update(name) { $0 = TransactionFootprint(name, image.transactions[name]) }
-        // The joins that have waited for the previous transaction's markers resume in one decision, and share a record.
-        if case .joined(let added) = change, let last = decision.records.last, case .joined(let earlier) = last.change,
-            last.name.hasSameBytes(as: name)
-        {
-            return decision.amend(TransactionRecord(name, at: decision.wallTime, .joined(earlier + added)))
-        }
         decision.log(record)
     }
 
