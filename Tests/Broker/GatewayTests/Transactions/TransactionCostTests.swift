@@ -134,7 +134,6 @@ private final class WideTransaction {
         #expect(transaction.isVisible)
         #expect(transaction.coordinator?.image.transactions[WideTransaction.name]?.phase == .committed)
         cost.syncs = transaction.syncs - syncsBefore
-        print(level, cost)
         return cost
     }
 
@@ -144,8 +143,8 @@ private final class WideTransaction {
         #expect(cost.entries.values.map(\.count).sorted() == [2, 2, 2, 2, 2, 2, 2, 9])
         #expect(cost.calls[WriteMarkersCall.kind] == 2)
         #expect(cost.calls[WriteMarkerCall.kind] == nil)
-        #expect(cost.raftMessages <= 184)
-        #expect(cost.syncs <= 69)
+        #expect(cost.raftMessages <= 176)
+        #expect(cost.syncs <= 47)
     }
 
     @Test func olderNodesGetACallForEachMarker() throws {
