@@ -56,6 +56,7 @@ struct LoopSchedule {
     private var isStandbyOn = false
     private var polling = Polling.none
     private var roundBegan = NIODeadline.distantPast
+    private var lastPoll = NIODeadline.distantPast
     /// When the poller's timer fires.
     private var alarm = NIODeadline.distantFuture
 
@@ -72,8 +73,8 @@ struct LoopSchedule {
             if run.kind != .short { awake += 1 }
             if run.kind == .lent {
                 if isStopping { return .exit }
-                // No event has arrived, so this is as good as a poll.
-                if polling == .waiting { roundBegan = now }
+                // Probably no event has arrived. But the standby may have got no processor, so real polls must still follow.
+                if polling == .waiting, now < lastPoll + Self.longRun { roundBegan = now }
                 relieveStandby()
             }
         } else if thread == standby {
@@ -103,6 +104,7 @@ struct LoopSchedule {
     mutating func polled(_ events: [(loop: Int, event: SocketEvent)], at now: NIODeadline) {
         polling = .none
         roundBegan = now
+        lastPoll = now
         if alarm <= now { alarm = .distantFuture }
         for (loop, event) in events { queue.add(event, to: loop) }
         while let timer = timers.take(dueAt: now) { queue.add(LoopWork.Job { timer.run(isDue: true) }, to: timer.loop) }

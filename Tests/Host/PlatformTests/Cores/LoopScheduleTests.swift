@@ -234,4 +234,20 @@ import Testing
         let outcomes = [model.lend(), waiting.lend(), heavy.lend()]
         #expect(outcomes == [true, false, false])
     }
+
+    @Test func aThreadThatIsLentAgainAndAgainStillPolls() throws {
+        var model = Model()
+        model.settle()
+        model.post(to: 3)
+        let thread = try #require(model.runnable.first)
+        model.step(thread)
+        var flushes = 0
+        while flushes < 100, model.lend() {
+            flushes += 1
+            model.now = model.now + .milliseconds(1)
+            model.schedule.queue.add(LoopWork.Job {}, to: 3)
+            model.step(thread)
+        }
+        #expect(flushes == 5 && model.steps[thread] == .poll(waits: false))
+    }
 }
