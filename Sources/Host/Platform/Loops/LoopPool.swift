@@ -1,7 +1,6 @@
 import Environment
 package import NIOCore
 import NIOPosix
-import Synchronization
 
 /// A node's event loops, and the threads that they share. See the README.
 package final class LoopPool: Sendable {
@@ -53,29 +52,14 @@ package final class LoopPool: Sendable {
         }
     }
 
-    private final class GatheringLane: Lane {
-        /// After a longer job the disk may be the bottleneck, so the next one does not wait for the cores.
-        private static let shortJob = TimeAmount.milliseconds(2)
-
-        private let lane: any Lane
-        private let cores: [PooledLoop]
-        private let handOver: PooledLoop
-        private let jobBegan = Mutex(NIODeadline.distantPast)
-
-        init(lane: any Lane, cores: [PooledLoop], handOver: PooledLoop) {
-            self.lane = lane
-            self.cores = cores
-            self.handOver = handOver
-        }
-
-        private var isInShortJob: Bool { handOver.inEventLoop && NIODeadline.now() < jobBegan.withLock { $0 } + Self.shortJob }
+    private struct GatheringLane: Lane {
+        let lane: any Lane
+        let cores: [PooledLoop]
+        let handOver: PooledLoop
 
         func run(_ job: @escaping @Sendable () -> Void) {
-            guard isInShortJob || cores.contains(where: { $0.inEventLoop }) else { return lane.run(job) }
-            handOver.execute { [self] in
-                jobBegan.withLock { $0 = .now() }
-                if !handOver.runBlocking(job) { lane.run(job) }
-            }
+            guard cores.contains(where: { $0.inEventLoop }) else { return lane.run(job) }
+            handOver.execute { if !handOver.runBlocking(job) { lane.run(job) } }
         }
     }
 }

@@ -70,28 +70,4 @@ import Testing
         try await pool.shutdown()
         sync.signal()
     }
-
-    @Test func theJobAfterAShortOneStaysOnItsThreadAndThatAfterALongOneStartsAtOnce() async throws {
-        let pool = LoopPool(cores: 1, processors: 1)
-        // A busy machine can make any job long.
-        while true {
-            try Task.checkCancellation()
-            let stayed = pool.connector.makePromise(of: Bool.self)
-            await onLentThread(of: pool) { lane in
-                let thread = pthread_self()
-                lane.run { stayed.succeed(thread == pthread_self()) }
-            }
-            if try await stayed.futureResult.get() { break }
-        }
-        let started = pool.connector.makePromise(of: Void.self)
-        let end = Semaphore()
-        await onLentThread(of: pool) { lane in
-            usleep(3000)
-            lane.run { started.succeed() }
-            end.wait()
-        }
-        try await started.futureResult.get()
-        end.signal()
-        try await pool.shutdown()
-    }
 }
