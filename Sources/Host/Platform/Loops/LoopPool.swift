@@ -17,14 +17,14 @@ package final class LoopPool: Sendable {
     /// - Parameter processors: how many threads can be busy at a time.
     package init(cores count: Int, processors: Int) {
         let gathers = Array(repeating: false, count: count) + [true, true]
-        // Even if all cores and the journal are blocked, a thread remains for the peers.
-        let scheduler = LoopScheduler(LoopSchedule(RunQueue(gathers: gathers), threads: count + 2), poller: Poller(urgentLoop: count))
+        // Even if all cores are blocked, a thread remains for the peers.
+        let scheduler = LoopScheduler(LoopSchedule(RunQueue(gathers: gathers), threads: count + 1), poller: Poller(urgentLoop: count))
         let loops = gathers.indices.map { PooledLoop($0, scheduler: scheduler) }
         self.scheduler = scheduler
         cores = Array(loops[..<count])
         peers = loops[count]
         handOver = loops[count + 1]
-        threads = (0..<count + 2).map { number in
+        threads = (0...count).map { number in
             let thread = ThreadLane(name: "loops-\(number)")
             thread.run { scheduler.work(as: number, on: loops) }
             return thread
@@ -38,18 +38,16 @@ package final class LoopPool: Sendable {
     /// How many threads the current load needs.
     package var threadsWanted: Int { scheduler.threadsWanted }
 
-    /// Delays a job from a core until the other cores have had their turns. If their thread is then idle, it runs the job itself, which
-    /// saves two wake-ups. Only for a lane that has one job at a time, or the order could change.
+    /// Delays a job from a core until the other cores have had their turns. Only for a lane that has one job at a time, or the order could
+    /// change.
     func gathering(_ lane: any Lane) -> any Lane { GatheringLane(lane: lane, cores: cores, handOver: handOver) }
 
     /// Closes all sockets, runs the waiting tasks, and stops the threads. Later tasks never run.
     package func shutdown() async throws {
         try await connectorThread.shutdownGracefully()
         for loop in cores + [peers] { loop.closeChannels() }
-        let lent = scheduler.stop()
-        for (number, thread) in threads.enumerated() where number != lent {
-            await withCheckedContinuation { done in thread.run { done.resume() } }
-        }
+        scheduler.stop()
+        for thread in threads { await withCheckedContinuation { done in thread.run { done.resume() } } }
     }
 
     private struct GatheringLane: Lane {
@@ -58,8 +56,7 @@ package final class LoopPool: Sendable {
         let handOver: PooledLoop
 
         func run(_ job: @escaping @Sendable () -> Void) {
-            guard cores.contains(where: { $0.inEventLoop }) else { return lane.run(job) }
-            handOver.execute { if !handOver.runBlocking(job) { lane.run(job) } }
+            if cores.contains(where: { $0.inEventLoop }) { handOver.execute { lane.run(job) } } else { lane.run(job) }
         }
     }
 }

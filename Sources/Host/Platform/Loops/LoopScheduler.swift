@@ -19,8 +19,6 @@ final class LoopScheduler: Sendable {
     private let checkAlarm = Alarm()
     /// The CPU clocks of the threads.
     private let clocks = Mutex<[clockid_t]>([])
-    /// The thread that is in ``runBlocking(_:in:)``, or 0.
-    private let lentThread = Atomic<pthread_t>(0)
 
     init(_ schedule: LoopSchedule, poller: Poller) {
         self.schedule = Mutex(schedule)
@@ -29,24 +27,7 @@ final class LoopScheduler: Sendable {
 
     var threadsWanted: Int { schedule.withLock { $0.threadsWanted } }
 
-    func post(_ job: LoopWork.Job, to loop: Int) {
-        guard lentThread.load(ordering: .relaxed) == pthread_self() else { return change { $0.queue.add(job, to: loop) } }
-        // This thread runs the job when it returns. If it blocks again first, the next event or the supervisor's check wakes another.
-        schedule.withLock { $0.queue.add(job, to: loop) }
-    }
-
-    /// Runs a job that may block on the calling thread, if that has nothing else to do. It holds up no other loop.
-    /// - Parameter loop: the loop that the thread is running. All calls must name the same.
-    /// - Returns: whether the job has run.
-    func runBlocking(_ job: () -> Void, in loop: Int) -> Bool {
-        var isLent = false
-        change { isLent = $0.lendThread(of: loop) }
-        guard isLent else { return false }
-        lentThread.store(pthread_self(), ordering: .relaxed)
-        job()
-        lentThread.store(0, ordering: .relaxed)
-        return true
-    }
+    func post(_ job: LoopWork.Job, to loop: Int) { change { $0.queue.add(job, to: loop) } }
 
     func add(_ timer: LoopTimer) {
         change { schedule in
@@ -60,11 +41,7 @@ final class LoopScheduler: Sendable {
         schedule.withLock { $0.timers.remove(timer) }
     }
 
-    /// - Returns: the thread that is lent. It runs no further loop, but may never exit.
-    func stop() -> Int? {
-        change { $0.stop() }
-        return schedule.withLock { $0.lentThread }
-    }
+    func stop() { change { $0.stop() } }
 
     /// Runs loops on the calling thread, until ``stop()``.
     func work(as thread: Int, on loops: [PooledLoop]) {
@@ -86,7 +63,6 @@ final class LoopScheduler: Sendable {
                 events.removeAll(keepingCapacity: true)
                 poller.poll(waits: waits, into: &events)
             case .park: parking.wait()
-            case .standBy: poller.standBy()
             case .exit: return
             }
         }
@@ -122,7 +98,6 @@ final class LoopScheduler: Sendable {
             change { schedule in
                 demand.sample(processors: processors, hasBacklog: rests == last.rests && !schedule.queue.isEmpty)
                 schedule.threadsWanted = demand.threads
-                schedule.isLoadLight = demand.isLight
             }
             let isIdle = processors < Self.idleShare && rests - last.rests < Self.idleRests && !hadLongRun
             interval = isIdle ? Self.idleInterval : LoopSchedule.longRun
@@ -141,13 +116,11 @@ final class LoopScheduler: Sendable {
 
     @inline(__always)
     private func change(_ body: (inout LoopSchedule) -> Void) {
-        let wakeUp = schedule.withLock { schedule -> LoopSchedule.WakeUp? in
+        let wakeUp = schedule.withLock { schedule in
             body(&schedule)
             // Under the lock, or a later deadline could overwrite an earlier one.
             if let deadline = schedule.takeAlarm() { poller.wake(at: deadline) }
-            let wakeUp = schedule.takeWakeUp()
-            if let isOn = schedule.takeStandbyChange() { poller.setStandby(isOn: isOn) }
-            return wakeUp
+            return schedule.takeWakeUp()
         }
         switch wakeUp {
         case .poller: poller.wake()

@@ -28,8 +28,6 @@ final class Poller: Sendable {
     /// Has the sockets of the urgent loop a second time, so that their events need not queue behind a burst of others.
     private let urgentEpoll = epoll_create1(Int32(EPOLL_CLOEXEC))
     private let urgentLoop: Int
-    /// Has only `epoll`.
-    private let standbyEpoll = epoll_create1(Int32(EPOLL_CLOEXEC))
     // Edge-triggered, so neither of these has to be read.
     private let bell = eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK))
     private let alarm = Alarm()
@@ -40,10 +38,9 @@ final class Poller: Sendable {
             let status = add(descriptor, to: epoll, events: EPOLLIN.rawValue, key: Self.noSocket)
             invariant(status == 0, "the system must provide epoll, eventfd and timerfd (errno \(errno))")
         }
-        controlStandby(EPOLL_CTL_ADD, events: 0)
     }
 
-    deinit { for descriptor in [standbyEpoll, epoll, urgentEpoll, bell] { close(descriptor) } }
+    deinit { for descriptor in [epoll, urgentEpoll, bell] { close(descriptor) } }
 
     /// Reports the socket's events until it is closed, beginning with its current state.
     func watch(_ descriptor: Int32, as socket: UInt64, of loop: Int) throws(IOError) {
@@ -60,22 +57,6 @@ final class Poller: Sendable {
 
     /// Ends a wait at the deadline. Replaces the previous deadline.
     func wake(at deadline: NIODeadline) { alarm.set(deadline) }
-
-    /// Sleeps until the standby is on and a poll would not wait, or until a signal arrives. It takes no event.
-    func standBy() {
-        var event = epoll_event()
-        let count = epoll_wait(standbyEpoll, &event, 1, -1)
-        invariant(count >= 0 || errno == EINTR, "waiting for the poller must not fail (errno \(errno))")
-    }
-
-    /// This by itself does not wake the thread in ``standBy()``.
-    func setStandby(isOn: Bool) { controlStandby(EPOLL_CTL_MOD, events: isOn ? EPOLLIN.rawValue : 0) }
-
-    private func controlStandby(_ operation: Int32, events: UInt32) {
-        var event = epoll_event(events: events, data: epoll_data_t(u64: Self.noSocket))
-        let status = epoll_ctl(standbyEpoll, operation, epoll, &event)
-        invariant(status == 0, "the system must let one epoll watch another (errno \(errno))")
-    }
 
     /// - Parameter waits: sleep until something happens.
     func poll(waits: Bool, into found: inout [(loop: Int, event: SocketEvent)]) {

@@ -41,9 +41,6 @@ package final class PooledLoop: EventLoop {
 
     func cancel(_ timer: LoopTimer) { scheduler.cancel(timer) }
 
-    /// See ``LoopScheduler/runBlocking(_:in:)``. On the loop only.
-    func runBlocking(_ job: () -> Void) -> Bool { scheduler.runBlocking(job, in: index) }
-
     // MARK: Sockets
 
     /// Creates a channel for the socket on this loop. May be called from any thread.

@@ -49,7 +49,7 @@ struct RunQueue {
     /// Takes the next loop, until ``finish(_:)``.
     /// - Parameter work: must be empty, and gets the loop's work.
     mutating func take(_ work: inout LoopWork) -> Int? {
-        guard let loop = ready.popFirst() ?? takeGathering() else { return nil }
+        guard let loop = ready.popFirst() ?? gathering.popFirst() else { return nil }
         wasLastGathering = slots[loop].gathers
         swap(&work, &slots[loop].work)
         return loop
@@ -58,11 +58,6 @@ struct RunQueue {
     mutating func finish(_ loop: Int) {
         slots[loop].isScheduled = false
         if !slots[loop].work.jobs.isEmpty || !slots[loop].work.events.isEmpty { schedule(loop) }
-    }
-
-    /// The highest loop runs last, so that it finds the queue empty and may block.
-    private mutating func takeGathering() -> Int? {
-        gathering.first == slots.count - 1 ? gathering.popLast() : gathering.popFirst()
     }
 
     private mutating func schedule(_ loop: Int) {

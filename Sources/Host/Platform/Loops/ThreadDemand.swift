@@ -10,18 +10,13 @@ struct ThreadDemand {
     private let threadsMax: Int
     private(set) var threads = 1
     private var calm = 0
-    private var processors = 0.0
 
     init(threadsMax: Int) { self.threadsMax = max(1, threadsMax) }
-
-    /// Whether one thread has time to spare.
-    var isLight: Bool { threads == 1 && processors < Self.calmShare }
 
     /// - Parameters:
     ///   - processors: the CPU time of all threads since the last sample, divided by the time that has passed.
     ///   - hasBacklog: some loop has been waiting all that time. With little CPU time, the threads are blocked in system calls.
     mutating func sample(processors: Double, hasBacklog: Bool) {
-        self.processors = processors
         if hasBacklog || processors >= (threads == 1 ? Self.busyShare.alone : Double(threads) * Self.busyShare.together) {
             threads = min(threadsMax, threads * 2)
             calm = 0

@@ -1,4 +1,3 @@
-import Environment
 import Glibc
 import NIOCore
 import Testing
@@ -34,40 +33,5 @@ import Testing
             Task { try await pool.shutdown() }
         }
         #expect(failure as? EventLoopError == .shutdown)
-    }
-
-    /// Submits jobs from a core until a thread of the pool runs one. That job goes on with `body`.
-    private func onLentThread(of pool: LoopPool, _ body: @escaping @Sendable (any Lane) -> Void) async {
-        let lane = pool.gathering(ThreadLane(name: "journal"))
-        var isLent = false
-        while !isLent, !Task.isCancelled {
-            isLent = await withCheckedContinuation { (done: CheckedContinuation<Bool, Never>) in
-                pool.cores[0].execute {
-                    let thread = pthread_self()
-                    lane.run {
-                        done.resume(returning: thread == pthread_self())
-                        if thread == pthread_self() { body(lane) }
-                    }
-                }
-            }
-        }
-    }
-
-    @Test func aStalledSyncOnAThreadOfThePoolHoldsUpNeitherTheLoopsNorAShutdown() async throws {
-        let pool = LoopPool(cores: 1, processors: 1)
-        let sync = Semaphore()
-        let write = Semaphore()
-        let reported = pool.connector.makePromise(of: Void.self)
-        await onLentThread(of: pool) { _ in
-            pool.cores[0].execute { reported.succeed() }
-            sync.wait()
-        }
-        try await reported.futureResult.get()
-        #expect(try await pool.cores[0].scheduleTask(in: .milliseconds(1)) { pool.cores[0].inEventLoop }.futureResult.get())
-        pool.cores[0].execute { write.wait() }
-        #expect(try await pool.peers.submit { pool.peers.inEventLoop }.get())
-        write.signal()
-        try await pool.shutdown()
-        sync.signal()
     }
 }

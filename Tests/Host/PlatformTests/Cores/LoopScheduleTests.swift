@@ -12,20 +12,9 @@ import Testing
         /// Nil for a thread that is about to ask for its step.
         var steps = [LoopSchedule.Step?](repeating: nil, count: 4)
         var (isBellRung, alarm, now) = (false, NIODeadline.distantFuture, NIODeadline.uptimeNanoseconds(1))
-        var isStandbyOn = false
-        /// Whether a lent thread never returns.
-        var isDiskStalled = false
 
         var runnable: [Int] {
-            let hasEvent = isBellRung || alarm <= now
-            return steps.indices.filter { thread in
-                switch steps[thread] {
-                case .park, .exit: false
-                case .poll(waits: true): hasEvent
-                case .standBy: hasEvent && isStandbyOn
-                default: !isDiskStalled || thread != schedule.lentThread
-                }
-            }
+            steps.indices.filter { steps[$0] != .park && (steps[$0] != .poll(waits: true) || isBellRung || alarm <= now) }
         }
 
         mutating func perform() {
@@ -35,17 +24,6 @@ import Testing
             case .parked: if let thread = steps.firstIndex(of: .park) { steps[thread] = nil } else { Issue.record("no thread is parked") }
             case nil: break
             }
-            isStandbyOn = schedule.takeStandbyChange() ?? isStandbyOn
-        }
-
-        mutating func post(to loop: Int, _ job: @escaping @Sendable () -> Void = {}) {
-            schedule.queue.add(LoopWork.Job(run: job), to: loop)
-            perform()
-        }
-
-        mutating func lend() -> Bool {
-            defer { perform() }
-            return schedule.lendThread(of: 3)
         }
 
         mutating func step(_ thread: Int) {
@@ -153,101 +131,5 @@ import Testing
         #expect(step == .run(loop: 0))
         for now in Int64(50)..<70 { _ = schedule.postponeCheck(at: time(now)) }
         #expect(schedule.check.at == time(60))
-    }
-
-    @Test func aLentThreadThatNeverReturnsHoldsUpNoTaskNoTimerAndNoShutdown() {
-        var stalls = 0
-        for seed in UInt64(1)...300 {
-            var model = Model()
-            var random = SeededRandom(seed: seed)
-            let open = Count()
-            for _ in 0..<Int.random(in: 1...400, using: &random) {
-                let core = Int.random(in: 0..<3, using: &random)
-                switch Int.random(in: 0..<24, using: &random) {
-                case 0:
-                    open.value.add(1, ordering: .relaxed)
-                    model.post(to: core) { open.value.subtract(1, ordering: .relaxed) }
-                case 1:
-                    open.value.add(1, ordering: .relaxed)
-                    model.schedule.timers.add(
-                        LoopTimer(loop: core, deadline: model.now + .milliseconds(4)) { _ in open.value.subtract(1, ordering: .relaxed) })
-                    model.perform()
-                case 2, 3, 4: model.post(to: 3)
-                case 5:
-                    model.schedule.threadsWanted = max(1, core * 2 - 1)
-                    model.schedule.replaceLongRuns(at: model.now)
-                    model.perform()
-                case 6: model.now = model.now + .milliseconds(5)
-                case 7: if let interrupted = model.steps.firstIndex(of: .standBy) { model.step(interrupted) }
-                case 8: model.isDiskStalled.toggle()
-                default:
-                    if let thread = model.runnable.randomElement(using: &random) { model.step(thread) }
-                    if model.schedule.lendThread(of: 3) { model.perform() }
-                }
-            }
-            model.settle()
-            model.now = model.now + .seconds(1)
-            model.settle()
-            let left = open.value.load(ordering: .relaxed)
-            #expect(left == 0, "seed \(seed)")
-            model.schedule.stop()
-            model.perform()
-            model.settle()
-            let lent = model.schedule.lentThread
-            if lent != nil { stalls += 1 }
-            #expect(model.steps.indices.allSatisfy { $0 == lent || model.steps[$0] == .exit }, "seed \(seed)")
-        }
-        #expect(stalls > 20)
-    }
-
-    @Test(arguments: [false, true]) func aLentThreadHandlesItsOwnResultWithoutAWakeUp(isInterrupted: Bool) throws {
-        var model = Model()
-        model.settle()
-        model.post(to: 3)
-        let thread = try #require(model.runnable.first)
-        model.step(thread)
-        let isLent = model.lend()
-        #expect(isLent && model.runnable == [thread])
-        if isInterrupted {
-            model.isDiskStalled = true
-            model.post(to: 1)
-            model.settle()
-            #expect(model.schedule.queue.isEmpty && model.steps.contains(.poll(waits: true)))
-        }
-        model.schedule.queue.add(LoopWork.Job {}, to: 0)
-        model.step(thread)
-        #expect(model.steps[thread] == .run(loop: 0) && model.runnable == [thread] && !model.isStandbyOn)
-    }
-
-    @Test func noThreadIsLentWhileWorkWaitsOrTheLoadIsHeavy() throws {
-        var model = Model()
-        model.settle()
-        model.post(to: 3)
-        let thread = try #require(model.runnable.first)
-        model.step(thread)
-        var waiting = model
-        waiting.post(to: 0)
-        var demand = ThreadDemand(threadsMax: 2)
-        demand.sample(processors: 0.7, hasBacklog: false)
-        var heavy = model
-        heavy.schedule.isLoadLight = demand.isLight
-        let outcomes = [model.lend(), waiting.lend(), heavy.lend()]
-        #expect(outcomes == [true, false, false])
-    }
-
-    @Test func aThreadThatIsLentAgainAndAgainStillPolls() throws {
-        var model = Model()
-        model.settle()
-        model.post(to: 3)
-        let thread = try #require(model.runnable.first)
-        model.step(thread)
-        var flushes = 0
-        while flushes < 100, model.lend() {
-            flushes += 1
-            model.now = model.now + .milliseconds(1)
-            model.schedule.queue.add(LoopWork.Job {}, to: 3)
-            model.step(thread)
-        }
-        #expect(flushes == 5 && model.steps[thread] == .poll(waits: false))
     }
 }
