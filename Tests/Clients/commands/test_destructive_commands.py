@@ -79,7 +79,8 @@ def test_a_deletion_on_a_terminal_needs_a_yes(doomed: Doomed) -> None:
     assert doomed.exists()
     assert on_terminal(doomed.deletion, "yes\n").returncode == 0
     assert not doomed.exists()
-    assert on_terminal([*doomed.deletion, "--dry-run"]).returncode == 1
+    # As in release 0.4.0, an unknown user is a usage error.
+    assert on_terminal([*doomed.deletion, "--dry-run"]).returncode == (64 if "users" in doomed.deletion else 1)
 
 
 def test_execute_deletes_without_a_question(doomed: Doomed) -> None:
