@@ -144,7 +144,7 @@ layers["State"] = [
     module("ClusterMetadata", ["Authentication", "Authorization", "Quotas", "Coordination", "ArchiveFormat"], exclude: readme),
     module("GroupCoordinator", ["KafkaMessages", "Coordination", "GroupAssignment"], exclude: readme),
     module("TransactionCoordinator", ["Coordination"], exclude: readme),
-    module("Storage", ["Replication", "ArchiveFormat"], exclude: readme),
+    module("Storage", ["Replication", "RecordLog"], exclude: readme),
     tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
     tests("StorageTests", ["Storage"]),
     tests("ArchiveFormatTests", ["ArchiveFormat", "SimulatedDisk"]),
@@ -236,7 +236,7 @@ let shareGroups = [
 ]
 
 let tieredStorage = [
-    module("TieredStorage", ["KafkaMessages", "Storage"], exclude: readme),
+    module("TieredStorage", ["KafkaMessages", "ArchiveFormat", "Storage"], exclude: readme),
     module("ArchiveService", ["Node", "TieredStorage"], exclude: readme),
     tests("TieredStorageTests", ["TieredStorage"]),
 ]

@@ -257,7 +257,7 @@ extension SimulatedWorld {
             var offset = start
             while offset < partition.highWatermark {
                 var gathered = WireBytes()
-                let piece = try gathered.gather(try partition.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                let piece = try gathered.gather(try partition.replicatedRecords(from: offset, bytesMax: 1 << 20))
                 let next = try PartitionModel.end(of: piece)
                 guard next > offset else { throw .corrupt("nothing to read at \(offset)") }
                 bytes.writeImmutableBuffer(piece)

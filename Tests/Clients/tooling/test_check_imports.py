@@ -31,6 +31,8 @@ FEATURES = sorted({folder.name for folder in (ROOT / "Sources/Features").iterdir
         ("Broker/Gateway", "let states: ShareStateClient", False),
         ("Broker/Gateway", "let topic = RegistryTopic.name", False),
         ("State/Storage", 'let address = "https://seaweed"', False),
+        ("State/Storage", "import ArchiveFormat", False),
+        ("Broker/Node", "let store = environment.archive", False),
         ("Broker/Node", "let schemas = 1", False),
         ("Broker/Node", "let share: ClientShare  // A mirror has one too.", True),
         ("Program/martlet", "let phase = image.mirrors[id]", True),

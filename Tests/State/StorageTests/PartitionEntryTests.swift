@@ -1,7 +1,5 @@
-import ArchiveFormat
 import Environment
 import NIOCore
-import RecordLog
 import Testing
 
 @testable import Storage
@@ -21,9 +19,6 @@ import Testing
         (.producers(.expireProducers(before: -1 << 61)), 2, -1 << 61),
         (.retention(.noteArrival(time: 5)), 2, Int64.min / 2 + 5),
         (.compaction(.noteCleaned(upTo: 77)), 3, 77),
-        (.archive(.advanceLocalStart(77)), 6, 77),
-        (.archive(.noteArchiveCleaned(upTo: 77)), 10, 77),
-        (.archive(.leaveArchive), 11, 0),
         (.producers(.evictProducers(below: 77)), 12, 77),
         (.retention(.rollSegment), 13, 0),
         (.abortIndex(.indexAborted), 14, 0),
@@ -41,31 +36,16 @@ import Testing
         }
     }
 
-    @Test func batchesMarkersAndRestoresKeepTheirBytes() {
+    @Test func batchesAndMarkersKeepTheirBytes() {
         let payload = ByteBuffer(bytes: [0, 1, 2])
         expect(.batch(payload), isEncodedAs: payload)
         expect(.openingBatch(OpeningBatchCommand(number: 3, batch: payload)), isEncodedAs: Self.bytes(kind: 15, value: 3, payload: payload))
         expect(.marker(MarkerCommand(serial: .max, batch: payload)), isEncodedAs: Self.bytes(kind: 4, value: -1, payload: payload))
-        expect(.archive(.restore(payload)), isEncodedAs: Self.bytes(kind: 7, value: 0, payload: payload))
-    }
-
-    @Test func onlyANewObjectListsAbortedTransactions() {
-        let segment = ArchivedSegment(baseOffset: 5, endOffset: 20, size: 70, maxTimestamp: 9, epoch: 2, generation: 3)
-        var payload = ByteBuffer()
-        payload.writeMultipleIntegers(Int64(5), Int64(20), Int64(70), Int64(9), Int32(2))
-        expect(.archive(.noteArchived(segment)), isEncodedAs: Self.bytes(kind: 5, value: 3, payload: payload))
-        expect(.archive(.replaceArchived(segment)), isEncodedAs: Self.bytes(kind: 9, value: 3, payload: payload))
-
-        payload.writeMultipleIntegers(Int64(8), Int64(6), Int64(30))
-        let aborted = [AbortedSpan(producerID: 8, firstOffset: 6, markerOffset: 30)]
-        expect(.archive(.noteArchived(segment, aborted: aborted)), isEncodedAs: Self.bytes(kind: 5, value: 3, payload: payload))
-        #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 3, payload: payload)) == nil)
     }
 
     @Test func unknownKindsAndVersionsAndTruncatedEntriesAreRejected() {
-        for kind in 16...UInt8.max { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
+        for kind in Array(5...11) + Array(16...UInt8.max) { #expect(PartitionEntry(decoding: Self.bytes(kind: kind, value: 0)) == nil) }
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 2, 0, 0, 0, 0, 0, 0, 0, 0])) == nil)
-        #expect(PartitionEntry(decoding: Self.bytes(kind: 9, value: 0)) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer(bytes: [1, 1, 0])) == nil)
         #expect(PartitionEntry(decoding: ByteBuffer()) == nil)
     }

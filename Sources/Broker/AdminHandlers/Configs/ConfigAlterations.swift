@@ -70,7 +70,8 @@ struct ConfigAlterer {
         let limits = localNode.limits.metadata
         controllerClient.perform({ [localNode] image in
             image.alterConfigs(
-                alterations, node: node, staticConfigs: statics, hasArchive: localNode.hasArchive(in: image), limits: limits,
+                alterations, node: node, staticConfigs: statics,
+                hasArchive: ClusterWideSettings(image).hasArchive(including: localNode.environment), limits: limits,
                 validateOnly: validateOnly)
         }) { result in
             for (position, wanted) in wanted.enumerated() {

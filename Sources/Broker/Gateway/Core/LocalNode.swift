@@ -44,12 +44,6 @@ package final class LocalNode: Sendable {
     /// The broker settings that are in force on this node.
     func settings(in image: MetadataImage) -> BrokerSettings { BrokerSettings(of: id, in: image, staticConfigs: staticConfigs) }
 
-    /// Whether the cluster has tiered storage, even if this node lacks the setting.
-    package func hasArchive(in image: MetadataImage) -> Bool { environment.archive != nil || ClusterWideSettings(image).hasArchive }
-
-    /// Whether other nodes have tiered storage, but this one lacks the setting.
-    package func lacksArchive(in image: MetadataImage) -> Bool { environment.archive == nil && hasArchive(in: image) }
-
     /// The node's authorizer settings, without the exemptions that the cluster does not share; nil if it has no authorizer.
     package func authorization(in image: MetadataImage) -> Authorizer.Settings? {
         guard var settings = authorization, let exemptions = security.flatMap({ image.exemptions(for: $0) }) else { return authorization }

@@ -51,7 +51,7 @@ package protocol SharedPart: Sendable {
     /// Only the controller reports these.
     func problems(in image: MetadataImage) -> [NodeProblem]
     /// Each node reports these.
-    var localProblems: [NodeProblem] { get }
+    func localProblems(in image: MetadataImage) -> [NodeProblem]
     /// Adds the feature's figures for this node's own health verdict.
     func describe(in report: inout NodeReport, diskRoomBytes: Int64?)
     /// Adds the same for commands.
@@ -62,7 +62,7 @@ extension SharedPart {
     package func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {}
     package func reservedTopics(among names: [String], in image: MetadataImage) -> [String] { [] }
     package func problems(in image: MetadataImage) -> [NodeProblem] { [] }
-    package var localProblems: [NodeProblem] { [] }
+    package func localProblems(in image: MetadataImage) -> [NodeProblem] { [] }
     package func describe(in report: inout NodeReport, diskRoomBytes: Int64?) {}
     package func describe(in status: inout DescribeClusterResponse) {}
 }

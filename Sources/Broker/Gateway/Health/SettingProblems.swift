@@ -16,7 +16,7 @@ struct SettingProblems: ProblemSource {
 
     func problems(given inputs: HealthInputs) -> [NodeProblem] {
         let image = inputs.image
-        var problems = featureParts.flatMap { $0.localProblems }
+        var problems = featureParts.flatMap { $0.localProblems(in: image) }
         if let warning = localNode.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
         if let diskRoomBytes = inputs.diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
             let reserve = roundedSize(localNode.limits.journal.freeBytesReserve)
@@ -33,12 +33,6 @@ struct SettingProblems: ProblemSource {
                     .listenerWaiting,
                     "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
                     remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
-        }
-        if localNode.lacksArchive(in: image) {
-            problems.append(
-                .init(
-                    .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
-                    remedy: "give all nodes the same `archive` settings, and restart those that change"))
         }
         // Every node has the same metadata, so one of them reports its problems.
         if liveCluster.leader(of: .metadata)?.node == localNode.id {

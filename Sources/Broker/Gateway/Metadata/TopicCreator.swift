@@ -31,19 +31,18 @@ package final class TopicCreator {
         let node = localNode.id
         let statics = localNode.staticConfigs
         let limits = localNode.limits.metadata
-        let hasArchive = localNode.hasArchive(in: cluster.metadata)
+        let environment = localNode.environment
         let offline = cluster.offlineNodes
         controllerClient.perform(
             { image in
-                let defaults = image.topicDefaults(node: node, staticConfigs: statics, hasArchive: hasArchive)
+                let defaults = TopicDefaults(in: image, node: node, staticConfigs: statics, on: environment)
                 return image.createTopics(wanted, defaults: defaults, limits: limits, offline: offline, validateOnly: validateOnly)
             }, done: done)
     }
 
     /// What a new topic gets if it specifies nothing.
     package var topicDefaults: TopicDefaults {
-        cluster.metadata.topicDefaults(
-            node: localNode.id, staticConfigs: localNode.staticConfigs, hasArchive: localNode.hasArchive(in: cluster.metadata))
+        TopicDefaults(in: cluster.metadata, node: localNode.id, staticConfigs: localNode.staticConfigs, on: localNode.environment)
     }
 
     /// The id contains the time of creation. Offsets that were committed before that time belong to an earlier topic of the same name.

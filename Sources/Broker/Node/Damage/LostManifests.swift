@@ -1,4 +1,3 @@
-import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
@@ -43,10 +42,10 @@ final class LostManifests {
 
     func contains(_ group: RaftGroupID) -> Bool { lost[group] != nil }
 
-    func add(_ group: RaftGroupID, at place: ArchivePlace, _ journaled: RecoveredGroup, cause: RecordLogError) {
-        context.environment.log(.error, "partition \(place.topic)-\(place.partition) cannot be opened on this node: \(cause)")
+    func add(_ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause: RecordLogError) {
+        context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(topic: place.topic, partition: place.partition, cause: cause.description, released: journaled.released)
+        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released)
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }

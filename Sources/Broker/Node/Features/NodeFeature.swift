@@ -12,6 +12,8 @@ package protocol NodeFeature: GatewayFeature {
     static var metrics: (any FeatureMetrics.Type)? { get }
     /// The feature's part of each partition's state, with its log entries and its admission rules.
     static var partitionSection: (any FeatureSection.Type)? { get }
+    /// Whether the group coordinators must note whose offsets have changed, because the feature copies them.
+    var exportsOffsets: Bool { get }
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
@@ -38,6 +40,7 @@ extension NodeFeature {
     package static var topicMetrics: (any TopicMetrics.Type)? { nil }
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
+    package var exportsOffsets: Bool { false }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
     package static func needsPartitionCount(of topic: TopicRecord) -> Bool { false }

@@ -19,11 +19,9 @@ final class TopicConfigUpdater: CoreService {
         guard delta.brokersConfigured || !changed.isEmpty else { return }
         for topic in image.topics.values where delta.brokersConfigured || changed.contains(topic.id) {
             var settings = PartitionSettings(of: topic, in: image, on: context)
-            if settings.archive != nil { features.usesArchive = true }
-            features.include(settings.features)
-            if settings.compaction != nil { features.usesCompaction = true }
+            features.include(settings)
             for (index, partition) in topic.partitions.enumerated() {
-                settings.place.partition = Int32(index)
+                settings.index = Int32(index)
                 context.engine.partition(partition.group)?.configure(settings)
             }
         }
@@ -41,7 +39,7 @@ final class TopicConfigUpdater: CoreService {
 }
 
 extension PartitionSettings {
-    /// The settings that all partitions of a topic share. The caller sets the partition's index in ``place``.
+    /// The settings that all partitions of a topic share. The caller sets ``index``.
     init(of topic: TopicRecord, in image: MetadataImage, on context: CoreContext) {
         let settings = image.settings(of: topic, node: context.nodeID, staticConfigs: context.configuration.settings)
         let deletes = settings.cleanup.deletes
@@ -54,8 +52,8 @@ extension PartitionSettings {
                 ? CompactionSettings(
                     dirtyRatioMin: settings.dirtyRatioMin, lagMin: settings.compactionLagMin, lagMax: settings.compactionLagMax,
                     tombstones: settings.tombstoneMilliseconds) : nil)
-        place.topic = topic.name
-        place.topicID = "\(topic.id)"
+        topicName = topic.name
+        topicID = "\(topic.id)"
         for feature in context.features { type(of: feature).configure(&self, of: topic, settings, in: image) }
     }
 }

@@ -193,7 +193,7 @@ final class PartitionHost: CoreService {
         // The Raft groups of a topic are numbered in the order of its partitions, unless a mirror has replaced one.
         let ordered = topic.partitions.partitioningIndex { $0.group >= group }
         let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
-        settings.place.partition = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
+        settings.index = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
         // The journal may then lack the first records of a live replica, or the removal of a deleted one.
         let hasLostHistory = history.loss(of: group) == .proven
         let opened: PartitionLog.Opened
@@ -209,7 +209,7 @@ final class PartitionHost: CoreService {
             guard error.isManifestLoss, hasLostHistory || record.replicas != [context.nodeID] && !journaled.isForgotten else {
                 throw .group(group, error.description)
             }
-            return selfRepair.lostManifests.add(group, at: settings.place, journaled, cause: error)
+            return selfRepair.lostManifests.add(group, with: settings, journaled, cause: error)
         }
         if opened.applied != .none, journaled.isForgotten, !hasLostHistory {
             // The journal always knows a live replica, so an earlier replica left these files. `openMissing` removes them first.
@@ -263,17 +263,18 @@ final class PartitionHost: CoreService {
 
 /// Whether any partition of a core may use an optional feature. While none does, the feature's service returns from its turn at once.
 package final class PartitionFeatures {
-    package var usesArchive = false
+    package var usesExternalLog = false
     package var needingTurns: Set<SectionSlot> = []
     var usesCompaction = false
 
-    func include(_ features: [SectionSlot: any FeatureSettings]) {
-        for (slot, settings) in features where settings.needsTurns { needingTurns.insert(slot) }
+    func include(_ settings: PartitionSettings) {
+        if settings.hasExternalLog { usesExternalLog = true }
+        if settings.compaction != nil { usesCompaction = true }
+        for (slot, feature) in settings.features where feature.needsTurns { needingTurns.insert(slot) }
     }
 
     func include(_ partition: Partition) {
-        if partition.hasArchive { usesArchive = true }
-        include(partition.settings.features)
-        if partition.settings.compaction != nil { usesCompaction = true }
+        if partition.usesExternalLog { usesExternalLog = true }
+        include(partition.settings)
     }
 }

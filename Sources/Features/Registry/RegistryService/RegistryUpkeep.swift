@@ -40,7 +40,7 @@ final class RegistryUpkeep {
         if metadata.featureLevel < FeatureLevel.schemaRegistry {
             return "it needs feature level \(FeatureLevel.schemaRegistry): upgrade every node"
         }
-        if log.topic == nil, context.gateway.shared.localNode.lacksArchive(in: metadata) {
+        if log.topic == nil, context.environment.archive == nil, ClusterWideSettings(metadata).hasArchive {
             return "this node cannot look for earlier schemas in the archive: give it the `archive` setting of the other nodes"
         }
         return isRestoring ? "a restore from tiered storage has not finished" : nil

@@ -1,3 +1,5 @@
+import Environment
+
 /// Tracks which of a partition's records have been read, sent to another system, and stored there.
 struct PublishedLog {
     /// Records that were sent together, and are not acknowledged yet.
@@ -59,6 +61,7 @@ struct PublishedLog {
         let count = pieces.prefix { $0.end <= offset }.count
         bytes -= pieces.prefix(count).reduce(0) { $0 + $1.bytes }
         pieces.removeFirst(count)
+        invariant(bytes == 0 || !pieces.isEmpty, "only records that are in flight may count against the limit")
     }
 
     mutating func store(before offset: Int64) {

@@ -43,7 +43,7 @@ private struct PartitionTarget: FeatureSettings {
 
 extension PartitionSettings {
     private var target: PartitionTarget? { features[.publishing] as? PartitionTarget }
-    /// The topic in another system that this partition is published to. The partition number is in `place`.
+    /// The topic in another system that this partition is published to. The partition number is in `index`.
     package var published: PublishedPartition? { target?.place }
     var publishingFormat: PublishingFormat { target?.format ?? .raw }
     var publishingReset: PublishingReset? { target?.reset }

@@ -32,7 +32,7 @@ struct RowLayouts {
     func prepare(_ partition: Partition, done: @escaping (Result<Prepared, PublishingFailure>) -> Void) {
         let format = partition.settings.publishingFormat
         let topic = partition.settings.topicName
-        let index = partition.settings.place.partition
+        let index = partition.settings.index
         guard format == .columns else {
             return done(.success(Prepared(layout: layout(of: partition), rows: format == .raw ? nil : PublishedRows(partition: index))))
         }

@@ -105,7 +105,7 @@ final class TopicPublisher: FeatureObserver {
         let allowed = partitions.filter(permissions.allows)
         let backlogs = allowed.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
             PublishingStalls.Backlog(
-                group: $0.group, name: "\($0.settings.topicName)-\($0.settings.place.partition)", publishedTo: $0.publishing.publishedTo,
+                group: $0.group, name: "\($0.settings.topicName)-\($0.settings.index)", publishedTo: $0.publishing.publishedTo,
                 failure: pauses[$0.group]?.reason)
         }
         let problem = stalls.check(backlogs, limit: context.limits.seaweedmq.stallMax, at: now)
@@ -184,6 +184,7 @@ final class TopicPublisher: FeatureObserver {
 
     private func decodeAndSend(_ read: Result<ReadOutcome, StorageError>, from offset: Int64, of group: RaftGroupID, _ number: Int) {
         guard streams[group]?.number == number else { return }
+        invariant(streams[group]?.log?.next == offset, "a stream's position must not move during a read")
         let outcome: ReadOutcome
         switch read {
         case .success(let read): outcome = read
@@ -216,6 +217,7 @@ final class TopicPublisher: FeatureObserver {
 
     private func send(_ found: CommittedRecords, of group: RaftGroupID) {
         guard let stream = streams[group], let partition = context.engine.partition(group) else { return }
+        invariant(stream.log?.isReading == true, "the records of a read must be sent only once")
         stream.log?.isReading = false
         stream.log?.advance(to: found.nextOffset, sent: found.records.last.map { $0.offset + 1 }, bytes: found.byteCount)
         partition.publishing.activity.noteSent(found.records, undecoded: found.undecodedCount)
@@ -250,10 +252,9 @@ final class TopicPublisher: FeatureObserver {
         let isFirstFailure = pauses[group] == nil
         pauses[group, default: PublishingPause()].begin(at: context.environment.clock.now, because: reason)
         guard let partition = context.engine.partition(group), isFirstFailure else { return }
-        let place = partition.settings.place
         context.environment.log(
             .warning,
-            "publishing \(partition.settings.topicName)-\(place.partition) failed and will be retried from offset \(partition.publishing.publishedTo); some records may be delivered twice: \(reason)"
+            "publishing \(partition.settings.topicName)-\(partition.settings.index) failed and will be retried from offset \(partition.publishing.publishedTo); some records may be delivered twice: \(reason)"
         )
     }
 }
@@ -297,7 +298,7 @@ extension Partition {
     /// The partition in the other system that this one is published to.
     fileprivate var target: PublishedPartition? {
         var target = settings.published
-        target?.partition = settings.place.partition
+        target?.partition = settings.index
         return target
     }
 }

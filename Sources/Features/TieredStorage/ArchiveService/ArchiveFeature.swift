@@ -11,11 +11,14 @@ import TieredStorage
 /// Tiered storage: owns the archive, and uploads records, offsets and the cluster's metadata to it.
 package struct ArchiveFeature: NodeFeature {
     package static var topicMetrics: (any TopicMetrics.Type)? { ArchiveMetrics.self }
+    package static var partitionSection: (any FeatureSection.Type)? { PartitionArchive.self }
     package static let adminRoutes = [
         AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
     ]
 
-    package init(_ localNode: LocalNode) {}
+    package let exportsOffsets: Bool
+
+    package init(_ localNode: LocalNode) { exportsOffsets = localNode.environment.archive != nil }
 
     package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         ArchiveStanding(localNode.environment, limits: localNode.limits.archive)
@@ -33,32 +36,32 @@ package struct ArchiveFeature: NodeFeature {
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
     ) {
+        guard settings.isArchived || settings.archiveOrigin != nil else { return }
+        var target = ArchiveTarget()
         if settings.isArchived {
-            partition.archive = ArchiveSettings(
+            target.archive = ArchiveSettings(
                 takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
                 localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
                 topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs))
         }
-        guard let origin = settings.archiveOrigin else { return }
-        partition.place.topicID = origin.topicID
-        if let folder = origin.topicName {
-            partition.place.topic = folder
-            partition.newName = topic.name
+        if let origin = settings.archiveOrigin {
+            target.origin = (origin.topicName ?? topic.name, origin.topicID)
+            target.objects = origin.isReadOnly ? .borrowed : .adopted
+            target.archive?.skipsGaps = origin.skipsGaps
+            target.archive?.recoveryEnds = origin.ends
+            target.archive?.restoredEpoch = origin.epoch
+            target.archive?.restoredOwnerEpoch = origin.ownerEpoch
+            // The origin can be long, and a later restore sets its own.
+            target.archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
+            if origin.isReadOnly { target.archive?.takesRecords = false }
         }
-        partition.objects = origin.isReadOnly ? .borrowed : .adopted
-        partition.archive?.skipsGaps = origin.skipsGaps
-        partition.archive?.recoveryEnds = origin.ends
-        partition.archive?.restoredEpoch = origin.epoch
-        partition.archive?.restoredOwnerEpoch = origin.ownerEpoch
-        // The origin can be long, and a later restore sets its own.
-        partition.archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
-        if origin.isReadOnly { partition.archive?.takesRecords = false }
+        partition.hasExternalLog = settings.isArchived
+        partition.features[.archive] = target
     }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         let status = context.gateway.shared.archive
-        let reader = ColdSegments(context.limits, sharedBy: context.environment.cores.coreCount)
-        context.engine.register(reader: reader) { [store = status.store] in PartitionArchiver($0, store: store) }
+        context.engine.register(ArchivedLog(store: status.store, context.limits, sharedBy: context.environment.cores.coreCount))
         let homeStore = context.isHome ? status.store : nil
         let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures)
         return [

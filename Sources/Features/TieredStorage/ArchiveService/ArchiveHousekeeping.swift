@@ -14,11 +14,11 @@ final class ArchiveHousekeeping: FeatureObserver {
         self.features = features
     }
 
-    var canFreeSpace: Bool { features.usesArchive }
+    var canFreeSpace: Bool { features.usesExternalLog }
 
     func freeSpace(of partition: Partition, at now: WallTime) {
         // Another cluster may delete the objects of a barred archive.
-        if store?.standing.isBarred != true { partition.retention.dropArchivedCopies(at: now) }
+        if store?.standing.isBarred != true { ArchiveRetention(partition.state).dropLocalCopies(at: now) }
     }
 
     func compact(_ partitions: [Partition], at now: WallTime, _ budget: CompactionBudget) {

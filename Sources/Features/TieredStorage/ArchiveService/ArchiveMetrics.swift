@@ -1,6 +1,7 @@
 import Node
 import PrometheusText
 import Storage
+import TieredStorage
 
 enum ArchiveMetrics: TopicMetrics {
     private static let bytes = Metric(
@@ -20,7 +21,7 @@ enum ArchiveMetrics: TopicMetrics {
 
     static func write(_ names: [String], replicas: (String) -> [PartitionReport], into text: inout MetricsText, seriesMax: Int) {
         let topics = names.compactMap { name -> (name: String, led: [ArchiveReport])? in
-            let led = replicas(name).compactMap { $0.isLeading ? $0.archive : nil }
+            let led = replicas(name).compactMap { $0.isLeading ? $0.external as? ArchiveReport : nil }
             return led.isEmpty ? nil : (name, led)
         }.prefix(seriesMax)
         text.begin(bytes)

@@ -1,4 +1,5 @@
 package import ClusterHealth
+package import ClusterMetadata
 package import Environment
 import FeatureInterfaces
 package import Gateway
@@ -20,13 +21,20 @@ extension ArchiveStanding: SharedPart, ArchiveFlushing {
 
     package func describe(in status: inout DescribeClusterResponse) { status.archives = topics }
 
-    package var localProblems: [NodeProblem] {
-        troubles.map {
+    package func localProblems(in image: MetadataImage) -> [NodeProblem] {
+        var problems: [NodeProblem] = troubles.map {
             .init(
                 .notArchived, $0,
                 remedy:
                     "check the node's archive settings, and that the store accepts uploads and deletions; then run `martlet archive flush`")
         }
+        if store == nil, ClusterWideSettings(image).hasArchive {
+            problems.append(
+                .init(
+                    .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
+                    remedy: "give all nodes the same `archive` settings, and restart those that change"))
+        }
+        return problems
     }
 }
 

@@ -1,14 +1,14 @@
-package import ArchiveFormat
+import ArchiveFormat
 package import Environment
 import RecordLog
 import Replication
-package import Storage
+import Storage
 
 /// Decides which job a partition's leader runs next on the object store, and passes it to the part that does it.
 ///
-/// Its state is valid for one leadership. ``Partition`` replaces the archiver when the role changes, so a late callback changes only the
+/// Its state is valid for one leadership. The partition drops the archiver when the role changes, so a late callback changes only the
 /// old one.
-package final class PartitionArchiver: PartitionArchiving {
+package final class PartitionArchiver {
     package struct Job {
         enum Kind {
             case restore, manifest, refill, compact, merge
@@ -56,7 +56,7 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The latest flush that the partition takes part in, and the offset that it has to reach.
     private var flushing = (serial: 0, end: Int64(0))
 
-    package init(_ partition: ArchiveSource, store: OwnedArchive?) {
+    init(_ partition: ArchiveSource, store: OwnedArchive?) {
         self.partition = partition
         self.store = store
         audit = ObjectAudit(partition)
@@ -68,7 +68,8 @@ package final class PartitionArchiver: PartitionArchiving {
         compactor = ArchiveCompactor(partition, ledger: ledger)
     }
 
-    package func handle(_ event: ArchiveEvent) {
+    /// May be called during replay, so it must not propose anything.
+    func handle(_ event: ArchiveEvent) {
         switch event {
         case .leadershipBegan: ledger.requestListing()
         case .objectsDeleted(let objects):
@@ -114,7 +115,8 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
     package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
 
-    package var mayHaveLeftovers: Bool { ledger.needsListing }
+    /// Whether the store may still have objects to delete, even if the topic has disabled tiered storage.
+    var mayHaveLeftovers: Bool { ledger.needsListing }
 
     /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
     package var ownsObjects: Bool { partition.mayChangeArchive }
@@ -122,7 +124,9 @@ package final class PartitionArchiver: PartitionArchiving {
     /// The refiller is about to upload absent objects again, so an audit would report them too early.
     package var isRefilling: Bool { storeCheck == .refilling }
 
-    package func permitsLocalDeletion(isPressed: Bool) -> Bool {
+    /// Whether the replicas may delete their copies of archived records.
+    /// - Parameter isPressed: the disk is nearly full.
+    func permitsLocalDeletion(isPressed: Bool) -> Bool {
         // Another cluster may delete the objects of a barred archive.
         guard store?.standing.isBarred != true else { return false }
         // A full disk does not wait for a store that is down.
@@ -228,10 +232,16 @@ final class ObjectGenerations {
     }
 }
 
-extension Partition {
-    /// nil if the partition does not use tiered storage.
-    package var archiver: PartitionArchiver? { archiving as? PartitionArchiver }
-
-    /// As ``archiver``, but also nil unless this replica leads.
-    package var leadingArchiver: PartitionArchiver? { isLeading ? archiver : nil }
+/// What a partition reports to its leader's archiver.
+enum ArchiveEvent {
+    /// The replica has become the leader of a partition that already uses tiered storage.
+    case leadershipBegan
+    /// Retention or DeleteRecords has removed these objects from the replicated list.
+    case objectsDeleted([ArchivedName])
+    case objectsReplaced([ArchivedName], by: ArchivedSegment)
+    /// The topic has disabled tiered storage, which has removed these last objects from the list.
+    case archiveLeft([ArchivedName])
+    /// A download has not found this object.
+    case readMissed(ArchivedName)
+    case compactionDisabled
 }

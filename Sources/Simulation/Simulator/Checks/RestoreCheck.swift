@@ -34,7 +34,7 @@ final class RestoreCheck {
         let archived = world.groups + world.compacted.partitions.map(\.group)
         try world.awaitReplicas(of: archived, "is not archived to its end") { $0.archiveReport?.waitingBytes == 0 }
         for case let producer as KeyedProducer in world.clients { try producer.verify(world) }
-        if world.replicas(of: world.compacted.partitions[0].group).contains(where: { $0.inspector.archiveCleanedUpTo > 0 }) {
+        if world.replicas(of: world.compacted.partitions[0].group).contains(where: { $0.state.archive.cleanedUpTo > 0 }) {
             world.saw(.archiveCompacted)
         }
         try verifyDisasters(of: world)

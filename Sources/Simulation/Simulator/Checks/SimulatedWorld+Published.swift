@@ -14,7 +14,7 @@ extension SimulatedWorld {
         for node in nodes {
             for partition in (node.alive?.cores ?? []).flatMap(\.engine.published) where partition.publishing.isActive {
                 guard var place = partition.settings.published else { continue }
-                place.partition = partition.settings.place.partition
+                place.partition = partition.settings.index
                 var next = partition.logStart
                 for offset in published.stored(of: place) where offset >= next {
                     guard offset == next else { break }

@@ -63,3 +63,11 @@ extension MetadataImage {
         return defaults
     }
 }
+
+extension TopicDefaults {
+    /// For a topic that a node with this environment creates.
+    package init(in image: MetadataImage, node: NodeID, staticConfigs: [String: String], on environment: any NodeEnvironment) {
+        let hasArchive = ClusterWideSettings(image).hasArchive(including: environment)
+        self = image.topicDefaults(node: node, staticConfigs: staticConfigs, hasArchive: hasArchive)
+    }
+}

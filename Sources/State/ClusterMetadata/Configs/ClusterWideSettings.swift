@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 
 /// What the nodes' own settings mean for the whole cluster. Any node may receive a request or become the controller, so a rule that
 /// protects data must not depend on the settings of that one node.
@@ -27,6 +27,9 @@ package struct ClusterWideSettings {
 
     /// Whether any node has tiered storage.
     package var hasArchive: Bool { isRegistered(Self.archiveKey) }
+
+    /// The same, including a node that may not have registered yet.
+    package func hasArchive(including node: any NodeEnvironment) -> Bool { node.archive != nil || hasArchive }
 
     /// Whether `delete.topic.enable` is true on every node.
     package var allowsTopicDeletion: Bool {

@@ -85,14 +85,14 @@ package final class SegmentRepairs {
         let places = repairs.sorted { $0.partition.group < $1.partition.group }
             .flatMap { repair in repair.partition.log.damage.map { (repair: repair, damage: $0) } }
         guard let (repair, damage) = places.first(where: \.damage.hasNoHealthyCopy) ?? places.first else { return nil }
-        let place = repair.partition.settings.place
+        let settings = repair.partition.settings
         var text = "\(repair.partition.name) is damaged at \(damage.offsetsText)"
         if damage.hasNoHealthyCopy { text += ", and no healthy copy exists" }
         text += " (\(damage.cause))"
         if places.count > 1 { text += "; \(places.count) damaged places in all" }
         let remedy =
             if damage.hasNoHealthyCopy {
-                "restore the file from a backup, or have consumers seek to offset \(damage.offsets.upperBound) of \(repair.partition.settings.topicName)-\(place.partition); "
+                "restore the file from a backup, or have consumers seek to offset \(damage.offsets.upperBound) of \(settings.topicName)-\(settings.index); "
                     + "deleting the records before that offset also ends this problem"
             } else if let trouble = repair.trouble {
                 "the repair is retried, but has failed so far (\(trouble)); if that does not change, replace this node's disk"

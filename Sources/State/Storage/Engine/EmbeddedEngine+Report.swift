@@ -12,8 +12,8 @@ package struct PartitionReport: Sendable {
     package var isLeading: Bool
     /// nil: the topic is not compacted.
     package var compaction: CompactionReport?
-    /// nil if the partition does not use tiered storage.
-    package var archive: ArchiveReport?
+    /// The figures of the ``ExternalLog``, for its feature's metrics; nil if the partition does not use it.
+    package var external: (any Sendable)?
 }
 
 extension EmbeddedEngine {
@@ -26,6 +26,6 @@ extension PartitionReport {
         self.init(
             group: partition.group, logStart: partition.logStart, logEnd: partition.highWatermark, bytes: partition.state.log.byteCount,
             segments: partition.state.log.segmentCount, isLeading: partition.isLeading, compaction: partition.compactionReport,
-            archive: partition.archiveReport)
+            external: partition.state.external?.report(of: partition))
     }
 }

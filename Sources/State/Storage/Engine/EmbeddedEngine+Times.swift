@@ -26,24 +26,23 @@ extension EmbeddedEngine {
     package func times(of places: some Sequence<PartitionOffset>, searchesMax: Int) -> [RecordTimeLookup] {
         var searches = 0
         return places.map { place in
-            guard let partition = partitions[place.group]?.state.view else { return .known(nil) }
-            if let time = Self.timeInArchive(at: place.offset, of: partition) { return .known(time) }
+            guard let partition = partitions[place.group]?.state else { return .known(nil) }
+            if let time = Self.externalTime(at: place.offset, of: partition) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
                 guard let time, !time.isExact, time != .onlyMarkers, searches < searchesMax else { return .known(time) }
                 searches += 1
-                return Self.search(forTimeAt: place.offset, of: partition, near: time)
+                return Self.search(forTimeAt: place.offset, of: partition.view, near: time)
             } catch {
                 violated("looking up a timestamp in memory must not fail: \(error)")
             }
         }
     }
 
-    /// The approximate time of a record that only the archive has; nil for any other record.
-    private static func timeInArchive(at offset: Int64, of partition: PartitionView) -> RecordTime? {
-        guard offset < partition.log.startOffset, let segment = partition.image.archive.segment(holding: max(offset, partition.logStart))
-        else { return nil }
-        return RecordTime(milliseconds: segment.maxTimestamp, isExact: false)
+    /// The approximate time of a record that only the external log has; nil for any other record.
+    private static func externalTime(at offset: Int64, of partition: PartitionState) -> RecordTime? {
+        let time = partition.externalLog(holding: offset)?.approximateTime(at: max(offset, partition.logStart), of: partition)
+        return time.map { RecordTime(milliseconds: $0, isExact: false) }
     }
 
     /// - Parameter near: the result if the file cannot be read. Consumers learn of that failure from their own reads.

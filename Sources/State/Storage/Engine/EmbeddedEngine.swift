@@ -12,17 +12,15 @@ package final class EmbeddedEngine: StorageEngine {
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    private var cold: (any ArchiveReading)?
-    private var makeArchiver: ((ArchiveSource) -> any PartitionArchiving)?
+    private var external: (any ExternalLog)?
     private let observer = PartitionObserver()
 
     package init() {}
 
     /// Registers the feature that keeps the part of each log that is not on this disk.
-    package func register(reader: any ArchiveReading, makeArchiver: @escaping (ArchiveSource) -> any PartitionArchiving) {
-        invariant(cold == nil && partitions.isEmpty, "at most one feature may register, before the first partition opens")
-        cold = reader
-        self.makeArchiver = makeArchiver
+    package func register(_ external: any ExternalLog) {
+        invariant(self.external == nil && partitions.isEmpty, "at most one feature may register, before the first partition opens")
+        self.external = external
     }
 
     package var count: Int { partitions.count }
@@ -30,8 +28,7 @@ package final class EmbeddedEngine: StorageEngine {
     package func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
 
     package func insert(_ partition: Partition) {
-        partition.state.cold = cold
-        partition.makeArchiver = makeArchiver
+        partition.state.external = external
         partition.state.observer = observer
         partition.state.countFollowerBytes()
         partitions[partition.group] = partition
@@ -56,29 +53,21 @@ package final class EmbeddedEngine: StorageEngine {
     /// The partitions of compacted topics, sorted by Raft group id.
     package var compacted: [Partition] { all.filter { $0.state.settings.compaction != nil } }
 
-    /// The partitions that use tiered storage, sorted by Raft group id.
-    package var archived: [Partition] { archivedPartitions { _ in true } }
-
-    /// Those of ``archived`` that meet a condition. It sorts only these.
-    package func archivedPartitions(where isWanted: (Partition) -> Bool) -> [Partition] {
-        partitions.values.filter { $0.hasArchive && isWanted($0) }.sorted { $0.group < $1.group }
+    /// The partitions that meet a condition, sorted by Raft group id. It sorts only these.
+    package func partitions(where isWanted: (Partition) -> Bool) -> [Partition] {
+        partitions.values.filter(isWanted).sorted { $0.group < $1.group }
     }
 
     /// The partitions that a feature's service must visit, sorted by Raft group id.
     package func partitions(needingTurnsOf slot: SectionSlot) -> [Partition] {
-        partitions.values.filter { $0.settings.features[slot]?.needsTurns == true }.sorted { $0.group < $1.group }
+        partitions(where: { $0.settings.features[slot]?.needsTurns == true })
     }
 
     /// The total size of the recent records that the partitions cache in memory.
     package var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
 
-    /// Drops the local copies of archived segments that hold deleted records. A consumer that needs the rest downloads it again.
-    package func dropDeletedCopies() {
-        cold?.dropCopies { group, segment in
-            guard let partition = partitions[group] else { return true }
-            return !partition.state.image.archive.has(segment) || segment.baseOffset < partition.logStart
-        }
-    }
+    /// See ``ExternalLog/eraseDeletedRecords(in:)``.
+    package func dropDeletedCopies() { external?.eraseDeletedRecords(in: self) }
 
     // MARK: - StorageEngine
 
@@ -156,7 +145,7 @@ package final class EmbeddedEngine: StorageEngine {
         guard let partition = partitions[group] else { return nil }
         var usage = PartitionUsage(
             bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
-            segments: partition.state.log.segmentCount, compaction: partition.compactionReport, archive: partition.archiveReport)
+            segments: partition.state.log.segmentCount, compaction: partition.compactionReport)
         for type in partition.state.sections { type.describe(partition.state, in: &usage) }
         return usage
     }

@@ -112,8 +112,8 @@ package struct ReadRequest: Sendable {
     package var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
     package var nearer: [NodeID] = []
-    /// If false, a read of archived records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
-    package var waitsForArchive = true
+    /// If false, a read of external records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
+    package var waitsForDownload = true
 
     package init(
         offset: Int64, bytesMax: Int, atLeastOneBatch: Bool, currentLeaderEpoch: Int32? = nil, lastFetchedEpoch: Int32? = nil,
@@ -145,7 +145,7 @@ package struct ReadOutcome: Sendable {
     /// Whether the node can read the requested offset yet.
     package enum Availability: Sendable {
         case local
-        /// The archived segment with that offset is being downloaded, and `records` is empty. Wait for data at the same offset, and
+        /// The external records at that offset are being downloaded, and `records` is empty. Wait for data at the same offset, and
         /// read again: the end of the download ends the wait.
         case downloading
     }
@@ -193,10 +193,10 @@ package struct OffsetQuery: Sendable {
         case atOrAfter(timestamp: Int64)
         /// The first record on the nodes' own disks (KIP-405).
         case earliestLocal
-        /// The last record in the archive (KIP-1005).
-        case latestArchived
-        /// The first record that is not archived yet (KIP-1023).
-        case earliestUnarchived
+        /// The last record in the ``ExternalLog`` (KIP-1005).
+        case latestExternal
+        /// The first record that is not there yet (KIP-1023).
+        case earliestOnlyLocal
         /// Where the records of a leader epoch end (KIP-320).
         case endOfEpoch(Int32)
     }
@@ -251,21 +251,15 @@ package struct PartitionUsage: Sendable {
     package var segments: Int
     /// nil: the topic is not compacted.
     package var compaction: CompactionReport?
-    /// nil if the partition does not use tiered storage.
-    package var archive: ArchiveReport?
     /// What `martlet topics publishing` shows; nil if this node does not publish the partition.
     package var publishing: PublishingStatus?
 
-    package init(
-        bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil,
-        archive: ArchiveReport? = nil
-    ) {
+    package init(bytes: Int64, logStart: Int64, highWatermark: Int64, segments: Int, compaction: CompactionReport? = nil) {
         self.bytes = bytes
         self.logStart = logStart
         self.highWatermark = highWatermark
         self.segments = segments
         self.compaction = compaction
-        self.archive = archive
     }
 }
 

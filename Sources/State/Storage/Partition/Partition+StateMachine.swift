@@ -73,8 +73,7 @@ extension Partition: StateMachine {
         case .abortIndex: AbortIndexer.replayIndexing(in: state)
         case .retention(let command): retention.replay(command)
         case .compaction(let command): if command.replay(in: state) { snapshotOnlyThrough = entry.index }
-        case .archive(let command): return command.replay(entry, in: state)
-        case .feature(let content): content.command.replay(entry, in: state)
+        case .feature(let content): return content.command.replay(entry, in: state)
         }
         return true
     }
@@ -84,14 +83,13 @@ extension Partition: StateMachine {
     package func roleChanged(_ role: GroupRole, at now: Instant) {
         guard !state.isRemoved else { return }
         state.changeRole(to: .follower(leaderlessSince: nil))
-        activeArchiver = nil
+        roleAttachment = nil
         switch role {
         case .leader(let term):
             // Clients may know this leader epoch from before a restore, so no record may get it again.
             if term <= lostTermMax, replica.renewLeadership(after: lostTermMax) { break }
             state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
-            startArchiverIfNeeded()
-            activeArchiver?.handle(.leadershipBegan)
+            state.external?.leadershipBegan(in: self)
         case .readOnly(let term): state.changeRole(to: .readOnly(lastTerm: term))
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }

@@ -14,12 +14,12 @@ package final class Partition {
     package let state: PartitionState
     package let producers: PartitionProducers
     private lazy var abortLookup = AbortIndexLookup(state.view)
-    private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
+    package private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
     package private(set) lazy var compactor = PartitionCompactor(state.view, aborts: abortLookup)
-    /// Set by the engine.
-    var makeArchiver: ((ArchiveSource) -> any PartitionArchiving)?
-    /// Every change of role discards it. See ``archiving``.
-    var activeArchiver: (any PartitionArchiving)?
+    /// What the ``ExternalLog`` keeps until the replica's role changes. Unlike ``PartitionState/attachments``, it may retain ``state``.
+    package var roleAttachment: AnyObject? {
+        didSet { state.leadership?.attach(roleAttachment, WriteKey()) }
+    }
     /// The terms up to this one may have been used in a history that a restore has discarded.
     private(set) var lostTermMax = Term.zero
     /// Whether the replica is older than this process.
@@ -56,30 +56,15 @@ package final class Partition {
     }
     package var inspector: PartitionInspector { PartitionInspector(partition: state.view) }
 
-    /// nil if the partition does not use tiered storage.
-    package var archiving: (any PartitionArchiving)? {
-        startArchiverIfNeeded()
-        return activeArchiver
-    }
-
-    func startArchiverIfNeeded() {
-        guard activeArchiver == nil, hasArchive else { return }
-        activeArchiver = makeArchiver?(ArchiveSource(state, aborts: abortIndexer))
-        state.leadership?.setArchiver(activeArchiver, WriteKey())
-    }
-
     /// nil if the topic is not compacted.
     var compactionReport: CompactionReport? { settings.compaction == nil ? nil : compactor.report }
-
-    /// nil if the partition does not use tiered storage.
-    package var archiveReport: ArchiveReport? { hasArchive ? archiving?.report : nil }
 
     // MARK: - Interface for the node
 
     package var group: RaftGroupID { state.group }
     package var settings: PartitionSettings { state.settings }
     /// The partition's topic, and its number in that topic.
-    package var position: (topic: String, index: Int) { (state.settings.topicName, Int(state.settings.place.partition)) }
+    package var position: (topic: String, index: Int) { (state.settings.topicName, Int(state.settings.index)) }
     /// For log lines.
     package var name: String { state.name }
 
@@ -94,33 +79,27 @@ package final class Partition {
     /// Whether this replica leads and serves.
     package var isLeading: Bool { state.isLeading }
 
-    /// The first offset that can be read, from the local log or from the archive.
+    /// The first offset that can be read, from the local log or from the ``ExternalLog``.
     package var logStart: Int64 { state.logStart }
     /// The end of what is committed and applied on this replica. Consumers read below it.
     package var highWatermark: Int64 { state.highWatermark }
     /// Every transaction below this offset is committed or aborted. `read_committed` consumers read below it.
     package var lastStableOffset: Int64 { state.lastStableOffset }
 
-    /// Whether the partition has objects in the archive, or will have.
-    package var hasArchive: Bool { state.hasArchive }
-    /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
+    /// See ``ExternalLog/isUsed(by:)``.
+    package var usesExternalLog: Bool { state.usesExternalLog }
+    /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { state.isToBeRestored }
     /// The next checkpoint removes the files of dropped segments.
     package var hasFilesToRemove: Bool { state.log.obsoleteFileCount > 0 }
 
     package func configure(_ settings: PartitionSettings) {
         state.configure(settings, WriteKey())
-        if settings.compaction == nil { activeArchiver?.handle(.compactionDisabled) }
+        state.external?.settingsChanged(in: self)
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime
         state.log.configuration.indexIntervalBytes = settings.indexIntervalBytes
         state.waiters.wakeWatchers()
-    }
-
-    /// Notes since when records have been waiting for the archive. Call it on every replica, once a second.
-    package func noteUnarchived(at now: Instant) {
-        let end = state.uploadsRecords ? (isLeading ? activeArchiver?.manifestEnd : nil) ?? state.archiveEnd : .max
-        state.unarchived.note(end: highWatermark, archivedEnd: end, at: now)
     }
 
     /// Call it before the replica is added to its core.

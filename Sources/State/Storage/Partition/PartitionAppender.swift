@@ -175,7 +175,7 @@ struct PendingAppends {
 
     mutating func skip(to offset: Int64, _: CopiedLog.WriteKey) { nextOffset = max(nextOffset, offset) }
 
-    mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { nextOffset = end }
+    mutating func noteRestored(upTo end: Int64, _: LocalLog.WriteKey) { nextOffset = end }
 
     /// Calls `done` when every batch that is now in flight is committed, or has failed.
     /// - Returns: false if no batch is in flight. `done` is not called then.

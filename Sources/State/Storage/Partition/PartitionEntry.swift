@@ -12,7 +12,6 @@ enum PartitionEntry: Equatable, Sendable {
     case abortIndex(AbortIndexCommand)
     case retention(RetentionCommand)
     case compaction(CompactionCommand)
-    case archive(ArchivingCommand)
     case feature(FeatureEntry)
 
     /// The batch that the entry appends to the log, if any.
@@ -34,7 +33,6 @@ enum PartitionEntry: Equatable, Sendable {
         case .abortIndex(let command): command.frame.encoded
         case .retention(let command): command.frame.encoded
         case .compaction(let command): command.frame.encoded
-        case .archive(let command): command.frame.encoded
         case .feature(let entry): entry.command.frame.encoded
         }
     }
@@ -57,7 +55,6 @@ enum PartitionEntry: Equatable, Sendable {
         if let command = AbortIndexCommand(frame) { return .abortIndex(command) }
         if let command = RetentionCommand(frame) { return .retention(command) }
         if let command = CompactionCommand(frame) { return .compaction(command) }
-        if let command = ArchivingCommand(frame) { return .archive(command) }
         for section in sections {
             for type in section.commands {
                 if let command = type.init(frame) { return .feature(FeatureEntry(command: command)) }

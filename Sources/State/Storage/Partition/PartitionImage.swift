@@ -9,21 +9,22 @@ package import NIOCore
 package struct PartitionImage: Hashable, Sendable {
     package var producers = ProducerTable()
     package internal(set) var transactions = PartitionTransactions()
-    package var archive = PartitionArchive()
     var compaction = CompactionProgress()
     var arrivals = ArrivalTimes()
     var features = FeatureSections()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
     /// cluster's level, because that would lose content.
-    private(set) var featureLevel = FeatureLevel.first
+    package private(set) var featureLevel = FeatureLevel.first
 
     package init() {}
 
     package mutating func requireFeatureLevel(_ level: FeatureLevel) { featureLevel = max(featureLevel, level) }
 
-    /// The first offset that can be read.
-    /// - Parameter localStart: the first offset on the nodes' own disks.
-    func logStart(onNodes localStart: Int64) -> Int64 { archive.segments.isEmpty ? localStart : archive.startOffset }
+    package func section<Section: FeatureSection>(_ type: Section.Type) -> Section { features[type] }
+
+    package mutating func update<Section: FeatureSection>(_ type: Section.Type, _ change: (inout Section) -> Void) {
+        features.update(type, change)
+    }
 
     // MARK: - Changes that span sections
 
@@ -47,7 +48,7 @@ package struct PartitionImage: Hashable, Sendable {
 
     /// See ``AbortIndexCommand/indexAborted``.
     package mutating func indexAborted(nextAt offset: Int64) {
-        transactions.index(nextAt: offset, archive: archive)
+        transactions.index(nextAt: offset, externalPartEnd: features.externalPartEnd(at:))
         requireFeatureLevel(FeatureLevel.abortIndex)
     }
 }
@@ -70,7 +71,6 @@ extension PartitionImage {
         compaction.encode(into: &buffer, at: level)
         producers.encode(into: &buffer, at: level, with: arrivals)
         transactions.encode(into: &buffer, at: level)
-        archive.encode(into: &buffer, at: level)
         features.encode(into: &buffer, at: level)
         return buffer
     }
@@ -82,7 +82,6 @@ extension PartitionImage {
             let compaction = CompactionProgress(reading: &bytes, at: level),
             let (producers, arrivals) = ProducerTable.read(&bytes, at: level),
             let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.states.compactMap(\.transactionStart)),
-            let archive = PartitionArchive(reading: &bytes, at: level),
             let features = FeatureSections(reading: &bytes, at: level, as: sections),
             bytes.readableBytes == 0
         else { return nil }
@@ -91,7 +90,6 @@ extension PartitionImage {
         self.producers = producers
         self.arrivals = arrivals
         self.transactions = transactions
-        self.archive = archive
         self.features = features
     }
 }

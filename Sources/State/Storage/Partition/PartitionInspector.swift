@@ -1,7 +1,5 @@
-import ArchiveFormat
 package import Environment
 package import KafkaProtocol
-import KafkaRecords
 package import NIOCore
 package import RecordLog
 
@@ -25,10 +23,7 @@ package struct PartitionInspector {
     /// The first offset on this node's own disk.
     package var localStart: Int64 { partition.log.startOffset }
 
-    /// How far the archive is compacted.
-    package var archiveCleanedUpTo: Int64 { partition.image.archive.cleanedUpTo }
-
-    /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
+    /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { partition.isToBeRestored }
 
     package func checkInvariants(_ audit: inout InvariantAudit) { LogInvariants.check(partition.log, &audit) }
@@ -36,20 +31,9 @@ package struct PartitionInspector {
     /// Reads all segments and verifies their checksums. Blocks.
     package func verifySegments() throws(RecordLogError) { _ = try partition.log.verify() }
 
-    /// Whole committed batches from `offset`. Blocks.
-    package func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
+    /// Whole committed batches of the local log, from `offset`. Blocks.
+    package func localRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         guard offset < partition.highWatermark else { return .empty }
-        if offset < localStart, let segment = partition.image.archive.segment(holding: offset), let store = partition.environment.archive {
-            do {
-                var batches = try ArchiveObject(segment, of: partition.settings.place, in: store).batches
-                while case let header = try RecordBatchHeader(parsing: batches), header.nextOffset <= offset {
-                    batches.moveReaderIndex(forwardBy: header.sizeInBytes)
-                }
-                return .bytes(batches)
-            } catch {
-                throw error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)")
-            }
-        }
         do throws(RecordLogError) {
             return try partition.log.read(from: offset, upTo: partition.highWatermark, maxBytes: bytesMax, minOneBatch: true).records()
         } catch {

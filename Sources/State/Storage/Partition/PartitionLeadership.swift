@@ -36,8 +36,8 @@ final class PartitionLeadership {
     var compaction = CompactionAgreement.Reports()
     /// The log end when the leadership began.
     let inheritedEnd: Int64
-    /// nil until the partition uses tiered storage. The ``Partition`` owns it.
-    private(set) weak var archiver: (any PartitionArchiving)?
+    /// ``Partition/roleAttachment``, which the partition owns.
+    private(set) weak var attachment: AnyObject?
     /// Set by the feature that copies the partition, if there is one.
     var source: (any PartitionSource)?
 
@@ -53,7 +53,7 @@ final class PartitionLeadership {
         inheritedEnd = nextOffset
     }
 
-    func setArchiver(_ archiver: (any PartitionArchiving)?, _: Partition.WriteKey) { self.archiver = archiver }
+    func attach(_ attachment: AnyObject?, _: Partition.WriteKey) { self.attachment = attachment }
 
     /// This node was also the previous leader, so no batch has gone to another node in between.
     func resume(after previous: PartitionLeadership) { tookOver = previous.tookOver }

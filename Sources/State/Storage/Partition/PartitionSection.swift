@@ -8,7 +8,6 @@ package protocol PartitionSection {
 
 extension ProducerTable: PartitionSection { package static let state = ReplicatedState.producers }
 extension PartitionTransactions: PartitionSection { package static let state = ReplicatedState.records }
-extension PartitionArchive: PartitionSection { package static let state = ReplicatedState.records }
 extension CompactionProgress: PartitionSection { static let state = ReplicatedState.records }
 extension ArrivalTimes: PartitionSection { static let state = ReplicatedState.records }
 
@@ -16,6 +15,5 @@ extension ProducerCommand { typealias Section = ProducerTable }
 extension OpeningBatchCommand { typealias Section = PartitionTransactions }
 extension MarkerCommand { typealias Section = PartitionTransactions }
 extension AbortIndexCommand { typealias Section = PartitionTransactions }
-extension ArchivingCommand { typealias Section = PartitionArchive }
 extension CompactionCommand { typealias Section = CompactionProgress }
 extension RetentionCommand { typealias Section = ArrivalTimes }

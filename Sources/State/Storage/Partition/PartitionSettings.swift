@@ -1,18 +1,13 @@
-package import ArchiveFormat
 import Environment
 import KafkaProtocol
 
 /// The topic settings that a partition applies itself.
 package struct PartitionSettings: Sendable {
-    /// Whose objects the partition has in the archive. It stays the same if the topic disables tiered storage.
-    package enum Objects: Sendable {
-        case own
-        /// An earlier cluster's, which become its own when it has been restored.
-        case adopted
-        /// Another topic's, which it only reads.
-        case borrowed
-    }
-
+    package var topicName = ""
+    /// In Kafka's text form.
+    package var topicID = ""
+    /// The partition's number in its topic.
+    package var index: Int32 = 0
     /// nil for no time limit.
     package var retentionMilliseconds: Int64?
     /// nil for no size limit.
@@ -22,21 +17,14 @@ package struct PartitionSettings: Sendable {
     package var indexIntervalBytes: Int
     /// nil: the topic is not compacted.
     package var compaction: CompactionSettings?
-    /// nil if the topic does not use tiered storage.
-    package var archive: ArchiveSettings?
-    /// The partition's topic and number, which also locate its objects in the archive.
-    package var place = ArchivePlace(topic: "", topicID: "", partition: 0)
-    package var objects = Objects.own
+    /// Whether the topic has enabled the ``ExternalLog``.
+    package var hasExternalLog = false
     /// False for a dead-letter topic, which must recognize a batch that its source sends again after an outage of any length.
     package var expiresProducers = true
-    /// What leaders of lower epochs have archived may belong to a copy that a mirror has discarded.
+    /// What leaders of lower epochs have put in the external log may belong to a copy that a mirror has discarded.
     package var copyEpochMin: Int32 = 0
-    /// Set if the topic was restored under another name than ``place`` has.
-    package var newName: String?
     /// Empty, and without memory of its own, for a topic that uses no feature.
     package var features: [SectionSlot: any FeatureSettings] = [:]
-
-    package var topicName: String { newName ?? place.topic }
 
     /// How long a segment stays active. `max.compaction.lag.ms` caps it, because the active segment is never compacted.
     package var segmentTime: Duration { .milliseconds(min(segmentMilliseconds, compaction?.lagMax ?? .max)) }

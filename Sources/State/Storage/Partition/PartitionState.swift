@@ -1,4 +1,3 @@
-import ArchiveFormat
 import DequeModule
 package import Environment
 import KafkaRecords
@@ -9,13 +8,13 @@ package import Replication
 import Synchronization
 
 /// What the parts that change a ``Partition`` share: its log, its replicated image, its role, and the way to propose an entry. The other
-/// parts get a ``PartitionView``, and tiered storage gets an ``ArchiveSource``. A ``FeatureSection`` sees the `package` members.
+/// parts get a ``PartitionView``. A feature sees the `package` members.
 ///
 /// It retains no part. A part's callback can therefore hold it strongly, and may outlive the partition.
 package final class PartitionState {
     package let group: RaftGroupID
     package let environment: any NodeEnvironment
-    let limits: Limits
+    package let limits: Limits
     let mutant: Mutant?
     let directory: String
     package let log: PartitionLog
@@ -27,14 +26,15 @@ package final class PartitionState {
     private(set) var role = PartitionRole.follower(leaderlessSince: nil)
     var waiters = WaitList()
     var recentAppends = RecentAppends()
-    var unarchived = UnarchivedTimes()
     package private(set) var rules = AdmissionRules()
+    /// Caches ``FeatureSection/externalOffsets``, because each produce and each fetch needs the log start offset.
+    package private(set) var externalOffsets: Range<Int64>?
     /// What the features keep for this replica without replicating it.
     package var attachments: [SectionSlot: AnyObject] = [:]
-    /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
-    var skipsArchivedUntil = Instant.origin
+    /// Until then, a snapshot leaves out the external records, because the disk was nearly full.
+    var skipsExternalUntil = Instant.origin
     /// Shared by all partitions of the core; nil if no feature provides it.
-    var cold: (any ArchiveReading)?
+    package internal(set) var external: (any ExternalLog)?
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
@@ -59,16 +59,11 @@ package final class PartitionState {
     }
 
     /// For log lines.
-    var name: String { "partition \(settings.topicName)-\(settings.place.partition)" }
+    package var name: String { "partition \(settings.topicName)-\(settings.index)" }
 
     // MARK: - Who writes what
 
     // A `WriteKey` is an empty value that only the file of its part can create. The sections change in place.
-
-    subscript(archive _: ArchivingCommand.WriteKey) -> PartitionArchive {
-        get { image.archive }
-        _modify { yield &image.archive }
-    }
 
     subscript(arrivals _: PartitionRetention.WriteKey) -> ArrivalTimes {
         get { image.arrivals }
@@ -96,8 +91,12 @@ package final class PartitionState {
 
     private func deriveRules() {
         var derived = AdmissionRules()
-        for type in sections { (image.features[type.slot] ?? type.init()).restrict(&derived, settings: settings) }
+        for type in sections {
+            let section = image.features[type.slot] ?? (settings.features[type.slot] == nil ? nil : type.init())
+            section?.restrict(&derived, settings: settings)
+        }
         rules = derived
+        externalOffsets = image.features.externalOffsets
     }
 
     func noteBatch(_ header: RecordBatchHeader, opening number: UInt64?, _: PartitionProducers.WriteKey) {
@@ -118,15 +117,14 @@ package final class PartitionState {
         deriveRules()
     }
 
-    // A part that deletes or archives records also updates what other sections say about them.
-    func removeArchived(below offset: Int64, _: PartitionRetention.WriteKey) -> Bool { image.archive.removeBelow(offset) }
+    // A part that deletes or copies records also updates what other sections say about them.
     func forgetAborted(below offset: Int64, _: PartitionRetention.WriteKey) { image.transactions.forgetAborted(below: offset) }
     func forgetAborted(below offset: Int64, _: CompactionCommand.WriteKey) { image.transactions.forgetAborted(below: offset) }
-    func keepAborted(_ aborted: [AbortedSpan], _: ArchivingCommand.WriteKey) { image.transactions.keep(aborted) }
+    func keepAborted(_ aborted: [AbortedSpan], _: LocalLog.WriteKey) { image.transactions.keep(aborted) }
 
-    // A snapshot, and a restore from the archive, replace all sections.
+    // A snapshot and a restore replace all sections.
     func install(_ image: PartitionImage, _: PartitionIntake.WriteKey) { replaceImage(with: image) }
-    func install(_ image: PartitionImage, _: ArchivingCommand.WriteKey) { replaceImage(with: image) }
+    func install(_ image: PartitionImage, _: LocalLog.WriteKey) { replaceImage(with: image) }
 
     private func replaceImage(with new: PartitionImage) {
         image = new
@@ -149,7 +147,7 @@ package final class PartitionState {
 
     // MARK: - Offsets
 
-    package var logStart: Int64 { image.logStart(onNodes: log.startOffset) }
+    package var logStart: Int64 { externalOffsets?.lowerBound ?? log.startOffset }
     package var highWatermark: Int64 { log.endOffset }
     package var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
 
@@ -165,16 +163,21 @@ package final class PartitionState {
     /// Below this offset, this replica has only the newest record of each key.
     package var cleanedUpTo: Int64 { max(log.cleanedUpTo, image.compaction.cleanedUpTo) }
 
-    /// The first offset that is not archived yet.
-    var archiveEnd: Int64 { image.archive.endOffset ?? logStart }
+    /// Whether a read needs aborted transactions that the image no longer lists.
+    package func needsAbortIndex(_ request: ReadRequest) -> Bool {
+        request.committedOnly && request.offset < image.transactions.indexedBelow
+    }
 
-    /// Whether the partition has objects in the archive, or will have.
-    var hasArchive: Bool { settings.archive != nil || !image.archive.segments.isEmpty || leadership?.archiver?.mayHaveLeftovers == true }
+    var usesExternalLog: Bool { external?.isUsed(by: self) ?? false }
 
-    var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
+    /// - Returns: nil if the record is to be read from this node's own disk.
+    func externalLog(holding offset: Int64) -> (any ExternalLog)? {
+        guard offset < log.startOffset, let externalOffsets, offset < externalOffsets.upperBound else { return nil }
+        return external
+    }
 
-    /// The partition must begin with what an earlier cluster archived, and its leader has not logged that yet.
-    package var isToBeRestored: Bool { (settings.archive?.isRestored ?? false) && !image.archive.isRestored }
+    /// See ``AdmissionRules/isToBeRestored``.
+    package var isToBeRestored: Bool { rules.isToBeRestored }
 
     // MARK: - Role
 
@@ -182,7 +185,9 @@ package final class PartitionState {
     /// nil unless this replica leads.
     package var leaderEpoch: Int32? { leadership?.epoch }
     package var isLeading: Bool { if case .leader = role { true } else { false } }
-    var isRemoved: Bool { if case .removed = role { true } else { false } }
+    package var isRemoved: Bool { if case .removed = role { true } else { false } }
+    /// ``Partition/roleAttachment``; nil unless this replica leads.
+    package var leaderAttachment: AnyObject? { leadership?.attachment }
 
     /// The leader, as far as this replica knows.
     var leader: NodeID? { replica.leader?.node }
@@ -252,7 +257,7 @@ package final class PartitionState {
 
     /// Runs a search on a worker thread. The log keeps what the search has learned about its files.
     /// - Parameter done: called on this core. The partition may have changed in any way by then.
-    func runSearch<Found: Sendable>(
+    package func runSearch<Found: Sendable>(
         _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found,
         done: @escaping (Result<Found, RecordLogError>) -> Void
     ) {
@@ -280,7 +285,7 @@ package final class PartitionState {
             return (search, found)
         } done: { [self] search, found in
             log.adopt(search)
-            if case .failure(let error) = found { cold?.dropCopy(damagedBy: error) }
+            if case .failure(let error) = found { external?.searchFailed(with: error) }
             done(found)
         }
     }
@@ -289,11 +294,6 @@ package final class PartitionState {
     func detachedSearch(from offset: Int64) -> (search: LogSearch, finished: FinishedSearch) {
         if let finished = finishedSearch.take() { log.adopt(finished) }
         return (log.search(from: offset), finishedSearch)
-    }
-
-    /// Prepares a search in a downloaded object of the archive.
-    func search(in copy: ColdSegment) -> LogSearch {
-        copy.search(startOffset: logStart, batchBytesMax: log.configuration.limits.searchBytesMax)
     }
 }
 

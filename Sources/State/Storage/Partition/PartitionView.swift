@@ -1,4 +1,3 @@
-import ArchiveFormat
 import Environment
 import RecordLog
 import Replication
@@ -18,7 +17,7 @@ struct PartitionView: Equatable {
     var mutant: Mutant? { state.mutant }
     var replica: Replica { state.replica }
     var log: PartitionLog { state.log }
-    var cold: (any ArchiveReading)? { state.cold }
+    var external: (any ExternalLog)? { state.external }
     // These three are large, so they are borrowed instead of copied.
     var limits: Limits { _read { yield state.limits } }
     var settings: PartitionSettings { _read { yield state.settings } }
@@ -28,7 +27,9 @@ struct PartitionView: Equatable {
     var highWatermark: Int64 { state.highWatermark }
     var lastStableOffset: Int64 { state.lastStableOffset }
     var cleanedUpTo: Int64 { state.cleanedUpTo }
-    var archiveEnd: Int64 { state.archiveEnd }
+    var externalOffsets: Range<Int64>? { state.externalOffsets }
+    var externalCleanedUpTo: Int64 { external?.cleanedUpTo(in: state) ?? 0 }
+    var cleanableEnd: Int64 { min(lastStableOffset, external?.cleanableEnd(of: state) ?? .max) }
 
     var leader: NodeID? { state.leader }
     var isLeading: Bool { state.isLeading }
@@ -44,12 +45,9 @@ struct PartitionView: Equatable {
 
     func detachedSearch(from offset: Int64) -> (search: LogSearch, finished: FinishedSearch) { state.detachedSearch(from: offset) }
 
-    func search(in copy: ColdSegment) -> LogSearch { state.search(in: copy) }
-
-    /// See ``ArchiveReading/findOrDownload(_:at:of:done:)``.
-    func findOrDownload(_ segment: ArchivedSegment, at offset: Int64? = nil, done: @escaping ArchiveReading.Completion) {
-        guard let cold else { return done(.failure(.archiveUnavailable(ArchiveReport.withoutArchive))) }
-        cold.findOrDownload(segment, at: offset, of: state, done: done)
+    /// See ``ExternalLog/search(from:of:done:)``.
+    func search(_ external: any ExternalLog, from offset: Int64, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void) {
+        external.search(from: offset, of: state, done: done)
     }
 }
 

@@ -12,6 +12,7 @@ import Testing
 
 @testable import RecordLog
 @testable import Storage
+@testable import TieredStorage
 
 /// Interleaved transactions on a partition that starts a segment after every four aborts.
 @Suite final class AbortIndexTests: PartitionScript {

@@ -52,7 +52,7 @@ import Testing
         var offset = replica.logStart
         while offset < replica.highWatermark {
             var bytes = ByteBuffer()
-            switch try replica.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20) {
+            switch try replica.inspector.localRecords(from: offset, bytesMax: 1 << 20) {
             case .bytes(let part): bytes = part
             case .pieces(let pieces):
                 for piece in pieces {

@@ -179,6 +179,24 @@ import Testing
         #expect(before == 0 && cluster.replica(on: 1)?.inspector.localStart == 0)
     }
 
+    @Test func aTopicThatWasRestoredUnderAnotherNameRepairsALostManifest() throws {
+        let cluster = try ScriptedCluster.archiving(nodes: 3)
+        var origin = ArchiveOrigin(topicID: cluster.place.topicID, epoch: 1000)
+        origin.topicName = "earlier-name"
+        origin.isReadOnly = true
+        try cluster.createPartition(on: [1, 2, 3], configs: ["archive.origin": "\(origin)"])
+        try cluster.run(until: "the partition is restored") { cluster.replica(on: 1)?.isToBeRestored == false }
+        try cluster.appendRecords(2)
+        try cluster.run(for: .seconds(1))
+        cluster.node(3)?.checkpointAll {}
+        try cluster.run(for: .seconds(5))
+        cluster.kill(3)
+        cluster.world.nodes[2].disk.damage("partitions/\(cluster.partition)/manifest", at: 20, xor: 1)
+        cluster.start(3)
+        try cluster.run(until: "the replica is offline") { cluster.problems(on: 3).contains(.damagedData) }
+        try cluster.run(until: "the replica is repaired") { cluster.replica(on: 3)?.highWatermark == 2 }
+    }
+
     @Test func aRehearsalLeavesTheOwnersArchiveAlone() throws {
         let owner = try ScriptedCluster.withArchivedRecords()
         let before = owner.bucket.objects

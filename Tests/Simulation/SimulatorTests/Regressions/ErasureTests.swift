@@ -78,7 +78,7 @@ import Testing
             let replica = try #require(cluster.replica(on: id))
             for offset in Int64(1)...2 {
                 var bytes = WireBytes()
-                let records = try bytes.gather(try replica.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                let records = try bytes.gather(try replica.replicatedRecords(from: offset, bytesMax: 1 << 20))
                 #expect(try RecordBatchHeader(parsing: records).baseOffset == offset)
             }
         }

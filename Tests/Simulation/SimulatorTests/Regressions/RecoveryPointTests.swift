@@ -110,7 +110,7 @@ import TransactionCoordinator
         }
         try cluster.run(for: .seconds(10))
         #expect(ends(of: cluster) == [0])
-        #expect(cluster.replica(on: 1)?.inspector.archiveCleanedUpTo == 0)
-        try cluster.run(until: "the next point lets the compaction go on") { cluster.replica(on: 1)?.inspector.archiveCleanedUpTo == 4 }
+        #expect(cluster.replica(on: 1)?.state.archive.cleanedUpTo == 0)
+        try cluster.run(until: "the next point lets the compaction go on") { cluster.replica(on: 1)?.state.archive.cleanedUpTo == 4 }
     }
 }

@@ -139,7 +139,7 @@ final class PendingFetch: LongPoll {
         read.committedOnly = partitions.isCommittedOnly
         read.sparesMemory = request.connection.coreConnections.responsesAreFull
         // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
-        read.waitsForArchive = message.maxWaitMs <= 0
+        read.waitsForDownload = message.maxWaitMs <= 0
         return PartitionRead(index: index, group: group, request: read)
     }
 

@@ -99,8 +99,8 @@ struct ListOffsetsHandler: RequestHandler {
             case -2: .earliest
             case -3: .maxTimestamp
             case -4: .earliestLocal
-            case -5: .latestArchived
-            case -6: .earliestUnarchived
+            case -5: .latestExternal
+            case -6: .earliestOnlyLocal
             case let timestamp: .atOrAfter(timestamp: timestamp)
             }
         // Unlike in Fetch, only -1 means "no epoch". Other negative values are compared.

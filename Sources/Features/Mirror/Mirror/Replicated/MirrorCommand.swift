@@ -26,7 +26,7 @@ struct MirrorCommand: FeatureCommand {
         return frame
     }
 
-    func replay(_ entry: LogEntry, in partition: PartitionState) {
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         if progress.isCopying, !partition.section(MirrorSection.self).isActive { begin(partition.log) }
         if progress.phase == .cutOff { partition.updateSections { $0.lowerOffsets(to: progress.promotionOffset) } }
         if progress.phase == .promoted { partition.log.beginEpoch(entry.term.leaderEpoch) }
@@ -34,6 +34,7 @@ struct MirrorCommand: FeatureCommand {
         partition.requireFeatureLevel(FeatureLevel.mirrors)
         // A consumer that waits past the log end may be out of range now.
         if progress.phase == .promoted { partition.wakeConsumers() }
+        return true
     }
 
     /// Drops the epochs without records, because the source's epochs may be lower.

@@ -68,7 +68,8 @@ extension TopicPlan {
         let node = context.node
         self.init(
             link: link, node: node.id, staticConfigs: node.staticConfigs, limits: node.limits.metadata,
-            hasArchive: node.hasArchive(in: context.image), offline: context.gateway.cluster.offlineNodes)
+            hasArchive: ClusterWideSettings(context.image).hasArchive(including: node.environment),
+            offline: context.gateway.cluster.offlineNodes)
     }
 }
 

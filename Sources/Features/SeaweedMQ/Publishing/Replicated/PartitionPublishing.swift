@@ -42,7 +42,7 @@ package struct PartitionPublishing {
     }
 
     /// Notes since when records have been waiting. Call it on every replica, once a second.
-    package func noteWaiting(at now: Instant) { activity.arrivals.note(end: partition.lastStableOffset, archivedEnd: publishedTo, at: now) }
+    package func noteWaiting(at now: Instant) { activity.arrivals.note(end: partition.lastStableOffset, copiedEnd: publishedTo, at: now) }
 
     /// nil if this node does not publish the partition.
     var status: PublishingStatus? {
@@ -61,7 +61,7 @@ package struct PartitionPublishing {
         guard logsPositions, let published = partition.settings.published else { return nil }
         var next = position ?? firstPosition(in: published.destination)
         if let reset = partition.settings.publishingReset, reset.id > next.resetID,
-            let offset = reset.offsets[partition.settings.place.partition]
+            let offset = reset.offsets[partition.settings.index]
         {
             next.offset = max(partition.logStart, min(offset, partition.lastStableOffset))
             next.skipped = 0
@@ -167,7 +167,7 @@ enum PublishingCommand: FeatureCommand {
         }
     }
 
-    func replay(_ entry: LogEntry, in partition: PartitionState) {
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         switch self {
         case .notePublished(let offset):
             partition.update(PublishingProgress.self) { $0.publishedTo = max($0.publishedTo, offset) }
@@ -176,6 +176,7 @@ enum PublishingCommand: FeatureCommand {
             partition.update(PublishingProgress.self) { $0 = PublishingProgress(position) }
             partition.requireFeatureLevel(FeatureLevel.publishingPositions)
         }
+        return true
     }
 }
 

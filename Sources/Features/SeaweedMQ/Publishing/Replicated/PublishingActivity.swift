@@ -17,7 +17,7 @@ package final class PublishingActivity {
     var counts = Counts()
     /// Whether a ``PublishingPosition`` is proposed and not yet applied. The end of a leadership completes its proposal.
     var isMovingPosition = false
-    var arrivals = UnarchivedTimes()
+    var arrivals = BacklogTimes()
     /// The offsets that the current stream has sent, and that are not stored yet.
     private var unstored = Deque<Range<Int64>>()
     private var destination: (name: String, generation: Int64?) = ("", nil)

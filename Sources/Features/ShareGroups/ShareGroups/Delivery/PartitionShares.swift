@@ -15,7 +15,7 @@ package struct PartitionShares {
     /// The committed state.
     package var table: DeliveryTable { partition.section(DeliverySection.self).table }
     package var topic: String { partition.settings.topicName }
-    package var index: Int32 { Int32(partition.settings.place.partition) }
+    package var index: Int32 { Int32(partition.settings.index) }
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
     /// The records below this offset are only in tiered storage.
     package var localStart: Int64 { partition.log.startOffset }
@@ -78,12 +78,13 @@ struct ShareCommand: FeatureCommand {
     /// A busy share group always has an acknowledgement in flight.
     var delaysHousekeeping: Bool { false }
 
-    func replay(_ entry: LogEntry, in partition: PartitionState) {
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         let before = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
         partition.update(DeliverySection.self) { $0.table.replay(command) }
         let after = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
         partition.countFollowerBytes(change: after - before)
         partition.requireFeatureLevel(FeatureLevel.shareGroups)
+        return true
     }
 }
 
@@ -107,8 +108,9 @@ struct ShareRecoveryCommand: FeatureCommand {
 
     var frame: CommandFrame { CommandFrame(kind: Self.kind, value: startOffset) }
 
-    func replay(_ entry: LogEntry, in partition: PartitionState) {
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         partition.update(DeliverySection.self) { $0.table.startRemaining(at: startOffset) }
+        return true
     }
 }
 

@@ -57,10 +57,10 @@ struct ShareLogReader {
     /// Finds the records at ascending offsets.
     /// - Parameters:
     ///   - bytesMax: the search stops after the record that exceeds it. nil: the results have no keys, values and headers.
-    ///   - waitsForArchive: if false, the search stops at a record that is being downloaded, and fails with `overloaded` at the first.
+    ///   - waitsForDownload: if false, the search stops at a record that is being downloaded, and fails with `overloaded` at the first.
     ///   - done: gets a result for each of the first offsets, at least one; nil where the log has no record.
     func findRecords(
-        at offsets: [Int64], bytesMax: Int?, waitsForArchive: Bool = true, after found: [Record?] = [],
+        at offsets: [Int64], bytesMax: Int?, waitsForDownload: Bool = true, after found: [Record?] = [],
         done: @escaping (Result<[Record?], StorageError>) -> Void
     ) {
         let rest = offsets.dropFirst(found.count)
@@ -68,18 +68,18 @@ struct ShareLogReader {
         guard let first = rest.first, room ?? 0 >= 0 else { return done(.success(found)) }
         let isDense = rest.dropFirst().first ?? .max < first + 1000
         var request = ReadRequest(offset: first, bytesMax: isDense ? Self.readBytes : Self.smallReadBytes, atLeastOneBatch: true)
-        request.waitsForArchive = waitsForArchive
+        request.waitsForDownload = waitsForDownload
         let next = { (result: Result<[Record?], StorageError>) in
             let more: [Record?]
             switch result {
             case .success(let records): more = records
             case .failure(.offsetOutOfRange(let start, _)): more = rest.prefix { $0 < start || $0 == first }.map { _ in nil }
             case .failure(.recordsLost): more = [nil]
-            case .failure(let error): return done(waitsForArchive || found.isEmpty ? .failure(error) : .success(found))
+            case .failure(let error): return done(waitsForDownload || found.isEmpty ? .failure(error) : .success(found))
             }
             // Reads from memory return at once, so this keeps the stack and the turn short.
             _ = runtime.setTimer(at: runtime.now) {
-                findRecords(at: offsets, bytesMax: bytesMax, waitsForArchive: waitsForArchive, after: found + more, done: done)
+                findRecords(at: offsets, bytesMax: bytesMax, waitsForDownload: waitsForDownload, after: found + more, done: done)
             }
         }
         read(request, opensBatches: true, done: next) { batches, end throws(RecordsError) in

@@ -27,7 +27,8 @@ final class SweeperWithoutManifest {
     var isIdle: Bool { deleted.isEmpty }
 
     func removeObjects(of partition: Partition) {
-        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.hasArchive, partition.archiver?.ownsObjects == true
+        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.usesExternalLog,
+            partition.archiver?.ownsObjects == true
         else { return }
         deleted.append(partition.settings.place)
     }

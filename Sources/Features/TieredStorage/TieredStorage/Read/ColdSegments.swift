@@ -1,13 +1,14 @@
-package import ArchiveFormat
+import ArchiveFormat
 package import Environment
 import KafkaProtocol
 import NIOCore
-package import RecordLog
+import RecordLog
 import Replication
 package import Storage
 
 /// Downloads archived records for the readers of one core's partitions, and caches them on the node's disk. Readers share each copy.
-package final class ColdSegments: ArchiveReading {
+package final class ColdSegments {
+    typealias Completion = (Result<ColdSegment, StorageError>) -> Void
     private typealias Key = ColdCache.Key
 
     private struct Download {
@@ -47,7 +48,7 @@ package final class ColdSegments: ArchiveReading {
     /// Relative to the data directory. Its files are useless after a restart.
     package static let directory = "cold"
 
-    package init(_ limits: Limits, sharedBy cores: Int) {
+    init(_ limits: Limits, sharedBy cores: Int) {
         freeBytesMin = 2 * limits.journal.freeBytesReserve
         cache = ColdCache(bytesMax: limits.archive.copiesBytesMax / Int64(cores), countMax: limits.archive.copiesMax)
     }
@@ -60,27 +61,29 @@ package final class ColdSegments: ArchiveReading {
 
     // MARK: - Reads
 
-    package func findOrDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState, done: @escaping Completion) {
+    /// Passes a local copy to `done`, on this core. Downloads it first if necessary.
+    /// - Parameter offset: the copy holds this offset, and may be a part of the object. Nil asks for the whole object.
+    func findOrDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState, done: @escaping Completion) {
         let key = Key(group: partition.group, segment: segment)
         if let entry = cache.entry(of: key, at: offset.map { max($0, segment.baseOffset) }) { return done(open(entry, of: partition)) }
         guard startDownload(segment, at: offset, of: partition) else {
-            return done(.failure(failures[key]?.error ?? .archiveUnavailable(ArchiveReport.withoutArchive)))
+            return done(.failure(failures[key]?.error ?? .externalUnavailable(ArchiveReport.withoutArchive)))
         }
         // The running download may be that of another part.
         downloads[key]?.waiting.append { [self] in findOrDownload(segment, at: offset, of: partition, done: done) }
     }
 
-    package func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
+    func isDownloading(_ segment: ArchivedSegment, of partition: PartitionState) -> Bool {
         downloads[Key(group: partition.group, segment: segment)] != nil
     }
 
     /// Notes a consumer's position. This frees the space of the copy that it has finished.
-    package func noteConsumer(at offset: Int64, of partition: PartitionState) {
+    func noteConsumer(at offset: Int64, of partition: PartitionState) {
         cache.noteReader(of: partition.group, reaching: offset, at: partition.environment.clock.now)
     }
 
     /// Downloads the objects that a consumer at this offset will probably read next, while there is space for whole objects.
-    package func readAhead(of offset: Int64, in segment: ArchivedSegment, of partition: PartitionState) {
+    func readAhead(of offset: Int64, in segment: ArchivedSegment, of partition: PartitionState) {
         guard let copy = cache.entry(of: Key(group: partition.group, segment: segment), at: nil)?.copy else { return }
         let hasReadQuarter = offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4
         var last = segment
@@ -105,14 +108,16 @@ package final class ColdSegments: ArchiveReading {
             return .success(ColdSegment(entry.copy, in: file, of: disk))
         } catch {
             if error.kind != .tooManyFiles { removeFiles(of: cache.removeAll { $1.path == entry.copy.path }) }
-            return .failure(.archiveUnavailable("\(error)"))
+            return .failure(.externalUnavailable("\(error)"))
         }
     }
 
     // MARK: - Downloads
 
+    /// Starts a download, unless the records are cached, or a download of the object is running or has just failed.
+    /// - Returns: whether the records must wait for a download. If not, ``findOrDownload(_:at:of:done:)`` calls back at once.
     @discardableResult
-    package func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
+    func startDownload(_ segment: ArchivedSegment, at offset: Int64?, of partition: PartitionState) -> Bool {
         let key = Key(group: partition.group, segment: segment)
         let now = partition.environment.clock.now
         let offset = offset.map { max($0, segment.baseOffset) }
@@ -156,7 +161,7 @@ package final class ColdSegments: ArchiveReading {
         case .failed(let error): noteFailure(of: key, in: partition, error, isDefect: false)
         }
         for resumeRead in downloads.removeValue(forKey: key)?.waiting ?? [] { resumeRead() }
-        partition.wakeConsumers(of: key.segment)
+        LocalLog(partition).wakeConsumers(below: key.segment.endOffset)
     }
 
     private func noteFailure(of key: Key, in partition: PartitionState, _ error: StorageError, isDefect: Bool) {
@@ -178,11 +183,12 @@ package final class ColdSegments: ArchiveReading {
 
     // MARK: - Removing copies
 
-    package func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
+    func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
         removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })
     }
 
-    package func dropCopy(damagedBy error: RecordLogError) {
+    /// Drops the copy that an error shows to be damaged, if any. The next read downloads it again.
+    func dropCopy(damagedBy error: RecordLogError) {
         guard let path = error.damagedFile else { return }
         let damaged = cache.removeAll { $1.path == path }
         if !damaged.isEmpty { environment?.log(.warning, "a copy of archived records cannot be read, and is downloaded again: \(error)") }
@@ -232,7 +238,7 @@ private struct ColdDownload: Sendable {
             return .copied(try ColdCopy(batches, on: disk, as: path, freeBytesMin: freeBytesMin))
         } catch {
             // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.
-            return .failed(error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error))
+            return .failed(error.isDiskFull ? .externalUnavailable("\(error)") : StorageError(error))
         }
     }
 
@@ -243,7 +249,13 @@ private struct ColdDownload: Sendable {
     }
 }
 
+extension ColdSegment {
+    func search(for partition: PartitionState) -> LogSearch {
+        search(startOffset: partition.logStart, batchBytesMax: partition.log.configuration.limits.searchBytesMax)
+    }
+}
+
 extension StorageError {
-    /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
-    init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
+    /// Maps an object store error to `externalUnavailable`. Any other error means that the object is corrupt.
+    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .externalUnavailable("\(error)") : .corrupt("\(error)") }
 }

@@ -37,7 +37,7 @@ final class PartitionRestorer {
 
     private var rules: RestoreScan.Rules {
         let settings = partition.settings.archive ?? ArchiveSettings()
-        let index = Int(partition.settings.place.partition)
+        let index = Int(partition.settings.index)
         return RestoreScan.Rules(
             recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
             ownerEpoch: settings.restoredOwnerEpoch,

@@ -25,7 +25,7 @@ struct RestoredPartitionBuilder: Sendable {
     mutating func append(_ label: ArchiveLabel, batches: [RecordBatch]) throws(RecordsError) {
         let segment = label.segment
         try noteTransactions(in: batches)
-        image.archive.append(segment, logStart: image.archive.endOffset ?? startOffset)
+        image.update(PartitionArchive.self) { [startOffset] in $0.append(segment, logStart: $0.endOffset ?? startOffset) }
         image.requireFeatureLevel(segment.featureLevel)
         // Records that compaction removed before the first batch may be of any earlier epoch.
         epochs.begin(segment.generation == 0 ? label.firstEpoch : 0, at: segment.baseOffset)
@@ -75,7 +75,7 @@ struct RestoredPartitionBuilder: Sendable {
         }
         // The new cluster has no record of the producer ids that were assigned, so forget the old producers.
         image.producers = ProducerTable()
-        image.archive.isRestored = true
+        image.update(PartitionArchive.self) { $0.isRestored = true }
         return RestoredPartition(
             snapshot: PartitionSnapshot(startOffset: localStart, endOffset: localStart, epochs: epochs, image: image), batches: batches)
     }

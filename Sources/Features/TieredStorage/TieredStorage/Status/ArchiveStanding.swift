@@ -1,7 +1,6 @@
 package import ArchiveFormat
 package import Environment
 package import KafkaMessages
-package import Storage
 import Synchronization
 
 /// The archiving progress of the partitions that this node leads, for `martlet archive status`, `cluster status` and `doctor`. Any thread.

@@ -34,7 +34,7 @@ package final class ArchiveCompactor {
     /// The archive may be compacted only below this offset. A restore drops or aborts the transactions from there on, so their records
     /// must not have replaced any.
     private var recoveryLimit: Int64 {
-        partition.usesManifest && partition.uploadsRecords && partition.hasTransactions ? recoveryStableOffset : .max
+        partition.usesManifest && partition.uploadsRecords && partition.local.hasTransactions ? recoveryStableOffset : .max
     }
 
     /// How urgent it is to compact the archive; nil if that is not due.
@@ -64,7 +64,7 @@ package final class ArchiveCompactor {
         let archive = partition.archive
         let limit = min(stableOffset, recoveryLimit)
         return archive.segments.prefix { segment in
-            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.arrivalTime(below: segment.endOffset) ?? -1
+            let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.local.arrivalTime(below: segment.endOffset) ?? -1
             return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= limit
         }
     }
@@ -72,7 +72,7 @@ package final class ArchiveCompactor {
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
     package func begin(at now: WallTime, _ budget: CompactionBudget) {
         guard let compaction = partition.settings.compaction, let epoch = partition.leaderEpoch else { return }
-        var rules = partition.cleaningRules(compaction, at: now, budget)
+        var rules = partition.local.cleaningRules(compaction, at: now, budget)
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
         cleaning = ArchiveCleaning(
             cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.archive.cleanedUpTo, rules,
@@ -133,7 +133,7 @@ package final class ArchiveCompactor {
         let environment = partition.environment
         if backoff.trouble != why { environment.log(.warning, "Raft group \(partition.group): \(why)") }
         backoff.failed(why, at: environment.clock.now)
-        if case .archiveUnavailable = error, !backoff.isAtLongest { return }
+        if case .externalUnavailable = error, !backoff.isAtLongest { return }
         // Give up for a while: other partitions wait for their turn, and the next attempt reads everything again.
         backoff.pausedUntil = environment.clock.now + partition.limits.archive.delayMax
         end()

@@ -80,7 +80,7 @@ final class ArchiveUploads {
 
     private func isOverdue(at now: Instant) -> Bool {
         // A new leader cannot know how long its records have waited on other nodes, or before a restart.
-        if nextOffset < max(flushEnd, partition.inheritedEnd) { return true }
+        if nextOffset < max(flushEnd, partition.local.inheritedEnd) { return true }
         guard let since = partition.waitingSince(nextOffset) else { return false }
         // The records were noticed up to one interval late, the next look is one interval away, and the requests take time.
         let delay = partition.limits.archive.delayMax
@@ -116,7 +116,7 @@ final class ArchiveUploads {
             case .success(let object) where partition.leaderEpoch == epoch:
                 prerequisites { [self] obstacle in
                     guard obstacle == nil, partition.leaderEpoch == epoch else {
-                        return finish(upload, with: obstacle.map { .archiveUnavailable($0) }, epoch)
+                        return finish(upload, with: obstacle.map { .externalUnavailable($0) }, epoch)
                     }
                     send(object, of: upload, to: store, overwrites: overwrites, epoch)
                     progress()
@@ -137,10 +137,10 @@ final class ArchiveUploads {
                 try Self.create(object, in: store, overwrites: overwrites)
                 return nil
             } catch {
-                return .archiveUnavailable("\(error)")
+                return .externalUnavailable("\(error)")
             }
         } done: { [self] failure in
-            if failure == .archiveUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }
+            if failure == .externalUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }
             finish(upload, with: failure, epoch)
         }
     }
@@ -177,7 +177,7 @@ final class ArchiveUploads {
         partition.collectAborts(crossingEndOf: segment) { [self] aborted in
             guard partition.leaderEpoch == epoch else { return finish() }
             switch aborted {
-            case .success where partition.abortsIndexedBelow > segment.baseOffset && partition.log.hasRewritten(upload.copy):
+            case .success where partition.local.abortsIndexedBelow > segment.baseOffset && partition.log.hasRewritten(upload.copy):
                 // After a compaction, the indexes no longer list aborted records that the object still has. It is uploaded again.
                 finish()
             case .success(let aborted):

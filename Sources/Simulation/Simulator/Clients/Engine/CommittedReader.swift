@@ -48,7 +48,7 @@ final class CommittedReader: SimulatedClient {
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
             case .overloaded, .notReady: break
-            case .archiveUnavailable where world.profile.traffic.isArchived: break
+            case .externalUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) is told \(error)"))
             }
@@ -139,7 +139,7 @@ extension Partition {
             var offset = logStart
             while offset < highWatermark {
                 var gathered = WireBytes()
-                let next = try RecordBatch.all(in: gathered.gather(inspector.replicatedRecords(from: offset, bytesMax: 1 << 20)))
+                let next = try RecordBatch.all(in: gathered.gather(replicatedRecords(from: offset, bytesMax: 1 << 20)))
                 guard let last = next.last else { break }
                 offset = last.header.nextOffset
                 batches += next

@@ -189,7 +189,7 @@ final class ShareGroupWorkload: SimulatedClient {
             while offset < partition.highWatermark {
                 var gathered = WireBytes()
                 let batches = try RecordBatch.all(
-                    in: gathered.gather(partition.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20)))
+                    in: gathered.gather(partition.replicatedRecords(from: offset, bytesMax: 1 << 20)))
                 for batch in batches { records += try batch.records(limit: 1 << 20) }
                 offset = batches.last?.header.nextOffset ?? .max
             }

@@ -41,7 +41,7 @@ struct LoggedBatch {
             let bytes: ByteBuffer
             do throws(StorageError) {
                 var gathered = WireBytes()
-                bytes = try gathered.gather(try replica.inspector.replicatedRecords(from: offset, bytesMax: 1 << 20))
+                bytes = try gathered.gather(try replica.replicatedRecords(from: offset, bytesMax: 1 << 20))
             } catch {
                 throw SimulationFailure(.safety, "group \(replica.group) cannot be read at offset \(offset): \(error)")
             }

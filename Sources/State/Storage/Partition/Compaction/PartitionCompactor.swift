@@ -94,11 +94,8 @@ package final class PartitionCompactor {
         guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
             return nil
         }
-        // Records are archived first. Otherwise the archive could end between a removed record and its successor, and a restore would lose
-        // that key.
-        let archived = partition.settings.archive?.takesRecords ?? false ? partition.archiveEnd : .max
         return log.dirt(
-            youngest: compaction.youngest(at: now), stable: min(partition.lastStableOffset, archived),
+            youngest: compaction.youngest(at: now), stable: partition.cleanableEnd,
             wantedUpTo: tally.wantedUpTo > log.cleanedUpTo ? tally.wantedUpTo : 0, arrival: partition.image.arrivals.time(below:))
     }
 
@@ -169,7 +166,7 @@ package final class PartitionCompactor {
 }
 
 extension CleaningRules {
-    /// The rules for compacting a partition's local log or its archive.
+    /// The rules for compacting a partition's local or external log.
     init(
         for partition: PartitionView, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
         _ budget: CompactionBudget

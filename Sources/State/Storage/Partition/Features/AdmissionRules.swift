@@ -2,6 +2,8 @@
 ///
 /// The rules are plain values, so a produce or a fetch calls no feature unless the partition has a ``PartitionSource``.
 package struct AdmissionRules {
+    /// The partition must begin with the records of an earlier cluster, and serves no request until its leader has logged them.
+    package var isToBeRestored = false
     /// Another log decides this one's records, markers and deletions. Producers' batches go to the leader's ``PartitionSource``.
     package var hasSource = false
     /// The log has the offsets and leader epochs of its source. A new leader begins no epoch.

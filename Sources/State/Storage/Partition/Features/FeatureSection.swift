@@ -19,7 +19,7 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     /// The memory that counts for ``EmbeddedEngine/observeFollowerBytes(_:)``.
     var byteCount: Int { get }
 
-    /// Called whenever a section or the settings have changed.
+    /// Called whenever a section or the settings have changed, if the partition has this section or the feature's settings.
     func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings)
     /// Whether ``EmbeddedEngine/observeRoles(for:_:)`` reports this partition.
     func followsRole(settings: PartitionSettings) -> Bool
@@ -35,6 +35,13 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     func hasOffset(past logEnd: Int64) -> Bool
     /// Called when copying ends, because new records will get the offsets after the log end.
     mutating func lowerOffsets(to logEnd: Int64)
+
+    /// The records that the feature's ``ExternalLog`` has; nil if none. The partition's log then starts where they do.
+    var externalOffsets: Range<Int64>? { get }
+    /// The end of the external records that are downloaded together with the one at an offset.
+    func externalPartEnd(at offset: Int64) -> Int64?
+    /// Called during replay, before the log start offset advances.
+    static func deleteRecords(below offset: Int64, in partition: PartitionState)
 }
 
 extension FeatureSection {
@@ -48,11 +55,15 @@ extension FeatureSection {
     package mutating func noteGap(before offset: Int64) {}
     package func hasOffset(past logEnd: Int64) -> Bool { false }
     package mutating func lowerOffsets(to logEnd: Int64) {}
+    package var externalOffsets: Range<Int64>? { nil }
+    package func externalPartEnd(at offset: Int64) -> Int64? { nil }
+    package static func deleteRecords(below offset: Int64, in partition: PartitionState) {}
 }
 
 /// A log entry that changes a ``FeatureSection``.
 package protocol FeatureCommand: PartitionCommand {
-    func replay(_ entry: LogEntry, in partition: PartitionState)
+    /// - Returns: false if the disk is full. The entry is offered again later, and must then give the same result.
+    func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool
 }
 
 /// A command of any feature.

@@ -1,3 +1,4 @@
+import Algorithms
 import Environment
 import NIOCore
 
@@ -5,10 +6,11 @@ import NIOCore
 ///
 /// The format does not depend on the features of a node. A node that lacks one reads every image in which that feature's place is unused.
 package enum SectionSlot: Int, CaseIterable, Sendable {
-    case publishing, deliveries, mirroring
+    case archive, publishing, deliveries, mirroring
 
     var state: ReplicatedState {
         switch self {
+        case .archive: .records
         case .publishing: .publishing
         case .deliveries: .deliveries
         case .mirroring: .mirroring
@@ -18,6 +20,7 @@ package enum SectionSlot: Int, CaseIterable, Sendable {
     /// An unused place consists of this many zeros. nil if only partitions that use the place have that format.
     fileprivate func unusedBytes(at level: FeatureLevel) -> Int? {
         switch self {
+        case .archive: level < .archive ? 0 : level < .compactedArchive ? 13 : 21
         case .publishing: level < .archive ? 0 : level < .publishingPositions ? 8 : 9
         case .deliveries: level < .shareGroups ? 0 : 1
         case .mirroring: level == .mirrors ? nil : level < .mirrors ? 0 : 1
@@ -44,7 +47,9 @@ struct FeatureSections: Hashable, Sendable {
 
     var formatLevel: FeatureLevel? { stored.lazy.compactMap { $0?.formatLevel }.max() }
     var byteCount: Int { stored.reduce(0) { $0 + ($1?.byteCount ?? 0) } }
+    var externalOffsets: Range<Int64>? { stored.firstNonNil { $0?.externalOffsets } }
 
+    func externalPartEnd(at offset: Int64) -> Int64? { stored.firstNonNil { $0?.externalPartEnd(at: offset) } }
     func hasOffset(past logEnd: Int64) -> Bool { stored.contains { $0?.hasOffset(past: logEnd) == true } }
 
     mutating func update<Section: FeatureSection>(_ type: Section.Type, _ change: (inout Section) -> Void) {

@@ -1,4 +1,3 @@
-import ArchiveFormat
 import Environment
 import KafkaProtocol
 import KafkaRecords
@@ -6,7 +5,7 @@ import NIOCore
 package import RecordLog
 import Replication
 
-/// Serves the reads of one partition from memory, from a segment file, or from a downloaded object of the archive.
+/// Serves the reads of one partition from memory, from a segment file, or from the ``ExternalLog``.
 ///
 /// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated
 /// again when the result arrives.
@@ -87,15 +86,11 @@ struct ReplicaReader {
             && (request.bytesMax > 0 || request.atLeastOneBatch)
     }
 
-    private func needsAbortIndex(_ request: ReadRequest) -> Bool {
-        request.committedOnly && request.offset < partition.image.transactions.indexedBelow
-    }
-
     // MARK: - Choosing the source
 
     /// - Returns: nil if the records must come from a file.
     private func readFromMemory(_ request: ReadRequest) throws(StorageError) -> FoundRecords? {
-        if request.sparesMemory || request.offset < log.startOffset || needsAbortIndex(request) { return nil }
+        if request.sparesMemory || request.offset < log.startOffset || partition.needsAbortIndex(request) { return nil }
         do throws(RecordLogError) {
             let read = try log.readInMemory(
                 from: request.offset, upTo: partition.readableEnd(committedOnly: request.committedOnly), maxBytes: request.bytesMax,
@@ -107,50 +102,37 @@ struct ReplicaReader {
     }
 
     private func readFromFile(_ request: ReadRequest, mayRepeat: Bool, _ done: @escaping Completion) {
-        if let segment = archivedSegment(holding: request.offset) { return readFromArchive(request, segment, done) }
+        if let external = partition.externalLog(holding: request.offset) { return read(request, from: external, done) }
         let search = log.search(from: request.offset, recentFrom: partition.recentAppends.first(at: partition.environment.clock.now))
-        findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), in: nil)
+        findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), by: nil)
     }
 
-    private func readFromArchive(_ request: ReadRequest, _ segment: ArchivedSegment, _ done: @escaping Completion) {
-        // Only the whole object tells which of its transactions were aborted.
-        let offset = needsAbortIndex(request) ? nil : request.offset
-        partition.cold?.noteConsumer(at: request.offset, of: partition)
-        if !request.waitsForArchive, partition.cold?.startDownload(segment, at: offset, of: partition) == true {
-            var outcome = admission.emptyOutcome
-            outcome.availability = .downloading
-            return done(.success(outcome))
-        }
-        partition.view.findOrDownload(segment, at: offset) { copy in
-            // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
-            guard partition.image.archive.has(segment) else { return read(request, done: done) }
-            if offset != nil, needsAbortIndex(request) { return read(request, done: done) }
-            switch copy {
-            case .failure(let error): done(.failure(error))
-            case .success(let copy):
-                findAborted(for: FileRead(request, by: partition.search(in: copy), of: partition, mayRepeat: false, done: done), in: copy)
-                partition.cold?.readAhead(of: request.offset, in: segment, of: partition)
+    private func read(_ request: ReadRequest, from external: any ExternalLog, _ done: @escaping Completion) {
+        external.prepare(request, of: partition) { prepared in
+            switch prepared {
+            case .ready(let search, let abortIndex):
+                findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: false, done: done), by: abortIndex)
+            case .downloading:
+                var outcome = admission.emptyOutcome
+                outcome.availability = .downloading
+                done(.success(outcome))
+            case .outdated: read(request, done: done)
+            case .failed(let error): done(.failure(error))
             }
         }
     }
 
-    /// - Returns: nil if the record is on this node's own disk.
-    private func archivedSegment(holding offset: Int64) -> ArchivedSegment? {
-        offset < log.startOffset ? partition.image.archive.segment(holding: offset) : nil
-    }
-
-    /// Whether the object with the record at an offset is being downloaded.
     private func isDownloading(_ offset: Int64) -> Bool {
-        archivedSegment(holding: offset).flatMap { partition.cold?.isDownloading($0, of: partition) } ?? false
+        partition.externalLog(holding: offset)?.isDownloading(offset, of: partition) ?? false
     }
 
     // MARK: - The steps of a read from a file
 
     /// Step 1 gets the aborted transactions that the image no longer lists.
-    /// - Parameter copy: the downloaded object that is read; nil for a local segment.
-    private func findAborted(for read: FileRead, in copy: ColdSegment?) {
-        guard needsAbortIndex(read.request) else { return readRecords(read, indexed: []) }
-        if let copy { return aborts.find(in: copy) { continueRead(read, with: $0) } }
+    /// - Parameter loader: nil for a local segment.
+    private func findAborted(for read: FileRead, by loader: ExternalRead.AbortIndexLoader?) {
+        guard partition.needsAbortIndex(read.request) else { return readRecords(read, indexed: []) }
+        if let loader { return aborts.find(by: loader) { continueRead(read, with: $0) } }
         guard let file = log.abortIndexFile(at: read.request.offset) else { return readRecords(read, indexed: []) }
         aborts.find(file) { continueRead(read, with: $0) }
     }

@@ -49,7 +49,7 @@ package struct PartitionRetention {
 
         init(end: Int64) { checkedEnd = end }
 
-        mutating func noteRestored(upTo end: Int64, _: ArchiveSource.WriteKey) { checkedEnd = end }
+        mutating func noteRestored(upTo end: Int64, _: LocalLog.WriteKey) { checkedEnd = end }
     }
 
     let partition: PartitionState
@@ -88,77 +88,23 @@ package struct PartitionRetention {
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
-        if let archive = partition.settings.archive {
-            let isChecked = leadership.archiver?.permitsLocalDeletion(isPressed: isPressed) ?? false
-            if isChecked { enforceLocalRetention(archive, retention, at: now, isPressed: isPressed) }
-        } else if !partition.image.archive.segments.isEmpty {
-            leaveArchive()
-        }
+        partition.external?.enforceLocalRetention(in: partition, retention, at: now, isPressed: isPressed)
         if let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
         }
     }
 
-    /// Applies retention to the archive and the local log as if they were one log.
     /// - Returns: nil if nothing is to be deleted.
     private func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let logStart = partition.logStart
-        let archived = partition.image.archive.segments.prefix { $0.endOffset <= log.startOffset }
-        var excess = retention.bytes.map { archived.reduce(log.byteCount) { $0 + $1.size } - max(0, $0) } ?? 0
-        var start = logStart
-        for segment in archived {
-            let isExcess = retention.bytes != nil && excess >= segment.size
-            // An object without records has no timestamp, and would block the deletion of all later ones.
-            let isEmpty = retention.time != nil && segment.isEmpty
-            guard isExcess || isEmpty || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
-                return start > logStart ? start : nil
-            }
-            excess -= segment.size
-            start = segment.endOffset
-        }
-        return log.retentionCandidate(at: now, retention) ?? (start > logStart ? start : nil)
-    }
-
-    /// Deletes local copies of archived records only, and all of them if the disk is nearly full.
-    private func enforceLocalRetention(_ archive: ArchiveSettings, _ retention: PartitionLog.Retention, at now: WallTime, isPressed: Bool) {
-        guard let end = partition.image.archive.endOffset else { return }
-        var local = retention
-        local.endMax = end
-        local.bytes = isPressed ? 0 : archive.localBytes
-        local.time = archive.localMilliseconds.map { .milliseconds($0) }
-        if let start = log.retentionCandidate(at: now, local) { partition.proposeQuietly(ArchivingCommand.advanceLocalStart(start)) }
-    }
-
-    /// Deletes a follower's copies of archived records, because its disk is nearly full.
-    ///
-    /// This deletion is not logged: a follower without space cannot receive the entry. It changes nothing that a client
-    /// can read, because the follower serves these records from the archive.
-    package func dropArchivedCopies(at now: WallTime) {
-        guard !partition.isLeading, partition.settings.archive != nil, !partition.replica.isBusyWithSnapshot else { return }
-        partition.skipsArchivedUntil = partition.environment.clock.now + .seconds(60)
-        // Only a snapshot can tell this replica what has been archived since its disk filled up.
-        SpaceFreeingSnapshot(for: partition.replica).request()
-        guard let end = partition.image.archive.endOffset else { return }
-        var everything = PartitionLog.Retention(time: nil, bytes: 0)
-        everything.endMax = end
-        if let start = log.retentionCandidate(at: now, everything) { log.advanceLogStart(to: start, epochStart: partition.logStart) }
+        guard partition.externalOffsets != nil else { return log.retentionCandidate(at: now, retention) }
+        return partition.external?.newLogStart(of: partition, by: retention, at: now)
     }
 
     /// Deletes what the leader has deleted, on a follower that has no space for the entries that lead up to that deletion. The deletion is
     /// committed, so the follower replays it before it can lead.
     package func followDeletion(below leaderStart: Int64) {
-        guard !partition.isLeading, !partition.hasArchive, !partition.replica.isBusyWithSnapshot else { return }
+        guard !partition.isLeading, !partition.usesExternalLog, !partition.replica.isBusyWithSnapshot else { return }
         log.advanceLogStart(to: leaderStart)
-    }
-
-    /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
-    private func leaveArchive() {
-        if partition.replica.featureLevel >= FeatureLevel.compactedArchive {
-            partition.proposeQuietly(ArchivingCommand.advanceLocalStart(log.startOffset))
-            partition.proposeQuietly(ArchivingCommand.leaveArchive)
-        } else if partition.logStart < log.startOffset {
-            partition.proposeQuietly(RetentionCommand.advanceLogStart(log.startOffset))
-        }
     }
 
     /// See ``SharedRolls``.
@@ -183,8 +129,7 @@ package struct PartitionRetention {
 
     /// Drops the records below an offset, and everything that the image says about them. Only replay may call it.
     func advanceLogStart(to offset: Int64) {
-        let deleted = partition.image.archive.names(within: 0..<max(0, offset))
-        if partition.removeArchived(below: offset, WriteKey()) { partition.leadership?.archiver?.handle(.objectsDeleted(deleted)) }
+        for type in partition.sections { type.deleteRecords(below: offset, in: partition) }
         log.advanceLogStart(to: offset)
         let logStart = partition.logStart
         log.forgetEpochs(below: logStart)

@@ -1,14 +1,14 @@
-import Environment
-import NIOCore
+package import Environment
+package import NIOCore
 package import RecordLog
 
 /// A partition's state at one entry, without its records. A lagging replica receives it before the records. It is identical on all replicas
 /// that have applied the same entries.
 package struct PartitionSnapshot: Hashable, Sendable {
     var startOffset: Int64
-    var endOffset: Int64
+    package internal(set) var endOffset: Int64
     var epochs: EpochTable
-    var image: PartitionImage
+    package internal(set) var image: PartitionImage
 
     private static let formatVersion: Int16 = 1
 
@@ -19,9 +19,12 @@ package struct PartitionSnapshot: Hashable, Sendable {
         self.image = image
     }
 
+    /// The first offset that can be read, locally or from the ``ExternalLog``.
+    var logStart: Int64 { image.features.externalOffsets?.lowerBound ?? startOffset }
+
     /// Layout, with sizes in bytes: version (2), start (8), end (8), epoch count (4), each epoch (4) and its start (8), then the image.
     /// - Parameter level: the cluster's feature level.
-    func encoded(at level: FeatureLevel) -> ByteBuffer {
+    package func encoded(at level: FeatureLevel) -> ByteBuffer {
         var buffer = ByteBuffer()
         buffer.writeInteger(Self.formatVersion)
         buffer.writeInteger(startOffset)
@@ -36,7 +39,7 @@ package struct PartitionSnapshot: Hashable, Sendable {
     }
 
     /// nil if the bytes are invalid, or of another version.
-    init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
+    package init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
         var bytes = bytes
         guard bytes.readInteger(as: Int16.self) == Self.formatVersion,
             let (start, end) = bytes.readMultipleIntegers(as: (Int64, Int64).self), start >= 0, start <= end,

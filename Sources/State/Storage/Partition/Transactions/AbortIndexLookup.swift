@@ -1,4 +1,3 @@
-import ArchiveFormat
 import Environment
 import RecordLog
 import Replication
@@ -45,12 +44,10 @@ final class AbortIndexLookup {
         }
     }
 
-    /// The index of a downloaded object.
-    func find(in copy: ColdSegment, done: @escaping (Lookup) -> Void) {
-        runOnWorker(for: partition.directory) { () throws(RecordLogError) in
-            try copy.abortIndex()
-        } done: { [cold = partition.cold] result in
-            if case .failure(let error) = result { cold?.dropCopy(damagedBy: error) }
+    /// The index of downloaded records.
+    func find(by load: @escaping ExternalRead.AbortIndexLoader, done: @escaping (Lookup) -> Void) {
+        runOnWorker(for: partition.directory, load) { [external = partition.external] result in
+            if case .failure(let error) = result { external?.searchFailed(with: error) }
             done(result)
         }
     }

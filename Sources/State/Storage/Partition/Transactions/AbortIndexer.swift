@@ -1,6 +1,5 @@
-import ArchiveFormat
 import Environment
-import RecordLog
+package import RecordLog
 import Replication
 
 /// The log entry that moves aborted transactions out of the image.
@@ -21,7 +20,7 @@ enum AbortIndexCommand: PartitionCommand {
 
 /// Moves a partition's older aborted transactions from its image to index files next to its segments. ``AbortIndexLookup`` reads those
 /// files.
-final class AbortIndexer {
+package final class AbortIndexer {
     struct WriteKey { fileprivate init() {} }
 
     private let partition: PartitionState
@@ -45,14 +44,13 @@ final class AbortIndexer {
         partition.proposeQuietly(AbortIndexCommand.indexAborted) { [self] in holds -= 1 }
     }
 
-    /// Finds the aborted transactions that have records in an uploaded object and their markers after it. The object alone does not reveal
-    /// them.
+    /// Finds the aborted transactions that have records in a range and their markers after it. A copy of the range does not reveal them.
     /// - Parameter done: must propose them at once. Until then, nothing more leaves the image.
-    func collect(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
+    package func collect(crossingEndOf offsets: Range<Int64>, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {
         guard partition.image.transactions.usesIndexes else { return done(.success([])) }
         holds += 1
-        lookup.collect(in: object.baseOffset..<object.endOffset) { [self] found in
-            done(found.map { aborted, _ in aborted.filter { $0.lastOffset >= object.endOffset }.map(\.span) })
+        lookup.collect(in: offsets) { [self] found in
+            done(found.map { aborted, _ in aborted.filter { $0.lastOffset >= offsets.upperBound }.map(\.span) })
             holds -= 1
         }
     }

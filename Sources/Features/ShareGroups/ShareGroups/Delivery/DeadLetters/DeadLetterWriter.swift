@@ -134,7 +134,7 @@ final class DeadLetterWriter {
             }
         }
         let bytesMax = isBegun ? Int.max : DeadLetterBatch.usualBytesMax
-        leader.reader.findRecords(at: batch.letters.map(\.offset), bytesMax: bytesMax, waitsForArchive: isBegun, done: next)
+        leader.reader.findRecords(at: batch.letters.map(\.offset), bytesMax: bytesMax, waitsForDownload: isBegun, done: next)
     }
 
     private func begin(_ candidates: DeadLetterBatch, to topic: TopicRecord) {

@@ -1,14 +1,15 @@
 import Environment
-package import NIOCore
+import NIOCore
+import Storage
 
 /// A partition's state, rebuilt from an earlier cluster's archive. The records stay in the archive, and the local log continues after them.
-package struct RestoredPartition: Sendable {
+struct RestoredPartition: Sendable {
     var snapshot: PartitionSnapshot
     /// The first batches of the local log: those that stay of an object that the recovery point cuts, and then an abort marker for each
     /// transaction that is still open. No coordinator would end these transactions.
     var batches: ByteBuffer
 
-    package init(snapshot: PartitionSnapshot, batches: ByteBuffer) {
+    init(snapshot: PartitionSnapshot, batches: ByteBuffer) {
         self.snapshot = snapshot
         self.batches = batches
     }
@@ -26,7 +27,7 @@ package struct RestoredPartition: Sendable {
     init?(decoding bytes: ByteBuffer) {
         var bytes = bytes
         guard let count = bytes.readInteger(as: UInt32.self), let part = bytes.readSlice(length: Int(count)),
-            let snapshot = PartitionSnapshot(decoding: part, sections: [])
+            let snapshot = PartitionSnapshot(decoding: part, sections: [PartitionArchive.self])
         else { return nil }
         self.init(snapshot: snapshot, batches: bytes)
     }

@@ -1,4 +1,5 @@
 package import ArchiveFormat
+package import Storage
 
 /// A topic's tiered storage settings.
 package struct ArchiveSettings: Hashable, Sendable {
@@ -33,25 +34,37 @@ package struct ArchiveSettings: Hashable, Sendable {
     }
 }
 
-/// The status of a partition's archive.
-package struct ArchiveReport: Hashable, Sendable {
-    /// Bytes in the archive.
-    package var bytes: Int64
-    /// The number of objects in the archive.
-    package var objects: Int
-    /// The approximate number of bytes that are waiting for upload.
-    package var waitingBytes: Int64 = 0
-    /// How long this node has had the oldest record that is waiting; zero if none is.
-    package var oldestWaiting: Duration = .zero
-    /// Why the last use of the object store failed; nil if it succeeded.
-    package var trouble: String?
+/// Tiered storage's part of a partition's settings.
+package struct ArchiveTarget: FeatureSettings {
+    /// Whose objects the partition has in the archive.
+    package enum Objects: Sendable {
+        case own
+        /// An earlier cluster's, which become its own when it has been restored.
+        case adopted
+        /// Another topic's, which it only reads.
+        case borrowed
+    }
 
-    package static let withoutArchive =
-        "this node has no archive (tiered storage) configured: use the same archive settings as on the other nodes"
+    /// nil if the topic has disabled tiered storage. The other fields stay the same then.
+    package var archive: ArchiveSettings?
+    package var objects = Objects.own
+    /// The name and the id under which a restored topic's objects are stored.
+    package var origin: (topic: String, topicID: String)?
 
-    package init(_ archive: PartitionArchive, trouble: String?) {
-        bytes = archive.byteCount
-        objects = archive.segments.count
-        self.trouble = trouble
+    /// The uploader follows `PartitionSettings.hasExternalLog` instead, and also visits partitions that have only objects left.
+    package var needsTurns: Bool { false }
+
+    package init() {}
+}
+
+extension PartitionSettings {
+    var archiveTarget: ArchiveTarget? { features[.archive] as? ArchiveTarget }
+    /// nil if the topic does not use tiered storage.
+    var archive: ArchiveSettings? { archiveTarget?.archive }
+
+    /// Locates the partition's objects in the archive.
+    package var place: ArchivePlace {
+        let origin = archiveTarget?.origin
+        return ArchivePlace(topic: origin?.topic ?? topicName, topicID: origin?.topicID ?? topicID, partition: index)
     }
 }

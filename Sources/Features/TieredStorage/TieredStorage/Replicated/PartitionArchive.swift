@@ -3,7 +3,8 @@ package import ArchiveFormat
 package import Environment
 import KafkaProtocol
 import KafkaRecords
-import NIOCore
+package import NIOCore
+package import Storage
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
 package struct PartitionArchive: Hashable, Sendable {
@@ -22,7 +23,7 @@ package struct PartitionArchive: Hashable, Sendable {
     package var endOffset: Int64? { segments.last?.endOffset }
 
     /// The total size of the archived batches.
-    package private(set) var byteCount: Int64 = 0
+    package private(set) var archivedBytes: Int64 = 0
 
     /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
     /// the same records, or the records may have been deleted meanwhile.
@@ -32,7 +33,7 @@ package struct PartitionArchive: Hashable, Sendable {
         guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
         if segments.isEmpty { startOffset = logStart }
         segments.append(segment)
-        byteCount &+= segment.size
+        archivedBytes &+= segment.size
     }
 
     /// Replaces a run of segments with their compacted version. The first ones, or all of them, may have been deleted meanwhile.
@@ -40,7 +41,7 @@ package struct PartitionArchive: Hashable, Sendable {
         guard let first = number(of: segment.baseOffset), let last = number(of: segment.endOffset - 1),
             segments[first].baseOffset >= segment.baseOffset, segments[last].endOffset == segment.endOffset
         else { return }
-        byteCount = segments[first...last].reduce(byteCount &+ segment.size) { $0 &- $1.size }
+        archivedBytes = segments[first...last].reduce(archivedBytes &+ segment.size) { $0 &- $1.size }
         segments.replaceSubrange(first...last, with: [segment])
     }
 
@@ -50,7 +51,7 @@ package struct PartitionArchive: Hashable, Sendable {
         segments = []
         startOffset = 0
         cleanedUpTo = 0
-        byteCount = 0
+        archivedBytes = 0
     }
 
     package func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
@@ -61,7 +62,7 @@ package struct PartitionArchive: Hashable, Sendable {
     mutating func removeBelow(_ offset: Int64) -> Bool {
         guard !segments.isEmpty, offset > startOffset else { return false }
         let gone = number(of: offset) ?? segments.count
-        byteCount = segments[..<gone].reduce(byteCount) { $0 &- $1.size }
+        archivedBytes = segments[..<gone].reduce(archivedBytes) { $0 &- $1.size }
         segments.removeFirst(gone)
         // Checkpoints do not keep an empty archive's start offset, so reset it here too.
         startOffset = segments.isEmpty ? 0 : offset
@@ -95,12 +96,41 @@ package struct PartitionArchive: Hashable, Sendable {
     }
 }
 
+// MARK: - The section of the partition's image
+
+extension PartitionArchive: FeatureSection {
+    package static let slot = SectionSlot.archive
+    package static let commands: [any FeatureCommand.Type] = [ArchivingCommand.self]
+
+    /// The commands raise the image's feature level instead.
+    package var formatLevel: FeatureLevel? { nil }
+    package var externalOffsets: Range<Int64>? { endOffset.map { min(startOffset, $0)..<$0 } }
+
+    package func externalPartEnd(at offset: Int64) -> Int64? { segment(holding: offset)?.endOffset }
+
+    package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {
+        rules.isToBeRestored = !isRestored && settings.archive?.isRestored == true
+    }
+
+    package static func deleteRecords(below offset: Int64, in partition: PartitionState) {
+        guard !partition.archive.segments.isEmpty else { return }
+        let deleted = partition.archive.names(within: 0..<max(0, offset))
+        var hasRemoved = false
+        partition.update(Self.self) { hasRemoved = $0.removeBelow(offset) }
+        if hasRemoved { partition.leadingArchiver?.handle(.objectsDeleted(deleted)) }
+    }
+}
+
+extension PartitionImage {
+    var archive: PartitionArchive { section(PartitionArchive.self) }
+}
+
 // MARK: - Encoding for checkpoints
 
 extension PartitionArchive {
     private static let segmentBytes = 36
 
-    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+    package func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         if compacted { buffer.writeInteger(cleanedUpTo) }
@@ -110,7 +140,7 @@ extension PartitionArchive {
         for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
     }
 
-    init?(reading buffer: inout ByteBuffer, at level: FeatureLevel) {
+    package init?(reading buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
@@ -125,7 +155,7 @@ extension PartitionArchive {
         for _ in 0..<count {
             guard let segment = ArchivedSegment(reading: &buffer, compacted: compacted) else { return nil }
             segments.append(segment)
-            byteCount &+= segment.size
+            archivedBytes &+= segment.size
         }
     }
 }

@@ -1,14 +1,13 @@
 import ArchiveFormat
 import Environment
-import KafkaRecords
 import NIOCore
 import Raft
 import RecordLog
-import Replication
+import Storage
 
 /// The log entries that change a partition's ``PartitionArchive``.
-enum ArchivingCommand: PartitionCommand {
-    struct WriteKey { fileprivate init() {} }
+enum ArchivingCommand: FeatureCommand {
+    typealias Section = PartitionArchive
 
     /// An object is uploaded. Since `FeatureLevel.archive`.
     /// `aborted` are the transactions that continue past its end. They are logged from `FeatureLevel.abortIndex` on.
@@ -86,33 +85,30 @@ enum ArchivingCommand: PartitionCommand {
 
     // MARK: - Replay
 
-    /// - Returns: false if the disk is full. Replaying the entry again later gives the same result.
     func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         let log = partition.log
         switch self {
         case .noteArchived(let segment, let aborted):
-            // Compaction may have removed the marker too. A consumer would then skip the producer's later records.
-            let cleanedUpTo = partition.image.compaction.cleanedUpTo
-            partition.keepAborted(aborted.filter { $0.markerOffset >= cleanedUpTo }, WriteKey())
-            partition[archive: WriteKey()].append(segment, logStart: partition.logStart)
+            LocalLog(partition).keepAborted(aborted)
+            partition.update(Section.self) { [logStart = partition.logStart] in $0.append(segment, logStart: logStart) }
             partition.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
-            let replaced = partition.image.archive.names(within: segment.baseOffset..<segment.endOffset)
-            partition[archive: WriteKey()].replace(by: segment)
-            if partition.image.archive.segment(holding: segment.endOffset - 1) == segment {
-                partition.leadership?.archiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
+            let replaced = partition.archive.names(within: segment.baseOffset..<segment.endOffset)
+            partition.update(Section.self) { $0.replace(by: segment) }
+            if partition.archive.segment(holding: segment.endOffset - 1) == segment {
+                partition.leadingArchiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
             }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .noteArchiveCleaned(let offset):
-            partition[archive: WriteKey()].noteCleaned(upTo: offset)
+            partition.update(Section.self) { $0.noteCleaned(upTo: offset) }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
-            let objects = partition.image.archive.segments.map(\.name)
-            partition[archive: WriteKey()].removeAll()
-            PartitionRetention(partition: partition).advanceLogStart(to: log.startOffset)
-            partition.leadership?.archiver?.handle(.archiveLeft(objects))
+            let objects = partition.archive.segments.map(\.name)
+            partition.update(Section.self) { $0.removeAll() }
+            LocalLog(partition).advanceLogStart(to: log.startOffset)
+            partition.leadingArchiver?.handle(.archiveLeft(objects))
         case .advanceLocalStart(let offset):
-            let end = partition.image.archive.endOffset ?? log.startOffset
+            let end = partition.archive.endOffset ?? log.startOffset
             log.advanceLogStart(to: min(offset, end), epochStart: partition.logStart)
         case .restore(let bytes): return Self.restore(partition, from: bytes, of: entry)
         }
@@ -128,22 +124,7 @@ enum ArchivingCommand: PartitionCommand {
         }
         let snapshot = restored.snapshot
         // Successive leaders may each log a restore; apply only the first.
-        guard !partition.image.archive.isRestored, partition.log.endOffset <= snapshot.endOffset else { return true }
-        partition.log.restart(at: snapshot.endOffset)
-        partition.log.adoptEpochs(snapshot.epochs, from: snapshot.image.logStart(onNodes: snapshot.startOffset))
-        var rest = restored.batches
-        var batches = CommittedBatches()
-        do throws(RecordsError) {
-            while rest.readableBytes > 0 {
-                let batch = try RecordBatch(parsing: rest)
-                batches.append(batch.bytes, of: entry)
-                rest.moveReaderIndex(forwardBy: batch.header.sizeInBytes)
-            }
-        } catch {
-            violated("an entry must hold the valid batches that its leader restored: \(error)")
-        }
-        guard batches.write(to: partition) else { return false }
-        partition.install(snapshot.image, WriteKey())
-        return true
+        guard !partition.archive.isRestored, partition.log.endOffset <= snapshot.endOffset else { return true }
+        return LocalLog(partition).restore(snapshot, batches: restored.batches, of: entry)
     }
 }

@@ -2,7 +2,7 @@ import ArchiveFormat
 import NIOCore
 import Testing
 
-@testable import Storage
+@testable import TieredStorage
 
 @Suite("What of a partition is archived")
 struct PartitionArchiveTests {
@@ -19,7 +19,7 @@ struct PartitionArchiveTests {
     @Test func hasNoGapsAndNothingTwice() {
         var archive = archive(20, 30)
         for other in [segment(5, 20), segment(20, 40), segment(31, 40), segment(29, 40)] { archive.append(other, logStart: 7) }
-        #expect(archive.segments.map(\.endOffset) == [20, 30] && archive.startOffset == 7 && archive.byteCount == 250)
+        #expect(archive.segments.map(\.endOffset) == [20, 30] && archive.startOffset == 7 && archive.archivedBytes == 250)
         #expect(archive.segment(holding: 19)?.endOffset == 20 && archive.segment(holding: 20)?.endOffset == 30)
         #expect(archive.segment(holding: 30) == nil)
     }

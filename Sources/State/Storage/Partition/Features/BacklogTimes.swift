@@ -1,7 +1,7 @@
 package import Environment
 
-/// Since when a replica has had the records that are not archived yet. Followers keep it too, so a new leader knows the age of the backlog.
-package struct UnarchivedTimes {
+/// Since when a replica has had the records that a feature has not copied yet.
+package struct BacklogTimes {
     /// The records below `end`, and from the previous element's `end` on, were first seen at `time`.
     private var samples: [(end: Int64, time: Instant)] = []
 
@@ -9,10 +9,10 @@ package struct UnarchivedTimes {
 
     package init() {}
 
-    /// Records the log's end, and forgets the records below `archivedEnd`.
-    package mutating func note(end: Int64, archivedEnd: Int64, at now: Instant) {
-        samples.removeAll { $0.end <= archivedEnd }
-        guard end > max(archivedEnd, samples.last?.end ?? 0) else { return }
+    /// Records the log's end, and forgets the records below `copiedEnd`.
+    package mutating func note(end: Int64, copiedEnd: Int64, at now: Instant) {
+        samples.removeAll { $0.end <= copiedEnd }
+        guard end > max(copiedEnd, samples.last?.end ?? 0) else { return }
         if samples.count == Self.samplesMax {
             // Join the two samples that are closest in time. Keeping the earlier time makes no record look younger than it is.
             let gaps = zip(samples, samples.dropFirst()).map { earlier, later in later.time - earlier.time }
