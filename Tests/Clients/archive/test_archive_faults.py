@@ -1,6 +1,8 @@
 """A store that fails holds up nobody and loses nothing, and operators are told."""
 
 import json
+import subprocess
+import time
 from collections.abc import Callable
 
 import pytest
@@ -11,7 +13,7 @@ from harness import store as s3
 from harness.archive import ARCHIVED, QUICK, archive, archiving_node, listed, wait_until_archived
 from harness.console import Api
 from harness.faulty_store import FAULTS, READ_FAULTS, FaultyStore
-from harness.node import Node
+from harness.node import Node, binary
 from harness.records import Record
 from harness.waiting import DEADLINE, until
 
@@ -94,6 +96,18 @@ def test_the_console_does_not_take_a_slow_store_for_the_end_of_a_topic(store: Fa
     api.call(oldest, status=503)
     store.awake.set()
     assert [record["offset"] for record in json.loads(api.call(oldest))["records"]] == [0, 1, 2]
+
+
+def test_consume_keeps_its_timeout_while_downloads_fail_slowly(store: FaultyStore, start: Start) -> None:
+    node = start()
+    fill(node, "t")
+    # Each download outlasts a fetch, so empty responses alternate with errors.
+    store.observer = lambda _, path: time.sleep(1.5 if path.endswith(".log") else 0)
+    store.refusal = "AccessDenied"
+    command = [binary(), "consume", "t", "--from", "earliest", "--bootstrap", node.address, "--timeout", "3"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
+    store.refusal = None
+    assert done.returncode == 1 and "t-0" in done.stderr and not done.stdout, done.stderr
 
 
 def test_a_new_topic_is_listed_at_once(start: Start) -> None:

@@ -46,6 +46,8 @@ extension KafkaConsumer {
                 let aborted = options.readsCommitted ? response.abortedTransactions ?? [] : []
                 try readers[partition]?.read(
                     response.records?.buffer ?? ByteBuffer(), aborted: aborted, batchBytesMax: options.batchBytesMax)
+                let end = options.readsCommitted ? response.lastStableOffset : response.highWatermark
+                readers[partition]?.noteSuccess(fetchingFrom: offset, readableEnd: end)
             } catch {
                 hasFailed = true
                 note(error, of: partition)

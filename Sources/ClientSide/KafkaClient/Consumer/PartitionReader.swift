@@ -12,7 +12,7 @@ struct PartitionReader {
     /// Where the next fetch begins.
     private(set) var fetchOffset: Int64
     private(set) var ready: ArraySlice<ConsumerRecord> = []
-    /// When fetches began to fail; nil if the last one succeeded.
+    /// When fetches began to fail; nil once the partition is readable again.
     var failingSince: ContinuousClock.Instant?
 
     init(_ partition: TopicPartition, at offset: Int64) {
@@ -57,6 +57,10 @@ struct PartitionReader {
         } catch {
             throw .invalid("partition \(partition) cannot be read at offset \(fetchOffset): \(error)")
         }
-        failingSince = nil
+    }
+
+    /// Ends a run of failures, unless the response lacks records that exist. A node responds so between failing downloads.
+    mutating func noteSuccess(fetchingFrom offset: Int64, readableEnd: Int64) {
+        if fetchOffset > offset || offset >= readableEnd { failingSince = nil }
     }
 }
