@@ -36,27 +36,25 @@ package struct ArchiveFeature: NodeFeature {
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
     ) {
-        guard settings.isArchived || settings.archiveOrigin != nil else { return }
-        var target = ArchiveTarget()
+        var archive: ArchiveSettings?
         if settings.isArchived {
-            target.archive = ArchiveSettings(
+            archive = ArchiveSettings(
                 takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
                 localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
                 topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs))
+            partition.hasExternalLog = true
+            partition.features[.archive] = ArchiveTarget(archive)
         }
-        if let origin = settings.archiveOrigin {
-            target.origin = (origin.topicName ?? topic.name, origin.topicID)
-            target.objects = origin.isReadOnly ? .borrowed : .adopted
-            target.archive?.skipsGaps = origin.skipsGaps
-            target.archive?.recoveryEnds = origin.ends
-            target.archive?.restoredEpoch = origin.epoch
-            target.archive?.restoredOwnerEpoch = origin.ownerEpoch
-            // The origin can be long, and a later restore sets its own.
-            target.archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
-            if origin.isReadOnly { target.archive?.takesRecords = false }
-        }
-        partition.hasExternalLog = settings.isArchived
-        partition.features[.archive] = target
+        guard let origin = settings.archiveOrigin else { return }
+        archive?.skipsGaps = origin.skipsGaps
+        archive?.recoveryEnds = origin.ends
+        archive?.restoredEpoch = origin.epoch
+        archive?.restoredOwnerEpoch = origin.ownerEpoch
+        // The origin can be long, and a later restore sets its own.
+        archive?.topic.configs[TopicConfigs.archiveOrigin.name] = nil
+        if origin.isReadOnly { archive?.takesRecords = false }
+        partition.features[.archive] = ArchiveTarget(
+            archive, objects: origin.isReadOnly ? .borrowed : .adopted, origin: (origin.topicName ?? topic.name, origin.topicID))
     }
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {

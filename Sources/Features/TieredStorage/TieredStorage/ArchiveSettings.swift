@@ -34,8 +34,8 @@ package struct ArchiveSettings: Hashable, Sendable {
     }
 }
 
-/// Tiered storage's part of a partition's settings.
-package struct ArchiveTarget: FeatureSettings {
+/// Tiered storage's part of a partition's settings. It is a class, so that a lookup does not copy it.
+package final class ArchiveTarget: FeatureSettings {
     /// Whose objects the partition has in the archive.
     package enum Objects: Sendable {
         case own
@@ -46,15 +46,19 @@ package struct ArchiveTarget: FeatureSettings {
     }
 
     /// nil if the topic has disabled tiered storage. The other fields stay the same then.
-    package var archive: ArchiveSettings?
-    package var objects = Objects.own
+    let archive: ArchiveSettings?
+    let objects: Objects
     /// The name and the id under which a restored topic's objects are stored.
-    package var origin: (topic: String, topicID: String)?
+    let origin: (topic: String, topicID: String)?
 
     /// The uploader follows `PartitionSettings.hasExternalLog` instead, and also visits partitions that have only objects left.
     package var needsTurns: Bool { false }
 
-    package init() {}
+    package init(_ archive: ArchiveSettings?, objects: Objects = .own, origin: (topic: String, topicID: String)? = nil) {
+        self.archive = archive
+        self.objects = objects
+        self.origin = origin
+    }
 }
 
 extension PartitionSettings {

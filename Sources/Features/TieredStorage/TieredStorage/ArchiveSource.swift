@@ -51,7 +51,7 @@ struct ArchiveSource {
     }
 
     /// When this replica first saw a record that is not archived yet; nil if it has not noted it.
-    func waitingSince(_ offset: Int64) -> Instant? { state.unarchived.times.since(offset) }
+    func waitingSince(_ offset: Int64) -> Instant? { state.unarchived?.times.since(offset) }
 
     /// See ``AbortIndexer/collect(crossingEndOf:done:)``.
     func collectAborts(crossingEndOf object: ArchivedSegment, done: @escaping (Result<[AbortedSpan], RecordLogError>) -> Void) {

@@ -4,7 +4,7 @@ package import Storage
 extension PartitionState {
     package var archive: PartitionArchive { section(PartitionArchive.self) }
     /// The first offset that is not archived yet.
-    var archiveEnd: Int64 { archive.endOffset ?? logStart }
+    var archiveEnd: Int64 { externalOffsets?.upperBound ?? logStart }
     var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
 
     /// Whether the partition has objects in the archive, or will have.
@@ -13,15 +13,11 @@ extension PartitionState {
     /// A leader that has archived objects always has one.
     var leadingArchiver: PartitionArchiver? { leaderAttachment.flatMap { $0 as? PartitionArchiver } }
 
-    var unarchived: UnarchivedRecords {
-        if let records = attachments[.archive] as? UnarchivedRecords { return records }
-        let records = UnarchivedRecords()
-        attachments[.archive] = records
-        return records
-    }
+    /// nil while no records wait for the archive.
+    var unarchived: UnarchivedRecords? { attachments[.archive] as? UnarchivedRecords }
 }
 
-/// Followers keep it too, so a new leader knows the age of the backlog.
+/// Since when records have been waiting for the archive. Followers note that too, so a new leader knows the age of the backlog.
 final class UnarchivedRecords {
     var times = BacklogTimes()
 }
@@ -43,8 +39,10 @@ extension Partition {
 
     /// Notes since when records have been waiting for the archive. Call it on every replica, once a second.
     package func noteUnarchived(at now: Instant) {
-        let end = state.uploadsRecords ? state.leadingArchiver?.manifestEnd ?? state.archiveEnd : .max
-        state.unarchived.times.note(end: highWatermark, copiedEnd: end, at: now)
+        let end = state.leadingArchiver?.manifestEnd ?? state.archiveEnd
+        let waiting = end < highWatermark && state.uploadsRecords ? state.unarchived ?? UnarchivedRecords() : nil
+        waiting?.times.note(end: highWatermark, copiedEnd: end, at: now)
+        if waiting != nil || !state.attachments.isEmpty { state.attachments[.archive] = waiting }
     }
 }
 

@@ -28,7 +28,7 @@ package struct ClusterWideSettings {
     /// Whether any node has tiered storage.
     package var hasArchive: Bool { isRegistered(Self.archiveKey) }
 
-    /// The same, including a node that may not have registered yet.
+    /// Whether any node has tiered storage, including one that may not have registered yet.
     package func hasArchive(including node: any NodeEnvironment) -> Bool { node.archive != nil || hasArchive }
 
     /// Whether `delete.topic.enable` is true on every node.

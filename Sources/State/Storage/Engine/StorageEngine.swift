@@ -195,7 +195,7 @@ package struct OffsetQuery: Sendable {
         case earliestLocal
         /// The last record in the ``ExternalLog`` (KIP-1005).
         case latestExternal
-        /// The first record that is not there yet (KIP-1023).
+        /// The first record that the external log does not have yet (KIP-1023).
         case earliestOnlyLocal
         /// Where the records of a leader epoch end (KIP-320).
         case endOfEpoch(Int32)

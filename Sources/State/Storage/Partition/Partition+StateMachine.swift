@@ -118,7 +118,7 @@ extension Partition: StateMachine {
     }
 
     private func announceRole() {
-        for type in state.sections where (state.image.features[type.slot] ?? type.init()).followsRole(settings: state.settings) {
+        for type in state.sections where state.usedSection(type)?.followsRole(settings: state.settings) == true {
             state.observer?.roleChanged[type.slot]?(group)
         }
     }

@@ -77,7 +77,7 @@ package final class PartitionState {
 
     package func section<Section: FeatureSection>(_ type: Section.Type) -> Section { image.features[type] }
 
-    /// Only the replay of a ``FeatureCommand`` may call it. `change` must not use the partition.
+    /// Only replay may call it. `change` must not use the partition.
     package func update<Section: FeatureSection>(_ type: Section.Type, _ change: (inout Section) -> Void) {
         image.features.update(type, change)
         deriveRules()
@@ -89,12 +89,14 @@ package final class PartitionState {
         deriveRules()
     }
 
+    /// nil if the partition has neither the feature's section nor its settings.
+    func usedSection(_ type: any FeatureSection.Type) -> (any FeatureSection)? {
+        image.features[type.slot] ?? (settings.features[type.slot] == nil ? nil : type.init())
+    }
+
     private func deriveRules() {
         var derived = AdmissionRules()
-        for type in sections {
-            let section = image.features[type.slot] ?? (settings.features[type.slot] == nil ? nil : type.init())
-            section?.restrict(&derived, settings: settings)
-        }
+        for type in sections { usedSection(type)?.restrict(&derived, settings: settings) }
         rules = derived
         externalOffsets = image.features.externalOffsets
     }

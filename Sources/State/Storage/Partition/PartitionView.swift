@@ -2,7 +2,7 @@ import Environment
 import RecordLog
 import Replication
 
-/// A partition as the parts see it that search, check, compact or repair this replica's files. They cannot change the image, the settings
+/// A partition as the parts see it that index, check, compact or repair this replica's files. They cannot change the image, the settings
 /// or the role, and have no access to the leader's state.
 struct PartitionView: Equatable {
     fileprivate let state: PartitionState

@@ -17,10 +17,12 @@ package protocol ExternalLog: AnyObject {
 
     // MARK: - Reading
 
-    /// Prepares a consumer's read, whose offset must be below the end of the external offsets.
+    // The first three functions need an offset below the end of the external records.
+
+    /// Prepares a consumer's read.
     func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ExternalRead) -> Void)
     func isDownloading(_ offset: Int64, of partition: PartitionState) -> Bool
-    /// Prepares a search of the records from such an offset up to `end`, which is at least one batch further.
+    /// Prepares a search of the records from an offset up to `end`, which is at least one batch further.
     func search(from offset: Int64, of partition: PartitionState, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void)
     /// Gets the error of each failed search, which may show that a downloaded file is damaged.
     func searchFailed(with error: RecordLogError)
