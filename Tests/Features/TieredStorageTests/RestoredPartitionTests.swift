@@ -61,7 +61,7 @@ import Testing
         let made = try restore(from: store, epoch: 9)
         let restored = try #require(RestoredPartition(decoding: made.encoded))
         let image = restored.snapshot.image
-        #expect(restored.snapshot.startOffset == 17 && restored.snapshot.endOffset == 17 && image.logStart(onNodes: 17) == 10)
+        #expect(restored.snapshot.startOffset == 17 && restored.snapshot.endOffset == 17 && restored.snapshot.logStart == 10)
         #expect(image.archive.isRestored && image.archive.segments.map(\.endOffset) == [15, 17] && image.producers.byID.isEmpty)
         // Those of 5 and 7 had no outcome: in a new cluster they get one.
         let markers = try RecordBatch.all(in: restored.batches)
@@ -132,7 +132,7 @@ import Testing
         }
         try list(Array(segments[..<3]), from: 1, in: store)
         let snapshot = try restore(from: store).snapshot
-        #expect(snapshot.image.logStart(onNodes: 6) == 1 && snapshot.endOffset == 6)
+        #expect(snapshot.logStart == 1 && snapshot.endOffset == 6)
         #expect(try ArchivedPartition(place, ownerEpoch: 1, in: store).millisecondsAfter(2) == 9000 - 1003)
         try store.remove(place.name(of: segments[1]))
         #expect(throws: StorageError.corrupt("\(place.name(of: segments[1])) is missing from the archive")) { try restore(from: store) }

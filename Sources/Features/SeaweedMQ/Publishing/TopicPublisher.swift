@@ -188,7 +188,7 @@ final class TopicPublisher: FeatureObserver {
         let outcome: ReadOutcome
         switch read {
         case .success(let read): outcome = read
-        case .failure(let error): return failStream(group, "its records cannot be read: \(error)")
+        case .failure(let error): return failStream(group, "its records cannot be read: \(error.cause)")
         }
         let limit = context.limits.recordLog.searchBytesMax
         let rows = streams[group]?.format?.rows
