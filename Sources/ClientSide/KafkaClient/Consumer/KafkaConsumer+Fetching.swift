@@ -42,7 +42,8 @@ extension KafkaConsumer {
         for (partition, offset) in offsets.sorted(by: { $0.key < $1.key }) where readers[partition]?.fetchOffset == offset {
             do throws(KafkaClientError) {
                 guard let response = try responses.get()[partition] else { continue }
-                try KafkaClient.check(response.errorCode, "offset \(offset) of \(partition)", nil)
+                let detail = response.errorCode == .kafkaStorageError ? "the node cannot read its disk or its tiered storage" : nil
+                try KafkaClient.check(response.errorCode, "offset \(offset) of \(partition)", detail)
                 let aborted = options.readsCommitted ? response.abortedTransactions ?? [] : []
                 try readers[partition]?.read(
                     response.records?.buffer ?? ByteBuffer(), aborted: aborted, batchBytesMax: options.batchBytesMax)
@@ -65,14 +66,12 @@ extension KafkaConsumer {
     }
 
     private func note(_ error: KafkaClientError, of partition: TopicPartition) {
-        let since = readers[partition]?.failingSince ?? .now
+        let duration = readers[partition]?.noteFailure(error.code, at: .now, retryTimeout: options.retryTimeout) ?? .zero
         if error.code == .offsetOutOfRange, options.start != nil {
             readers[partition] = nil
             outOfRange.insert(partition)
-        } else if error.isRetriable, ContinuousClock.now - since < options.retryTimeout || canReadOthers {
-            readers[partition]?.failingSince = since
-        } else {
-            readers[partition]?.failingSince = nil
+        } else if !error.isRetriable || (duration >= options.retryTimeout && !canReadOthers) {
+            readers[partition]?.forgetFailures()
             failure = failure ?? error
         }
     }

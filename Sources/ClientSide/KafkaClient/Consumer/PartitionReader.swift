@@ -13,7 +13,10 @@ struct PartitionReader {
     private(set) var fetchOffset: Int64
     private(set) var ready: ArraySlice<ConsumerRecord> = []
     /// When fetches began to fail; nil once the partition is readable again.
-    var failingSince: ContinuousClock.Instant?
+    private(set) var failingSince: ContinuousClock.Instant?
+    /// When the node first failed to read the records at ``fetchOffset``, and whether it has failed again after the retry timeout.
+    /// A node sends empty responses between failing downloads, so only records or the log end show that such errors are over.
+    private var storageErrors: (since: ContinuousClock.Instant, areLasting: Bool)?
 
     init(_ partition: TopicPartition, at offset: Int64) {
         self.partition = partition
@@ -59,8 +62,24 @@ struct PartitionReader {
         }
     }
 
-    /// Ends a run of failures, unless the response lacks records that exist. A node responds so between failing downloads.
+    /// - Returns: for how long fetches have been failing.
+    mutating func noteFailure(_ code: ErrorCode?, at now: ContinuousClock.Instant, retryTimeout: Duration) -> Duration {
+        var since = failingSince ?? now
+        if code == .kafkaStorageError {
+            since = storageErrors?.since ?? since
+            storageErrors = (since, areLasting: now - since >= retryTimeout)
+        }
+        failingSince = since
+        return now - since
+    }
+
     mutating func noteSuccess(fetchingFrom offset: Int64, readableEnd: Int64) {
-        if fetchOffset > offset || offset >= readableEnd { failingSince = nil }
+        if fetchOffset > offset || offset >= readableEnd { storageErrors = nil }
+        if storageErrors?.areLasting != true { failingSince = nil }
+    }
+
+    mutating func forgetFailures() {
+        failingSince = nil
+        storageErrors = nil
     }
 }
