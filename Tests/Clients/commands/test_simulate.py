@@ -72,6 +72,13 @@ def test_a_seed_is_the_same_story_in_every_process():
     assert hashes[0] == hashes[1] and len({line.split()[2] for line in hashes[0]}) == 12
 
 
+def test_the_limits_of_a_feature_put_no_address_into_the_trace() -> None:
+    _, lines = simulate("--seeds", "107", "--trace")
+    profile = next(line for line in lines if line.startswith("Profile("))
+    assert "ShareLimits" in profile, "choose a seed that changes a feature's limits"
+    assert "0x" not in profile
+
+
 def test_a_missing_simulator_is_named_and_is_no_finding(tmp_path: pathlib.Path) -> None:
     command = [shutil.copy(binary(), tmp_path), "simulate", "--seeds", "1", "--nodes", "1"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=280)
