@@ -35,6 +35,14 @@ class FormerChart(Undo):
     def is_changed(self) -> list[bool]:
         return [not pod["spec"]["containers"][0]["image"].endswith(f":{self.former_tag}") for pod in self.release.pods()]
 
+    def interrupted_by_rollback(self) -> None:
+        """Helm is killed halfway, and a rollback after the rollout undoes the change"""
+        self.release.interrupt(self.has_begun, kill=True, **self.changes)
+        # The rollback runs the hooks of chart 0.4.0, which do not wait for a rollout. The manual therefore tells the operator to wait.
+        self.release.await_rollout()
+        self.release.roll_back(self.revision)
+        self.expect(False)
+
     def roll_back_too_late(self) -> None:
         """After the feature level has risen, a rollback to chart 0.4.0 stops at its first pod, and another rollback undoes it"""
         release = self.release
