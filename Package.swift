@@ -319,7 +319,7 @@ if let name = Context.environment["MARTLET_TEST_TARGET"] {
 
 switch Context.environment["MARTLET_THIRD_PARTY"] {
 case "only":
-    // scripts/third-party builds every product that a target uses into one static library.
+    // scripts/prepare/third-party builds every product that a target uses into one static library.
     let used = package.targets.flatMap(\.dependencies).compactMap { dependency in productName(dependency).map { ($0, dependency) } }
     let products = Dictionary(used) { first, _ in first }.sorted { $0.key < $1.key }.map(\.value)
     package.targets = [.target(name: "ThirdParty", dependencies: products)]

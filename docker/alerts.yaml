@@ -1,6 +1,6 @@
 # Prometheus alert rules for Martlet's health verdict. docs/reference/problems.md describes each problem and what to do about it.
 # Several nodes report the same problem, so each rule takes the maximum over the nodes of a job. Use one job for each cluster.
-# In the repository, scripts/problem-codes writes the `kind` selectors from the table of problems.
+# In the repository, scripts/generate/problem-codes writes the `kind` selectors from the table of problems.
 groups:
   - name: martlet
     rules:

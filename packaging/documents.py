@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "scripts"))
+sys.path.insert(0, str(ROOT / "scripts/checks"))
 
 import markdown_links  # noqa: E402
 
@@ -27,7 +27,7 @@ def copy_page(name: Path, share: Path) -> set[Path]:
             continue
         target = Path(os.path.normpath(name.parent / link.path))
         if not (ROOT / target).exists() or not (ROOT / target).resolve().is_relative_to(ROOT):
-            sys.exit(f"documents.py: {name} links to {link.path}, which is not in this checkout; run scripts/check-links")
+            sys.exit(f"documents.py: {name} links to {link.path}, which is not in this checkout; run scripts/checks/links")
         if (share / "martlet" / target).exists():
             redirected = os.path.relpath(share / "martlet" / target, copy.parent) + (f"#{link.anchor}" if link.anchor else "")
             text = text[: link.start] + redirected + text[link.end :]

@@ -1,4 +1,4 @@
-"""Compares the public API of a compiled Swift library with a baseline, or records a baseline. scripts/check-api runs it for KafkaClient.
+"""Compares the public API of a compiled Swift library with a baseline, or records a baseline. scripts/checks/api runs it for KafkaClient.
 
 A baseline lists the library's public declarations, its re-exports, and every type of the package's other modules that a caller reaches through them.
 
@@ -21,7 +21,7 @@ from declarations import CONFORMS, DEFAULT, READ_ONLY, REQUIRED, Declaration, Mo
 API = dict[str, set[str]]
 """The text of declarations, by `Module.Type`, or by `Module` for the top level."""
 
-HEADER = "# The public API of a release, recorded by scripts/check-api --record. Editing a line accepts a change that can break callers.\n"
+HEADER = "# The public API of a release, recorded by scripts/checks/api --record. Editing a line accepts a change that can break callers.\n"
 
 
 def by_scope(declarations: Iterable[Declaration]) -> API:

@@ -40,7 +40,7 @@ def pytest_sessionstart(session):
         for name in ("sarama-client", "kafkago-client"):
             program(name)
         if shutil.which("kcat") is None:
-            raise RuntimeError("kcat is missing: run scripts/setup-clients")
+            raise RuntimeError("kcat is missing: run scripts/prepare/clients")
         print(subprocess.run(["kcat", "-V"], capture_output=True, text=True, check=True).stdout.splitlines()[-1])
     except RuntimeError as e:
         pytest.exit(str(e), returncode=1)

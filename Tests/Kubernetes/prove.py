@@ -36,7 +36,7 @@ SCENARIOS: dict[str, type[Scenario]] = {
 
 
 def parse_options() -> Options:
-    parser = argparse.ArgumentParser(prog="scripts/test-kubernetes", description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/suites/kubernetes", description=__doc__)
     parser.add_argument("--context", required=True, help="the kubectl context of a test cluster")
     parser.add_argument("--image", required=True, metavar="REPOSITORY:TAG", help="Martlet's image; `manual` also needs the chart's appVersion as a tag")
     parser.add_argument("--client-image", required=True, help="an image with Python 3.10 or later and `pip install confluent-kafka`")

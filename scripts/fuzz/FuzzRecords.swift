@@ -1,7 +1,7 @@
 import KafkaRecords
 import NIOCore
 
-/// libFuzzer's entry: what a node does with records that it did not make. Built and run by `scripts/fuzz-records`.
+/// libFuzzer's entry: what a node does with records that it did not make. Built and run by `scripts/fuzz/records`.
 ///
 /// The first byte of the input is a choice: which codec or format the rest is, and whether a batch's checksum is made to fit (a fuzzer does
 /// not find one).

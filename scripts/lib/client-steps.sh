@@ -34,5 +34,5 @@ client_steps() {
     step "client tests that measure" pytest measures --kind=measures --numprocesses=2 "${by_file[@]}"
     TMPDIR=$fast step "client tests that sleep" pytest sleeps --kind=sleeps --numprocesses=5 "${by_file[@]}"
     TMPDIR=$fast step "client tests that compute" pytest computes --kind=computes --numprocesses=3 "${by_file[@]}"
-    [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/behaviour"
+    [ -n "${NO_BEHAVIOUR:-}" ] || step "replay of Kafka's recorded behaviour" "$ROOT/scripts/suites/behaviour"
 }

@@ -1,4 +1,4 @@
-# Sourced by the scripts beside it: where things are, and how they speak.
+# Sourced by the scripts: where things are, and how they speak.
 # shellcheck shell=bash
 
 set -euo pipefail

@@ -1,4 +1,4 @@
-"""Judges the counts that scripts/request-costs has collected: `request_costs.py FOLDER FIGURES [--record]`."""
+"""Judges the counts that scripts/measure/request-costs has collected: `request_costs.py FOLDER FIGURES [--record]`."""
 
 import json
 import pathlib
@@ -68,7 +68,7 @@ def main() -> None:
     for is_good, text in verdicts:
         print("ok    " if is_good else "FAILED", text)
     if not all(is_good for is_good, _ in comparisons):
-        print("If the cost is intended, or the compiler or the architecture has changed, run `scripts/request-costs --record`.")
+        print("If the cost is intended, or the compiler or the architecture has changed, run `scripts/measure/request-costs --record`.")
     failed = sum(not is_good for is_good, _ in verdicts)
     print(f"{len(verdicts) - failed} passed, {failed} failed")
     sys.exit(1 if failed else 0)

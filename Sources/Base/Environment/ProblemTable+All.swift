@@ -1,4 +1,4 @@
-// Generated from each ProblemTable.swift. Do not edit. To update: scripts/problem-codes
+// Generated from each ProblemTable.swift. Do not edit. To update: scripts/generate/problem-codes
 
 extension NodeProblem.Kind {
     /// Every kind that this release can report. The values are copied, because commands judge the problems of modules that they do not

@@ -1,6 +1,6 @@
 // The health problems that several modules name. A new problem is one declaration, here or in a feature's own ProblemTable.swift.
-// `scripts/problem-codes` then updates `all`, the alert rules and the manual. It reads the meaning, the remedy and the alert from the
-// comment.
+// `scripts/generate/problem-codes` then updates `all`, the alert rules and the manual. It reads the meaning, the remedy and the alert
+// from the comment.
 //
 // A problem that an application causes is a warning, because it must never block maintenance.
 

@@ -5,7 +5,7 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 
-/// Serves the requests that make up most of a node's load. `scripts/request-costs` compares their costs with recorded figures.
+/// Serves the requests that make up most of a node's load. `scripts/measure/request-costs` compares their costs with recorded figures.
 struct CommonRequests {
     /// The first requests create files and fill caches, so they are not counted.
     private static let warmUps = 5

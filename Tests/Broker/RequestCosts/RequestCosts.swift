@@ -5,7 +5,7 @@ import NIOCore
 import NodeFixtures
 
 /// `request-costs`: has a whole node serve one request of each size, for each API that takes lists, and marks where each begins and ends.
-/// `scripts/request-costs` counts the instructions in between. With the argument `common`, it serves only the ``CommonRequests``.
+/// `scripts/measure/request-costs` counts the instructions in between. With the argument `common`, it serves only the ``CommonRequests``.
 @main
 struct RequestCosts {
     private static let sizes = [1000, 10_000]

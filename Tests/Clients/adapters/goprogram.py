@@ -15,10 +15,10 @@ ACKS = {"all": -1, 1: 1, 0: 0}
 
 
 def program(name: str) -> str:
-    """Path of a built program; scripts/setup-clients builds them."""
+    """Path of a built program; scripts/prepare/clients builds them."""
     path = pathlib.Path(os.environ.get("MARTLET_CLIENTS_GO", ROOT / ".build/clients-go")) / name
     if not path.exists():
-        raise RuntimeError(f"{path} is missing: run scripts/setup-clients")
+        raise RuntimeError(f"{path} is missing: run scripts/prepare/clients")
     return str(path)
 
 

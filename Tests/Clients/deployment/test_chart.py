@@ -1,4 +1,4 @@
-"""What the Helm chart renders. scripts/test-kubernetes runs it on a real Kubernetes."""
+"""What the Helm chart renders. scripts/suites/kubernetes runs it on a real Kubernetes."""
 
 import base64
 import re

@@ -89,7 +89,7 @@ def assert_documented_files_are_shipped(share: Path) -> None:
     assert copied and [source for source in copied if not (context / source).exists()] == []
 
     assert (share / "doc/martlet/docs/start/install.md").is_file()
-    run(ROOT / "scripts/check-links", "--links-only", share)
+    run(ROOT / "scripts/checks/links", "--links-only", share)
 
 
 def test_the_tarball_ships_the_files_that_its_docs_refer_to(packages: Path, root: Path) -> None:

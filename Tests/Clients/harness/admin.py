@@ -9,7 +9,7 @@ from harness.node import ROOT, Node
 from harness.waiting import DEADLINE
 
 PROMTOOL = ROOT / ".build/clients-tools/promtool"
-"""Of Debian's prometheus; scripts/setup-clients puts it there."""
+"""Of Debian's prometheus; scripts/prepare/clients puts it there."""
 
 
 def ask(node: Node, path: str, method: str = "GET", body: str | None = None, timeout: float = DEADLINE, token: str | None = None) -> tuple[int, str]:

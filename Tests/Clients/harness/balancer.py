@@ -16,7 +16,7 @@ CONFIGURATION = ROOT / "docker/haproxy.cfg"
 def haproxy() -> str:
     program = shutil.which("haproxy", path=f"{ROOT}/.build/clients-tools:{os.environ['PATH']}:/usr/sbin")
     if program is None:
-        raise RuntimeError("haproxy is missing: run scripts/setup-clients")
+        raise RuntimeError("haproxy is missing: run scripts/prepare/clients")
     return program
 
 

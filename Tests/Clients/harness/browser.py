@@ -26,7 +26,7 @@ UNUSED_FEATURES = [
 def chromium() -> Iterator[Browser]:
     """It finds no host but this machine."""
     program = shutil.which("chromium")
-    assert program, "chromium is missing: run scripts/setup-clients"
+    assert program, "chromium is missing: run scripts/prepare/clients"
     expect.set_options(timeout=DEADLINE * 1000)
     with sync_playwright() as playwright:
         arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server", "--disable-gpu"]

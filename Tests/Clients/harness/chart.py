@@ -21,7 +21,7 @@ CHART = ROOT / "charts/martlet"
 
 def helm_template(values: dict[str, object]) -> subprocess.CompletedProcess[str]:
     if not HELM.exists():
-        pytest.skip("scripts/setup-clients has not installed Helm")
+        pytest.skip("scripts/prepare/clients has not installed Helm")
     command = [HELM, "template", "martlet", CHART, "--namespace", "prod", "--set", "image.repository=martlet", "--values", "-"]
     return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
 

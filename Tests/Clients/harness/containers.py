@@ -57,7 +57,7 @@ def private_network() -> Iterator[None]:
 def engine() -> Iterator[Path]:
     """Yields a scratch directory, with `docker` and Docker's libraries pointed at the engine."""
     if not PROGRAMS.exists():
-        raise NoEngine("scripts/setup-docker has not unpacked it")
+        raise NoEngine("scripts/prepare/docker has not unpacked it")
     # Not in TMPDIR: the paths of sockets must be short, and overlayfs does not work on every tmpfs.
     with private_network(), tempfile.TemporaryDirectory(prefix="martlet-docker-", dir="/var/tmp") as name:
         home = Path(name)

@@ -18,7 +18,7 @@ from harness.node import ROOT
 from harness.waiting import DEADLINE
 
 RELEASES = {"java": "current", "java-2.6": "former"}
-"""The names of the client's releases in tests, and where scripts/setup-clients puts them."""
+"""The names of the client's releases in tests, and where scripts/prepare/clients puts them."""
 
 QUICK_START = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"]
 """Options for a JVM that starts quickly and stays small."""
@@ -28,7 +28,7 @@ def command(library: str, *arguments: str) -> list[str]:
     """The program around a release, as a machine that starts quickly and is small."""
     place = pathlib.Path(os.environ.get("MARTLET_CLIENTS_JAVA", ROOT / ".build/clients-java")) / RELEASES[library]
     if not (place / "program/Program.class").exists():
-        raise RuntimeError(f"{place}/program is missing: run scripts/setup-clients")
+        raise RuntimeError(f"{place}/program is missing: run scripts/prepare/clients")
     # The former release's jar has an old slf4j inside, so the newer one stands before it.
     classes = [str(place / "program"), *map(str, place.glob("slf4j-api-*.jar")), f"{place}/*"]
     log = ["-Dslf4j.provider=Warnings", "-Dslf4j.internal.verbosity=WARN"]

@@ -1,4 +1,7 @@
-"""Clients that misbehave, for scripts/neighbours and test_neighbours.py. Each is a generator that yields after every step and runs until it is closed."""
+"""Clients that misbehave, for scripts/measure/neighbours and test_neighbours.py.
+
+Each is a generator that yields after every step and runs until it is closed.
+"""
 
 import contextlib
 import os

@@ -29,7 +29,7 @@ def weed() -> str:
     """The program; without it the test is skipped."""
     program = ROOT / ".build/seaweedfs/bin/weed"
     if not os.access(program, os.X_OK):
-        pytest.skip("SeaweedFS is missing: scripts/setup-clients installs it where there is micromamba")
+        pytest.skip("SeaweedFS is missing: scripts/prepare/clients installs it where there is micromamba")
     return str(program)
 
 
@@ -104,7 +104,7 @@ class Minio(RealStore):
     def __init__(self) -> None:
         program = ROOT / ".build/minio/bin/minio"
         if not os.access(program, os.X_OK):
-            pytest.skip("MinIO is missing: scripts/setup-clients installs it where there is micromamba")
+            pytest.skip("MinIO is missing: scripts/prepare/clients installs it where there is micromamba")
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="minio-"))
         self.port = free_port()
         self.command = [str(program), "server", "--quiet", f"--address=127.0.0.1:{self.port}", "--certs-dir=certs", "data"]

@@ -1,4 +1,4 @@
-"""A misbehaving client is bounded and named in the log once, and others are served. scripts/neighbours measures their latency."""
+"""A misbehaving client is bounded and named in the log once, and others are served. scripts/measure/neighbours measures their latency."""
 
 import contextlib
 import os

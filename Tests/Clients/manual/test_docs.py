@@ -67,7 +67,7 @@ def check_links(tree: Path, name: str, text: str, status: int) -> list[str]:
         file = tree / path.replace("PAGE", "docs")
         file.parent.mkdir(exist_ok=True)
         file.write_text(contents.replace("PAGE", "docs"))
-    return run(ROOT / "scripts/check-links", tree, status=status).replace("docs/", "PAGE/").splitlines()
+    return run(ROOT / "scripts/checks/links", tree, status=status).replace("docs/", "PAGE/").splitlines()
 
 
 def test_valid_links_pass(tmp_path: Path) -> None:
@@ -113,7 +113,7 @@ def write_tree(tree: Path, files: dict[str, str]) -> None:
 )
 def test_a_text_above_its_word_budget_is_named(tmp_path: Path, files: dict[str, str], complaint: str) -> None:
     write_tree(tmp_path, {"README.md": "", "CHANGELOG.md": "", **files})
-    [line] = run(ROOT / "scripts/check-words", tmp_path, status=1).splitlines()
+    [line] = run(ROOT / "scripts/checks/words", tmp_path, status=1).splitlines()
     assert complaint in line
 
 
@@ -127,8 +127,8 @@ def problem_tree(tmp_path: Path) -> Path:
     tables = [str(table.relative_to(ROOT)) for table in ROOT.glob("Sources/**/ProblemTable.swift")]
     copied = [*tables, "docker/alerts.yaml", "docs/reference/alerts.md"]
     write_tree(tmp_path, {"PAGE/reference/problems.md": "", **{name: (ROOT / name).read_text() for name in copied}})
-    run(ROOT / "scripts/problem-codes", tmp_path)
-    run(ROOT / "scripts/problem-codes", "--check", tmp_path)
+    run(ROOT / "scripts/generate/problem-codes", tmp_path)
+    run(ROOT / "scripts/generate/problem-codes", "--check", tmp_path)
     return tmp_path
 
 
@@ -148,14 +148,14 @@ def problem_tree(tmp_path: Path) -> Path:
 )
 def test_a_problem_code_needs_an_explanation_a_message_and_a_row(problem_tree: Path, file: str, source: str, complaint: str) -> None:
     write_tree(problem_tree, {f"Sources/{file}.swift": source})
-    assert complaint in run(ROOT / "scripts/problem-codes", "--check", problem_tree, status=1)
+    assert complaint in run(ROOT / "scripts/generate/problem-codes", "--check", problem_tree, status=1)
 
 
 @pytest.mark.parametrize("file", [PROBLEM_TABLE, "Sources/Features/ShareGroups/ShareGroups/ProblemTable.swift"])
 def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None:
     with (problem_tree / file).open("a") as table:
         table.write(f"/// It is hot. Remedy: Cool it. Alert: MartletSlowDisk.\n{HOT_DISK}\n")
-    run(ROOT / "scripts/problem-codes", problem_tree)
+    run(ROOT / "scripts/generate/problem-codes", problem_tree)
     expected = {
         "Sources/Base/Environment/ProblemTable+All.swift": ['Self("disk_hot", .degraded, mayStop: .affectedNode),'],
         "docs/reference/problems.md": ["| `disk_hot` | degraded | affected | It is hot. | Cool it. |"],
@@ -187,9 +187,9 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
 def test_a_new_setting_is_one_declaration(tmp_path: Path, file: str, declaration: str, generated: str, expected: str) -> None:
     copied = [source for name in ("*Limits", "*+Keys", "Share*Configs", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
     write_tree(tmp_path, {str(source.relative_to(ROOT)): source.read_text() for source in copied})
-    run(ROOT / "scripts/setting-tables", "--check", tmp_path)
+    run(ROOT / "scripts/generate/setting-tables", "--check", tmp_path)
     with next(tmp_path.rglob(f"{file}.swift")).open("a") as source:
         source.write(declaration)
-    assert "is out of date" in run(ROOT / "scripts/setting-tables", "--check", tmp_path, status=1)
-    run(ROOT / "scripts/setting-tables", tmp_path)
+    assert "is out of date" in run(ROOT / "scripts/generate/setting-tables", "--check", tmp_path, status=1)
+    run(ROOT / "scripts/generate/setting-tables", tmp_path)
     assert expected in next(tmp_path.rglob(f"{generated}.swift")).read_text()

@@ -1,4 +1,4 @@
-"""What nodes keep in memory while clients ask for more than there is: `python -m measurements.memory [BUDGET_MIB]` (256), or `scripts/memory`.
+"""What nodes keep in memory while clients ask for more than there is: `python -m measurements.memory [BUDGET_MIB]` (256), or `scripts/measure/memory`.
 
 Three nodes, 200 partitions, batches of 1 MB from producers that never pause, 50 readers that ask for records and hardly take any, and a node that
 stands still now and then, so that the others have to keep what it lacks. One JSON line: the budget, and the most that any node had, in MiB. The exit

@@ -1,4 +1,4 @@
-"""What one misbehaving client costs the others: see scripts/neighbours.
+"""What one misbehaving client costs the others: see scripts/measure/neighbours.
 
 The goals, for each kind of offender: the p99 latency of a producer and of a group member's commits at most triples and stays under 100 ms, /live responds,
 the node's memory stays within its budget, and the log names the offender once for each kind of warning. Its group may have ten lines about rebalances.
@@ -152,7 +152,9 @@ def run(kind: str, seconds: float, budget_mib: int) -> Result:
 
 def main() -> int:
     kinds = "\n".join(f"  {name:18} {kind.__doc__}" for name, kind in offenders.KINDS.items())
-    parser = argparse.ArgumentParser("scripts/neighbours", description=__doc__, epilog=f"kinds:\n{kinds}", formatter_class=argparse.RawTextHelpFormatter)
+    parser = argparse.ArgumentParser(
+        "scripts/measure/neighbours", description=__doc__, epilog=f"kinds:\n{kinds}", formatter_class=argparse.RawTextHelpFormatter
+    )
     parser.add_argument("kinds", nargs="*", metavar="KIND", help="the default is all")
     parser.add_argument("--seconds", type=float, default=20, help="of each measurement (default: 20). Stalled connections are closed after 10 to 18 s")
     parser.add_argument("--budget", type=int, default=256, metavar="MIB", help="limits.memory.bytes-max (default: 256)")

@@ -2,7 +2,7 @@
 
     generate.py CLASS_PATH AVRO_COUNT PROTOBUF_COUNT JSON_COUNT
 
-scripts/schema-oracles prepares the class path and runs this.
+scripts/generate/schema-oracles prepares the class path and runs this.
 """
 
 import collections

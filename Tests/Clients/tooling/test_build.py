@@ -14,7 +14,7 @@ pytestmark = pytest.mark.computes
 
 @pytest.fixture(scope="module")
 def boringssl() -> Path:
-    return Path(run(ROOT / "scripts/third-party").splitlines()[-1]) / ".build/checkouts/swift-nio-ssl/Sources/CNIOBoringSSL"
+    return Path(run(ROOT / "scripts/prepare/third-party").splitlines()[-1]) / ".build/checkouts/swift-nio-ssl/Sources/CNIOBoringSSL"
 
 
 @pytest.mark.parametrize("source", ["crypto/asn1/a_bool.cc", "crypto/rand/urandom.cc", "ssl/ssl_stat.cc"])

@@ -1,4 +1,4 @@
-"""The check behind scripts/check-api, on a tiny library: breaking changes fail, and additions pass."""
+"""The check behind scripts/checks/api, on a tiny library: breaking changes fail, and additions pass."""
 
 import pathlib
 import shutil

@@ -1,4 +1,4 @@
-"""scripts/check-imports keeps the server's modules from importing features, so that each can be removed."""
+"""scripts/checks/imports keeps the server's modules from importing features, so that each can be removed."""
 
 import json
 import os
@@ -12,7 +12,7 @@ import pytest
 pytestmark = pytest.mark.computes
 
 ROOT = Path(__file__).resolve().parents[3]
-SCRIPT = ROOT / "scripts/check-imports"
+SCRIPT = ROOT / "scripts/checks/imports"
 FEATURES = sorted({folder.name for folder in (ROOT / "Sources/Features").iterdir()} - {"AllFeatures"})
 
 
@@ -43,8 +43,8 @@ def test_a_feature_is_reached_only_through_the_list(tmp_path: Path, module: str,
     for name, text in {"Sources/Features/Streams/Streams/Feature.swift": "package struct StreamsFeature: NodeFeature {}", user: line}.items():
         (tmp_path / name).parent.mkdir(parents=True)
         (tmp_path / name).write_text(text)
-    (tmp_path / "scripts").mkdir()
-    script = shutil.copy(SCRIPT, tmp_path / "scripts")
+    (tmp_path / "scripts/checks").mkdir(parents=True)
+    script = shutil.copy(SCRIPT, tmp_path / "scripts/checks")
     result = subprocess.run([script, "--features"], capture_output=True, text=True, check=False)
     assert result.returncode == (0 if is_allowed else 1), result.stderr
     assert (user in result.stdout) != is_allowed

@@ -1,4 +1,4 @@
-"""scripts/check-types measures a type across its extensions."""
+"""scripts/checks/types measures a type across its extensions."""
 
 import pathlib
 import shutil
@@ -19,8 +19,8 @@ def check(directory: pathlib.Path, files: dict[str, str], ceilings: str = "") ->
     for name, text in {**files, "Tests/type-ceilings.txt": ceilings}.items():
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (directory / name).write_text(text)
-    (directory / "scripts").mkdir(exist_ok=True)
-    done = subprocess.run([shutil.copy(ROOT / "scripts/check-types", directory / "scripts")], capture_output=True, text=True, timeout=60)
+    (directory / "scripts/checks").mkdir(parents=True, exist_ok=True)
+    done = subprocess.run([shutil.copy(ROOT / "scripts/checks/types", directory / "scripts/checks")], capture_output=True, text=True, timeout=60)
     return done.returncode, done.stdout
 
 

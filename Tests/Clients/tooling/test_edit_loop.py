@@ -1,4 +1,4 @@
-"""scripts/test-module and scripts/third-party, on a package so small that its cache is filled in seconds."""
+"""scripts/test-module and scripts/prepare/third-party, on a package so small that its cache is filled in seconds."""
 
 import os
 import shutil
@@ -48,7 +48,7 @@ def test_one_module_is_tested_against_the_cached_packages(tmp_path: Path) -> Non
     assert "compiling the third-party packages" in script("test-module", "Counter", status=0)
     assert "no test ran" in script("test-module", "Counter", "--filter", "NoSuchTest", status=1)
     assert "one of: Counter Other" in script("test-module", "Countr", status=1)
-    assert script("check-imports", status=1) == "Tests/OtherTests/OtherTests.swift imports Atomics, on which OtherTests does not depend\n"
+    assert script("checks/imports", status=1) == "Tests/OtherTests/OtherTests.swift imports Atomics, on which OtherTests does not depend\n"
 
     source = checkout / "Sources/Counter/Counter.swift"
     source.write_text(source.read_text().replace("ManagedAtomic(1)", "ManagedAtomic(41)"))
@@ -75,4 +75,4 @@ def test_the_pinned_version_is_built_although_a_newer_one_exists(tmp_path: Path)
     (checkout / "packaging").mkdir()
     for pin, expected in [("1.2.0", "does not list"), ("1.3.0", "this is 1.3.0")]:
         (checkout / "packaging/swift-packages.txt").write_text(f"{library.as_uri()} {pin}\n")
-        assert expected in run("env", f"MARTLET_CACHE={tmp_path}/cache", checkout / "scripts/third-party", status=1)
+        assert expected in run("env", f"MARTLET_CACHE={tmp_path}/cache", checkout / "scripts/prepare/third-party", status=1)

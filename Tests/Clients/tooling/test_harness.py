@@ -162,7 +162,7 @@ def test_only_a_scenario_listed_as_racy_is_replayed_again() -> None:
 
 @pytest.mark.parametrize("ci, status, count", [("true", 1, "0 passed, 15 failed, 0 skipped"), ("", 0, "0 passed, 0 failed, 15 skipped")])
 def test_missing_recordings_fail_in_ci(tmp_path: Path, ci: str, status: int, count: str) -> None:
-    done = subprocess.run([ROOT / "scripts/behaviour"], env={**os.environ, "CI": ci, "MARTLET_SHARED": str(tmp_path)}, capture_output=True, text=True)
+    done = subprocess.run([ROOT / "scripts/suites/behaviour"], env={**os.environ, "CI": ci, "MARTLET_SHARED": str(tmp_path)}, capture_output=True, text=True)
     assert (done.returncode, done.stdout.splitlines()[-1]) == (status, count)
 
 

@@ -1,4 +1,4 @@
-"""The verdicts of scripts/request-costs, on counts in callgrind's format."""
+"""The verdicts of scripts/measure/request-costs, on counts in callgrind's format."""
 
 import pathlib
 import subprocess

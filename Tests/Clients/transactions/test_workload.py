@@ -1,4 +1,4 @@
-"""Exactly-once processing survives every fault in workload/faults.py. scripts/transaction-faults runs this test for longer."""
+"""Exactly-once processing survives every fault in workload/faults.py. scripts/suites/transaction-faults runs this test for longer."""
 
 import contextlib
 import os

@@ -3,7 +3,7 @@ import RecordFormats
 import SwiftProtobuf
 import Testing
 
-/// Compares one case of `scripts/schema-oracles` after another, and counts the outcomes.
+/// Compares one case of `scripts/generate/schema-oracles` after another, and counts the outcomes.
 private struct OracleComparison {
     private(set) var counts: [String: Int] = [:]
     private var (line, type) = (0, SchemaType.avro)

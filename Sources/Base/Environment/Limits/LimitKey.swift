@@ -1,4 +1,4 @@
-/// A field of ``Limits`` whose comment marks it as a setting. `scripts/setting-tables` lists them.
+/// A field of ``Limits`` whose comment marks it as a setting. `scripts/generate/setting-tables` lists them.
 package struct LimitKey: Sendable {
     package enum Place: Sendable {
         case bytes(any WritableKeyPath<Limits, Int> & Sendable)

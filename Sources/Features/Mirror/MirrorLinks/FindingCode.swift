@@ -1,6 +1,6 @@
 import PeerCalls
 
-/// The table of a link's findings. A new finding is one declaration here, from which `scripts/problem-codes` updates the manual.
+/// The table of a link's findings. A new finding is one declaration here, from which `scripts/generate/problem-codes` updates the manual.
 ///
 /// No finding keeps a node from stopping: a blocker blocks only the mirror command that reports it.
 struct FindingCode {

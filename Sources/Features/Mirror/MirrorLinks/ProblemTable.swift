@@ -1,6 +1,6 @@
 package import Environment
 
-// The health problems of this feature. After a change, run `scripts/problem-codes`.
+// The health problems of this feature. After a change, run `scripts/generate/problem-codes`.
 
 extension NodeProblem.Kind {
     /// The controller cannot reach the source of a link. Remedy: Check the source, or change its address or credentials with `martlet

@@ -1,6 +1,6 @@
 package import Environment
 
-// The health problems of this feature. After a change, run `scripts/problem-codes`.
+// The health problems of this feature. After a change, run `scripts/generate/problem-codes`.
 
 extension NodeProblem.Kind {
     /// A share group's dead letters cannot be written. Their records stay unfinished. Remedy: Create the dead-letter topic with

@@ -1,7 +1,7 @@
 import ClusterMetadata
 import Environment
 
-// A new setting is one declaration here. `scripts/setting-tables` then adds it to `allCases` and to the flags of `martlet serve`.
+// A new setting is one declaration here. `scripts/generate/setting-tables` then adds it to `allCases` and to the flags of `martlet serve`.
 
 extension OwnKey {
     package static let dataDir = Self(

@@ -3,7 +3,7 @@ package import Authorization
 import Environment
 import KafkaProtocol
 
-// The broker settings that have an effect. `scripts/setting-tables` lists each key in the section of its MARK.
+// The broker settings that have an effect. `scripts/generate/setting-tables` lists each key in the section of its MARK.
 
 extension BrokerConfigs {
     // MARK: Node identity and listeners

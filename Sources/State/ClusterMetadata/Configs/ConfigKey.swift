@@ -1,7 +1,7 @@
 import Environment
 
 /// The declaration of a setting that has an effect: its name, type, unit and default. Code reads the setting only through its key, and the
-/// tables of ``BrokerConfigs`` and ``TopicConfigs`` list the keys' definitions. `scripts/check-settings` fails if nothing reads a key.
+/// tables of ``BrokerConfigs`` and ``TopicConfigs`` list the keys' definitions. `scripts/checks/settings` fails if nothing reads a key.
 package final class ConfigKey<Definition: Sendable, Value: Sendable>: Sendable {
     package let name: String
     /// The setting's row in its table.

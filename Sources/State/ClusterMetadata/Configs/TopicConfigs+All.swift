@@ -1,4 +1,4 @@
-// Generated from the settings' declarations. Do not edit. To update: scripts/setting-tables
+// Generated from the settings' declarations. Do not edit. To update: scripts/generate/setting-tables
 // swift-format-ignore-file
 
 extension TopicConfigs {

@@ -8,7 +8,8 @@ import Testing
 
 @testable import Gateway
 
-/// Rules of who may do what, as clients meet them. What each request needs is held against Kafka's own answers by `scripts/behaviour acls`.
+/// Rules of who may do what, as clients meet them. What each request needs is held against Kafka's own answers by
+/// `scripts/suites/behaviour acls`.
 @Suite struct AccessTests {
     private static let refusals: Set<ErrorCode> = [
         .topicAuthorizationFailed, .groupAuthorizationFailed, .clusterAuthorizationFailed, .transactionalIdAuthorizationFailed,

@@ -1,4 +1,4 @@
-"""Finds the links and anchors of a Markdown page. Used by scripts/check-links and packaging/documents.py."""
+"""Finds the links and anchors of a Markdown page. Used by scripts/checks/links and packaging/documents.py."""
 
 import dataclasses
 import html
