@@ -7,22 +7,11 @@ import Testing
 
 /// Vectors: values and bytes that Kafka's own classes agree on.
 @Suite struct VectorTests {
-    @Test func everySmallVectorDecodesToItsValueAndEncodesToItsBytes() throws {
-        let vectors = try Repository.vectors(in: Repository.smallVectors)
-        #expect(vectors.count >= 200)
-        for vector in vectors { try check(vector) }
-    }
-
-    @Test(.enabled(if: Repository.allVectors != nil))
-    func everyVectorDecodesToItsValueAndEncodesToItsBytes() throws {
-        let directory = try #require(Repository.allVectors)
-        let files = try FileManager.default.contentsOfDirectory(at: directory, includingPropertiesForKeys: nil).sorted { $0.path < $1.path }
+    @Test func everyVectorDecodesToItsValueAndEncodesToItsBytes() throws {
         var versions: Set<String> = []
-        for file in files where file.pathExtension == "jsonl" {
-            for vector in try Repository.vectors(in: file) {
-                try check(vector)
-                versions.insert("\(vector.message) \(vector.version)")
-            }
+        for vector in try Repository.vectors(in: Repository.vectorFile) {
+            try check(vector)
+            versions.insert("\(vector.message) \(vector.version)")
         }
         for (codec, _) in Repository.messages where !Self.withoutVectors.contains(codec.name) {
             for version in codec.versions where Self.unrecordedVersions[codec.name] != version {

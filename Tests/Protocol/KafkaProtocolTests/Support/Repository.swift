@@ -29,16 +29,8 @@ enum Repository {
         schemas[codec.name].map { (codec, $0) }
     }
 
-    static let smallVectors = root.appendingPathComponent("Tests/Protocol/KafkaProtocolTests/Vectors/small.jsonl")
-
-    /// The full set of vectors, where it is at hand: `MARTLET_SHARED`, or a directory `shared` beside the package.
-    static let allVectors: URL? = {
-        let shared =
-            ProcessInfo.processInfo.environment["MARTLET_SHARED"].map { URL(fileURLWithPath: $0) }
-            ?? root.deletingLastPathComponent().appendingPathComponent("shared")
-        let vectors = shared.appendingPathComponent("kafka-protocol/vectors")
-        return FileManager.default.fileExists(atPath: vectors.path) ? vectors : nil
-    }()
+    /// Three random values for each version of each message. An independent encoder wrote their bytes.
+    static let vectorFile = root.appendingPathComponent("Tests/Protocol/KafkaProtocolTests/Vectors/messages.jsonl")
 
     /// The vectors in one file, one a line.
     static func vectors(in file: URL) throws -> [Vector] {
