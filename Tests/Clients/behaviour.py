@@ -1,21 +1,20 @@
 """Replays recorded behaviour against a fresh node and compares the differences with those that differences.txt explains.
 
-usage: behaviour.py [FAMILY...]      env MARTLET_SHARED, MARTLET_BIN, WARM (see replay.py; group while transactions are not served)
+usage: behaviour.py [FAMILY...]      MARTLET_BIN names the program; replay/README.md describes the recordings
 """
 
 import concurrent.futures
 import dataclasses
-import os
+import json
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 import threading
 from collections.abc import Callable
 
-from harness import skips
-from harness.node import ROOT, Node
+from harness.node import Node
 from harness.wire import Wire
 
 FAMILIES = """
@@ -74,7 +73,6 @@ CLUSTER_DEFAULTS = {"min.insync.replicas": "1"}
 
 DIFFERENCES = pathlib.Path(__file__).with_name("differences.txt")
 RACY = pathlib.Path(__file__).with_name("racy.txt")
-LINE = re.compile(r"^(ok  |DIFF) (\w+) \| (.*?)(?: \(other order: .*\))?$")
 
 
 def listed(path: pathlib.Path, family: str) -> set[str]:
@@ -119,34 +117,19 @@ PORTS = threading.Lock()
 Replayed = tuple[dict[str, bool], dict[str, str]]
 
 
-def replay(shared: pathlib.Path, node: Node, family: str, only: str | None = None) -> Replayed:
-    """Scenario -> whether it is as recorded, and for the others what differs. With `only`: of those with that text in their names."""
-    behaviour = shared / "kafka-behaviour"
-    environment = {**os.environ, "KAFKA_DEFS": str(shared / "kafka-protocol"), "PYTHONPATH": str(behaviour)}
-    environment.setdefault("WARM", "group")  # transactions have no coordinator yet
+def replay(node: Node, family: str, only: str | None = None) -> Replayed:
+    """Scenario -> whether it is as recorded, and for the others what differs. A process of its own keeps other families from delaying it."""
+    command = [sys.executable, "-m", "replay", node.address, family]
     if node.asks_for_logins:
-        environment |= {"SASL": f"127.0.0.1:{node.login_port}", "REAUTH": f"127.0.0.1:{node.mutual_port}"}
+        command += [f"--sasl=127.0.0.1:{node.login_port}", f"--reauth=127.0.0.1:{node.mutual_port}"]
     if only:
-        environment["ONLY"] = only
-    done = subprocess.run(
-        [sys.executable, str(pathlib.Path(__file__).with_name("replaying.py")), node.address, str(behaviour), family],
-        env=environment,
-        capture_output=True,
-        text=True,
-        timeout=600,
-    )
-    same, details, current = {}, {}, None
-    for text in done.stdout.splitlines():
-        match = LINE.match(text)
-        if match:
-            current = match[3].strip()
-            same[current] = match[1] == "ok  "
-        elif text.startswith("       ") and current is not None and not same[current]:
-            details[current] = details.get(current, "") + text + "\n"
-    if "total:" not in done.stdout:
-        details["replay itself"] = f"       {done.stdout[-1000:]}{done.stderr[-3000:]}\n"
-        same["replay itself"] = False
-    return same, details
+        command.append(f"--scenario={only}")
+    done = subprocess.run(command, cwd=pathlib.Path(__file__).parent, capture_output=True, text=True, timeout=600)
+    differences = {result["scenario"]: result["difference"] for result in map(json.loads, done.stdout.splitlines())}
+    if done.stderr or done.returncode not in (0, 1):
+        differences["replay itself"] = f"status {done.returncode}\n{done.stderr[-3000:]}"
+    same = {scenario: not difference for scenario, difference in differences.items()}
+    return same, {scenario: textwrap.indent(difference, " " * 7) for scenario, difference in differences.items() if difference}
 
 
 @dataclasses.dataclass
@@ -181,7 +164,7 @@ def judge(family: str, replay_family: Callable[[str | None], Replayed]) -> Verdi
     return verdict
 
 
-def run_family(shared: pathlib.Path, family: str) -> Verdict:
+def run_family(family: str) -> Verdict:
     """Replays a family against a node of its own."""
     with tempfile.TemporaryDirectory(prefix="martlet-behaviour-") as directory:
         config = {**CONFIG, **FAMILY_CONFIG.get(family, {})}
@@ -190,7 +173,7 @@ def run_family(shared: pathlib.Path, family: str) -> Verdict:
         node.start()
         try:
             set_cluster_defaults(node)
-            verdict = judge(family, lambda only: replay(shared, node, family, only))
+            verdict = judge(family, lambda only: replay(node, family, only))
             if not node.alive:
                 verdict.failures.append(f"{family}: the node ended by itself\n{node.log_tail()}")
         finally:
@@ -202,17 +185,10 @@ def main() -> int:
     families = sys.argv[1:] or FAMILIES
     if unknown := sorted(set(families) - set(FAMILIES)):
         sys.exit(f"behaviour: no family is named {', '.join(unknown)}; the families are {', '.join(FAMILIES)}")
-    shared = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared"))
-    if not (shared / "kafka-behaviour/replay.py").exists():
-        reason = f"no recordings at {shared}"
-        failed = len(families) if skips.is_forbidden(reason) else 0
-        print(f"behaviour: {reason}: {len(families)} families are not replayed")
-        print(f"0 passed, {failed} failed, {len(families) - failed} skipped")
-        return 1 if failed else 0
     passed = failed = 0
     # The families mostly wait for the node's timers, so they all run at once.
     with concurrent.futures.ThreadPoolExecutor(len(families)) as pool:
-        for verdict in pool.map(lambda family: run_family(shared, family), families):
+        for verdict in pool.map(run_family, families):
             print(*(f"FAILED {failure}" for failure in verdict.failures), *verdict.notes, sep="\n", flush=True)
             passed, failed = passed + verdict.passed, failed + len(verdict.failures)
     print(f"{passed} passed, {failed} failed, 0 skipped")

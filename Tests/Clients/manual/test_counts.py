@@ -1,8 +1,6 @@
 """The counts, versions and repeated figures of the manual agree with their sources."""
 
-import os
 import re
-from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -10,6 +8,7 @@ import pytest
 from behaviour import DIFFERENCES, FAMILIES, listed
 from harness.node import ROOT
 from measurements.chart import comparison
+from replay.scenario import read_scenarios
 
 pytestmark = pytest.mark.computes
 
@@ -30,10 +29,7 @@ def test_the_number_of_differences_is_that_of_the_list() -> None:
 
 
 def test_the_number_of_scenarios_is_that_of_the_recordings() -> None:
-    shared = Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared"))
-    if not (shared / "kafka-behaviour").is_dir():
-        pytest.skip(f"no recordings at {shared}")
-    assert stated_scenarios()[1] == sum((shared / f"kafka-behaviour/{family}.jsonl").read_bytes().count(b"\n") for family in FAMILIES)
+    assert stated_scenarios()[1] == sum(len(read_scenarios(family)) for family in FAMILIES)
 
 
 @pytest.mark.parametrize(
