@@ -63,8 +63,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory:
         os.environ["MARTLET_BIN"] = release.unpack_program(pathlib.Path(directory))
         recorded = record(release, pathlib.Path(directory))
-    release.recordings.mkdir(exist_ok=True)
-    (release.recordings / "contents.json").write_text(json.dumps(recorded, indent=1, sort_keys=True) + "\n")
+    (release.folder / "contents.json").write_text(json.dumps(recorded, indent=1, sort_keys=True) + "\n")
 
 
 if __name__ == "__main__":

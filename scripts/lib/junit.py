@@ -2,6 +2,7 @@
 
     junit.py count REPORT          prints "report: REPORT" and "N passed, N failed, N skipped"; a report that is missing or cut short counts as one failure
     junit.py slowest REPORT...     prints the ten slowest tests
+    junit.py skips DIRECTORY       prints each reason for a skip, and the tests that were skipped for it
     junit.py failures DIRECTORY    prints the name and the reason of each failed test and step of the run whose results are there (steps.sh)
 """
 
@@ -34,6 +35,13 @@ def cases(report: str) -> list[xml.Element]:
     return list(xml.parse(report).iter("testcase"))
 
 
+def readable_cases(report: pathlib.Path) -> list[xml.Element]:
+    try:
+        return cases(str(report))
+    except (xml.ParseError, OSError):
+        return []  # The step has then failed, and is reported with its log.
+
+
 def count(report: str) -> str:
     try:
         outcomes = [{child.tag for child in case} for case in cases(report)]
@@ -49,6 +57,16 @@ def slowest(reports: list[str]) -> str:
     return "\n".join(f"{seconds:7.0f} s  {name}" for seconds, name in sorted(times, reverse=True)[:10])
 
 
+def skips(results: pathlib.Path) -> str:
+    """Two lines for each reason. A test appears once, however many of its cases were skipped."""
+    tests: dict[str, set[str]] = {}
+    for case in (case for report in results.glob("*.xml") for case in readable_cases(report)):
+        if (skip := case.find("skipped")) is not None:
+            name = f"{case.get('classname')} {case.get('name')}".partition("[")[0]
+            tests.setdefault(skip.get("message") or skip.text or "no reason is given", set()).add(name)
+    return "\n".join(f"  {why}\n      {', '.join(sorted(names))}" for why, names in sorted(tests.items()))
+
+
 def reason(problem: xml.Element) -> list[str]:
     """The message, after the places in pytest's traceback. Swift Testing writes only a message."""
     places = re.findall(r"^(\S+\.py:\d+):", problem.text or "", re.MULTILINE)
@@ -59,11 +77,7 @@ def reason(problem: xml.Element) -> list[str]:
 
 
 def failed_tests(report: pathlib.Path) -> list[Failure]:
-    try:
-        found = cases(str(report))
-    except (xml.ParseError, OSError):
-        return []  # The step is then reported with its log.
-    problems = [(case, [child for child in case if child.tag in ("failure", "error")]) for case in found]
+    problems = [(case, [child for child in case if child.tag in ("failure", "error")]) for case in readable_cases(report)]
     return [Failure(f"{case.get('classname')} {case.get('name')}", [line for each in own for line in reason(each)]) for case, own in problems if own]
 
 
@@ -97,6 +111,8 @@ if __name__ == "__main__":
             print(f"report: {report}\n{count(report)}")
         case ["slowest", *reports]:
             print(slowest(reports))
+        case ["skips", results]:
+            print(skips(pathlib.Path(results)))
         case ["failures", results]:
             print(failures(pathlib.Path(results)))
         case _:

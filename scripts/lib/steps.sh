@@ -40,15 +40,18 @@ step() {
     record "$name" $((SECONDS - began)) "$passed" "$failed" "$skipped"
 }
 
-# finish_run [NOTE]: prints the slowest tests, the time of each step, the failures, the note and, last, the count. Fails unless tests ran and all passed.
+# finish_run [NOTE]: prints the slowest tests, the time of each step, the skips, the failures, the note and, last, the count.
+# Fails unless tests ran and all passed.
 finish_run() {
-    local reports failures
+    local reports skips failures
     mapfile -t reports < <(find "$RESULTS" -name '*.xml' ! -name '*.untimed.xml' -size +0)
     printf '\nThe slowest tests:\n'
     junit slowest "${reports[@]}" || say "a report in $RESULTS is cut short"
     printf '\nThe steps (logs in %s):\n' "${RESULTS#"$ROOT"/}"
     awk -F'\t' '{ printf "%7d s  %s%s\n", $1, $5, ($3 ? "  (" $3 " FAILED)" : "") }' "$RESULTS/steps"
     printf '%7d s  in all\n' "$SECONDS"
+    skips=$(junit skips "$RESULTS") || skips="  they cannot be listed"
+    [ -z "$skips" ] || printf '\nThe skipped tests:\n%s\n' "$skips"
     failures=$(junit failures "$RESULTS") || failures="  they cannot be listed"
     [ -z "$failures" ] || printf '\nThe failures:\n%s\n' "$failures"
     [ -z "${1:-}" ] || printf '\n%s\n' "$1"

@@ -295,7 +295,6 @@ def test_a_node_notices_missing_objects_that_nobody_reads(new_node: NewNode, sto
     until("the problem is gone", lambda: "lacks" not in node.martlet("cluster", "status", status=None), pause=0.2)
 
 
-@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 def test_an_archive_of_0_2_0_is_restored_without_losing_old_records(new_node: NewNode, real_store: s3.RealStore, tmp_path: pathlib.Path) -> None:
     config = {**CONFIG, "limits.archive.delay-max-ms": "200", "archive.endpoint": real_store.endpoint}
     old = new_node(config, start=False)

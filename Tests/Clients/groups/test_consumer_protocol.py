@@ -281,7 +281,6 @@ def test_a_group_rolls_to_the_consumer_protocol_and_back_under_load(martlet: Nod
         assert finish(group, load, members) == group.committed()
 
 
-@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 def test_the_protocol_becomes_available_when_a_rolling_upgrade_ends(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     cluster = new_cluster(start=False)
     old = released.V0_2.unpack_program(tmp_path)

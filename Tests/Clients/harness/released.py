@@ -1,27 +1,24 @@
-"""The releases: their programs, the data that they wrote, and their surface.
-
-These files are outside the repository, in MARTLET_SHARED or ../shared. What the tests compare beyond them is in Tests/Clients/released.
-"""
+"""The releases: their programs, and the data that they wrote. Tests/Clients/released/README.md describes the files."""
 
 import dataclasses
 import json
 import os
 import pathlib
 import shutil
-import subprocess
-import sys
 import tarfile
 from typing import Any
 
+import pytest
 import zstandard
 
 from harness import store
 from harness.cluster import Cluster
 from harness.logins import SCRAM_256, SCRAM_512
-from harness.node import ROOT, Node, binary
-from harness.waiting import DEADLINE
+from harness.node import ROOT, Node
 
-FOLDER = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared")) / "released"
+BUILT = ROOT / ".build/released"
+"""Where scripts/prepare/released puts the programs."""
+PREBUILT = pathlib.Path(os.environ.get("MARTLET_SHARED", ROOT.parent / "shared")) / "released"
 
 ARCHIVE = "s3://store/martlet"
 """The archive of the data set `archived`."""
@@ -29,25 +26,32 @@ ARCHIVE = "s3://store/martlet"
 
 @dataclasses.dataclass(frozen=True)
 class Release:
-    """A release, identified by its folder. Its program's version string does not identify it: 0.2.0 prints 0.1.0."""
+    """Its program's version string does not identify it: 0.2.0 prints 0.1.0."""
 
     name: str
-    folder: pathlib.Path
+    prebuilt: str
+    """The path of its compressed program in PREBUILT."""
     feature_level: int
     """The highest that it supports."""
     config: dict[str, object]
     """The node settings that its stored data needs."""
 
     @property
-    def recordings(self) -> pathlib.Path:
-        """Its directory in the repository."""
+    def folder(self) -> pathlib.Path:
         return ROOT / "Tests/Clients/released" / self.name
 
     def unpack_program(self, directory: pathlib.Path) -> str:
-        """Returns the program's path."""
-        program = directory / f"martlet-{self.name}"
-        with open(self.folder / "martlet.zst", "rb") as packed, open(program, "wb") as file:
-            zstandard.ZstdDecompressor().copy_stream(packed, file)
+        """Puts its program into the directory, and returns the path. Skips the test if there is none, unless NEEDS_RELEASES is set."""
+        program, built = directory / f"martlet-{self.name}", BUILT / self.name / "martlet"
+        if built.exists():
+            shutil.copyfile(built, program)
+        elif (PREBUILT / self.prebuilt).exists():
+            with open(PREBUILT / self.prebuilt, "rb") as packed, open(program, "wb") as file:
+                zstandard.ZstdDecompressor().copy_stream(packed, file)
+        else:
+            commit = (self.folder / "commit").read_text()[:8]
+            end_test = pytest.fail if PREBUILT.is_dir() or os.environ.get("NEEDS_RELEASES") else pytest.skip
+            end_test(f"the program of release {self.name} is missing: `scripts/prepare/released {self.name}` builds it from commit {commit}")
         program.chmod(0o755)
         return str(program)
 
@@ -65,12 +69,6 @@ class Release:
         """The users, ACLs and quotas of its data sets, by the command that lists them."""
         lines = (self.folder / "access.json").read_text().splitlines()
         return dict(zip(("users", "acls", "quotas"), map(json.loads, lines), strict=True))
-
-    def missing_surface(self) -> str:
-        """Lists the release's commands, flags, settings, metrics, routes and requests that the program under test lacks. Empty if it has all."""
-        command = [sys.executable, str(FOLDER / "surface.py"), binary(), str(self.folder / "surface.json")]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE)
-        return "" if done.returncode == 0 else f"surface.py: status {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-2000:]}"
 
     def start_node(self, node: Node) -> None:
         """Starts a new node on the data set `one-node`."""
@@ -114,10 +112,10 @@ def drop_restore_ids(topics: dict[str, Any]) -> None:
         topic["settings"]["archive.origin"] = topic["settings"]["archive.origin"].partition(":restore=")[0]
 
 
-V0_1 = Release("0.1.0", FOLDER, feature_level=1, config={})
+V0_1 = Release("0.1.0", "martlet.zst", feature_level=1, config={})
 V0_2 = Release(
     "0.2.0",
-    FOLDER / "7960661",
+    "7960661/martlet.zst",
     feature_level=9,
     config={
         "sasl.enabled.mechanisms": f"{SCRAM_256},{SCRAM_512}",
@@ -125,6 +123,7 @@ V0_2 = Release(
         "super.users": "User:ANONYMOUS",
     },
 )
-V0_3 = Release("0.3.0", FOLDER / "0425457a", feature_level=10, config=V0_2.config)
-V0_4 = Release("0.4.0", FOLDER / "dc0825d0", feature_level=14, config=V0_2.config)
-RELEASES = [V0_1, V0_2, V0_3, V0_4]
+V0_3 = Release("0.3.0", "0425457a/martlet.zst", feature_level=10, config=V0_2.config)
+V0_4 = Release("0.4.0", "dc0825d0/martlet.zst", feature_level=14, config=V0_2.config)
+V0_5 = Release("0.5.0", "0d29b94c/martlet.zst", feature_level=15, config=V0_2.config)
+RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5]

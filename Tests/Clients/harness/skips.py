@@ -1,5 +1,6 @@
 """A pytest plugin: with CI=true a skipped test fails, unless allowed-skips.txt lists its reason. Otherwise a missing tool would hide tests for good."""
 
+import fnmatch
 import os
 import pathlib
 from collections.abc import Generator
@@ -15,7 +16,7 @@ Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 def is_forbidden(reason: str) -> bool:
     """Whether skipping for this reason counts as a failure here."""
     listed = [line for line in ALLOWED.read_text().splitlines() if line and not line.startswith("#")]
-    return os.environ.get("CI") == "true" and reason not in listed
+    return os.environ.get("CI") == "true" and not any(fnmatch.fnmatchcase(reason, pattern) for pattern in listed)
 
 
 def fail_if_forbidden(report: Report) -> Report:

@@ -53,7 +53,6 @@ def test_an_idempotent_producer_keeps_its_order_when_some_batches_go_to_a_worker
     assert Confluent(node.address).watermarks("mixed", 0) == (0, len(sizes))
 
 
-@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 def test_long_names_that_a_release_has_stored_are_listed_shortened(new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
     node, name = new_node({}, start=False), b"n" * 40_000
     node.program = released.V0_2.unpack_program(tmp_path)

@@ -16,7 +16,6 @@ import pytest
 from kafka import KafkaAdminClient, TopicPartition
 from kafka.errors import KafkaError
 
-from harness import released
 from harness.admin import Metrics, ask
 from harness.cluster import Cluster
 from harness.console import Api
@@ -192,7 +191,6 @@ def test_limits_show_when_the_node_rejects_work(new_node: Callable[..., Node]) -
     wait_for(words, lambda: [each for each in words if each in run(node, "cluster", "status").stdout], "status")
 
 
-@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 @pytest.mark.parametrize("release", [V0_1, V0_2], ids=lambda release: release.name)
 @pytest.mark.timeout(300)
 def test_old_and_new_commands_judge_old_and_new_nodes(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:

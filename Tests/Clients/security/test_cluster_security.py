@@ -186,7 +186,6 @@ def test_a_node_that_lacks_the_clients_listener_gets_no_leaderships(secured):
     assert "node 3 was not asked" in secured.martlet("acls", "refused")
 
 
-@pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")
 def test_an_upgraded_cluster_enforces_acls_without_a_further_step(new_cluster, tmp_path):
     cluster = new_cluster(3, {"super.users": "User:ANONYMOUS", "limits.groups.shards": 2, "cores": 1}, start=False)
     old = released.V0_2.unpack_program(tmp_path)

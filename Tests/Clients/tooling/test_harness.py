@@ -160,12 +160,6 @@ def test_only_a_scenario_listed_as_racy_is_replayed_again() -> None:
     assert [failure.strip() for failure in verdict.failures] == [f"{family} | an ordinary one"]
 
 
-@pytest.mark.parametrize("ci, status, count", [("true", 1, "0 passed, 15 failed, 0 skipped"), ("", 0, "0 passed, 0 failed, 15 skipped")])
-def test_missing_recordings_fail_in_ci(tmp_path: Path, ci: str, status: int, count: str) -> None:
-    done = subprocess.run([ROOT / "scripts/suites/behaviour"], env={**os.environ, "CI": ci, "MARTLET_SHARED": str(tmp_path)}, capture_output=True, text=True)
-    assert (done.returncode, done.stdout.splitlines()[-1]) == (status, count)
-
-
 @pytest.mark.parametrize(
     "command, status, count",
     [
@@ -224,6 +218,27 @@ def test_has_no_tool(tool): pass"""
         *("FAILED step Kafka's replay", *map(str, range(987, 1001)), "crashed"),
         *("", "3 passed, 6 failed"),
     ]
+
+
+def test_a_missing_release_is_skipped_by_name_unless_it_must_be_there(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    source = """from harness import released
+released.BUILT = released.PREBUILT / "nothing"
+@pytest.mark.sleeps
+def test_upgrade(tmp_path): released.V0_2.unpack_program(tmp_path)"""
+    reason = "the program of release 0.2.0 is missing: `scripts/prepare/released 0.2.0` builds it from commit 7960661"
+    monkeypatch.setenv("MARTLET_SHARED", str(tmp_path))
+    monkeypatch.setenv("NEEDS_RELEASES", "")
+    assert run_pytest(tmp_path, source, "--junit-xml=python.xml", ci="true")[0] == 0
+    lines = end_of_run(tmp_path, 'cp python.xml "$RESULTS"; step fails false')
+    assert lines[1] == "The skipped tests:" and reason in lines[2] and lines[3].strip() == "test_sample test_upgrade"
+
+    monkeypatch.setenv("NEEDS_RELEASES", "1")
+    status, output = run_pytest(tmp_path, source)
+    assert status == 1 and reason in output
+    monkeypatch.setenv("NEEDS_RELEASES", "")
+    (tmp_path / "released").mkdir()
+    status, output = run_pytest(tmp_path, source)
+    assert status == 1 and reason in output
 
 
 def test_a_long_reason_keeps_its_later_lines(tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ from harness.roots import run
 from harness.store import VARIABLES
 from harness.waiting import DEADLINE, until
 
-pytestmark = [pytest.mark.sleeps(seconds=20), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
+pytestmark = pytest.mark.sleeps(seconds=20)
 
 DESCRIBE_CLUSTER = 60
 MARTLET_ADMIN = 19796

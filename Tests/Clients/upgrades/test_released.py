@@ -1,12 +1,12 @@
-"""Users of each release can move to this version: with their data, their scripts, and by a rolling upgrade."""
+"""Users of each release can move to this version: with their data, and by a rolling upgrade."""
 
 import contextlib
 import json
 import pathlib
 import shutil
 import subprocess
-import sys
 import time
+import urllib.request
 from collections.abc import Callable
 from typing import Any
 
@@ -25,14 +25,13 @@ from harness.logins import SCRAM_256, SCRAM_512, Login, ask_kafka_python
 from harness.members import Group
 from harness.node import Node, binary
 from harness.ports import free_port
-from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, V0_4, Release, restore_archive
-from harness.roots import run
+from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, Release, restore_archive
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
 from harness.waiting import DEADLINE
 
-pytestmark = [pytest.mark.computes(seconds=390), pytest.mark.skipif(not released.FOLDER.is_dir(), reason=f"no released version at {released.FOLDER}")]
+pytestmark = pytest.mark.computes(seconds=490)
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 since_0_2 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda release: release.name)
@@ -40,7 +39,7 @@ since_0_2 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda release:
 
 def recorded(release: Release, case: str) -> dict[str, Any]:
     """See record_contents.py."""
-    return json.loads((release.recordings / "contents.json").read_text())[case]
+    return json.loads((release.folder / "contents.json").read_text())[case]
 
 
 def assert_contents(expected: dict[str, Any], found: dict[str, Any]) -> None:
@@ -60,11 +59,6 @@ def assert_stored(node: Node, release: Release, data_set: str) -> None:
     assert_contents({**release.stored(data_set), **recorded(release, data_set)}, contents(node.address))
     if release is not V0_1:
         assert_access(node, release)
-
-
-@each_release
-def test_everything_that_users_write_against_the_release_is_there(release: Release) -> None:
-    assert not release.missing_surface()
 
 
 @each_release
@@ -112,7 +106,7 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     def transactions() -> list[tuple[str, int, str]]:
         return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
 
-    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591}[release.name]
+    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591, "0.5.0": 3134604555588380}[release.name]
     assert transactions() == [("ledger-1", producer_id, "CompleteCommit")]
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
@@ -154,13 +148,32 @@ def test_a_released_archive_is_restored_into_an_empty_node(new_node: Callable[..
     assert_contents({"groups": stored["groups"], **recorded(release, "restored")}, found)
 
 
-def test_the_stored_schemas_queue_and_mirror_are_there(new_node: Callable[..., Node]) -> None:
+@pytest.mark.parametrize("release", RELEASES[3:], ids=lambda release: release.name)
+def test_the_stored_schemas_queue_and_mirror_are_there(new_node: Callable[..., Node], release: Release) -> None:
     registry = f"127.0.0.1:{free_port()}"
     node = new_node({"schema-registry.listen": registry}, start=False)
-    V0_4.unpack_data("features", node.directory)
+    release.unpack_data("features", node.directory)
     shutil.move(node.directory / "features", node.directory / "data")
     node.start()
-    run(sys.executable, released.FOLDER / "features.py", binary(), node.address, f"http://{registry}", V0_4.folder / "features.json")
+
+    def get(route: str) -> Any:
+        with urllib.request.urlopen(f"http://{registry}{route}", timeout=DEADLINE) as response:
+            return json.load(response)
+
+    def consume(*arguments: str) -> list[str]:
+        return node.martlet("consume", *arguments).split("\n")
+
+    keys = ("subject", "version", "id", "schemaType", "schema", "references")
+    assert release.stored("features") == {
+        "schemas": sorted(([schema.get(key) for key in keys] for schema in get("/schemas?deleted=true")), key=lambda row: row[:2]),
+        "live versions": {subject: get(f"/subjects/{subject}/versions") for subject in get("/subjects")},
+        "compatibility": get("/config/orders-value")["compatibilityLevel"],
+        "decoded": consume("orders"),
+        "dead letters": consume("dlq.mail"),
+        "queue": consume("mail", "--share-group", "mailers"),
+        "links": "old" in node.martlet("mirror", "list", status=None).split(),
+        "mirrored": consume("copied"),
+    }
 
 
 @pytest.mark.parametrize("release", RELEASES[2:], ids=lambda release: release.name)
@@ -205,14 +218,13 @@ def supported_feature_level(node: Node) -> int:
 
 @each_release
 def test_a_cluster_is_upgraded_node_by_node_and_back_while_clients_go_on(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, release: Release) -> None:
-    level = release.feature_level
+    old, level = release.unpack_program(tmp_path), release.feature_level
     # From the program, so that this test needs no change when a feature level is added.
     probe = new_cluster(1)
     newest_level = supported_feature_level(probe.nodes[0])
     probe.end()
     assert newest_level >= RELEASES[-1].feature_level
 
-    old = release.unpack_program(tmp_path)
     cluster = new_cluster(start=False)
     for node in cluster.nodes:
         node.program = old

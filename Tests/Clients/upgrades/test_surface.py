@@ -1,4 +1,4 @@
-"""Scripts, settings, dashboards and clients that were written for a release keep working. This test needs no files from outside the repository."""
+"""Scripts, settings, dashboards and clients that were written for a release keep working."""
 
 import pytest
 
@@ -12,5 +12,5 @@ pytestmark = pytest.mark.computes
 def test_everything_that_users_write_against_the_release_is_there(martlet: Node) -> None:
     found = surface(martlet)
     for release in RELEASES:
-        gone = set((release.recordings / "surface.txt").read_text().splitlines()) - found
+        gone = set((release.folder / "surface.txt").read_text().splitlines()) - found
         assert not gone, f"{len(gone)} promises of release {release.name} are broken: {sorted(gone)[:20]}"
