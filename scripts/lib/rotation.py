@@ -1,38 +1,46 @@
-"""Prints the parts of Tests/rotation.txt that a CI run leaves out.
+"""Prints the parts of Tests/rotation.txt that CI leaves out for the checked-out commit.
 
-    rotation.py SECONDS [CHECKOUT]      SECONDS: how long the run has taken so far
+    rotation.py [CHECKOUT]
 
-The parts whose turn has come always run. The changed ones follow while the run stays under an hour, and then the others while it stays under 45 minutes.
+The parts marked `always` run. The others fill the rest of the budget in this order, and a part that does not fit is passed over:
+
+1. those that the last commit changed. For a merge, that is everything that it brought in;
+2. those that the commits before it changed;
+3. the unchanged ones, starting at a part that the commit's hash selects.
+
+Within 1 and 2, the part with the largest share of changed files comes first. A shallow clone has no history to compare, so all its parts count as unchanged.
 """
 
 import dataclasses
 import pathlib
 import subprocess
 import sys
+from collections.abc import Iterable
 
-DAY = 86_400
-RECENT = 4 * 3600
-"""A fresh clone does not say which commits are new. Those from this many seconds before its last one count as new."""
+BUDGET_SECONDS = 19 * 60
+"""What remains of 70 minutes on two slow cores, after the builds (39), scripts/test (6), the slow Swift tests (5) and a minute to spare."""
 
-# Both leave room for wrong estimates.
-LIMIT_WITH_CHANGED_PARTS = 55 * 60
-LIMIT = 42 * 60
+RECENT_COMMITS = 100
+"""A fresh clone does not say which commits are new. A push of this many, with all its merged branches, is covered."""
+HALF_LIFE_COMMITS = 40
+"""A change counts half after this many further commits, because an earlier run has probably seen it."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Part:
     name: str
-    turn: int
     seconds: int
-    paths: list[str]
+    always_runs: bool
+    paths: tuple[str, ...]
     """Its own files, and what it tests."""
 
 
 def read_parts(root: pathlib.Path) -> list[Part]:
     lines = (root / "Tests/rotation.txt").read_text().splitlines()
     rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
-    parts = [Part(name, int(turn), int(seconds), [name, *paths]) for name, turn, seconds, *paths in rows]
-    if missing := [path for part in parts for path in part.paths if not (root / path).exists()]:
+    parts = [Part(name, int(seconds), paths == ["always"], (name, *paths)) for name, seconds, *paths in rows]
+    named = [path for part in parts for path in ([part.name] if part.always_runs else part.paths)]
+    if missing := [path for path in named if not (root / path).exists()]:
         sys.exit(f"rotation.txt names paths that do not exist: {', '.join(missing)}")
     return parts
 
@@ -41,30 +49,55 @@ def git(root: pathlib.Path, *arguments: str) -> str:
     return subprocess.run(["git", "-C", root, *arguments], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 
 
-def changed_parts(root: pathlib.Path, parts: list[Part], time: int) -> list[Part]:
-    base = git(root, "rev-list", "-1", "--first-parent", f"--before=@{time - RECENT}", "HEAD")
-    if not base:
-        return parts  # A shallow clone: anything may have changed.
-    return [part for part in parts if git(root, "diff", "--name-only", base, "--", *part.paths)]
+def changed_files(root: pathlib.Path, *selection: str) -> dict[str, float]:
+    """The files that the commits selected by these options of `git log` changed, each with the weight of its latest change."""
+    log = git(root, "log", *selection, "--no-renames", "--name-only", "--format=%x00")
+    weights: dict[str, float] = {}
+    for age, files in enumerate(log.split("\0")[1:]):
+        for file in files.splitlines():
+            weights.setdefault(file, 0.5 ** (age / HALF_LIFE_COMMITS))
+    return weights
 
 
-def left_out(root: pathlib.Path, seconds: int) -> list[str]:
+def changed_share(part: Part, files: list[str], weights: dict[str, float]) -> float:
+    """A share, because a count would always favour the parts that test the most code."""
+
+    def own(candidates: Iterable[str]) -> list[str]:
+        return [file for file in candidates if f"{file}/".startswith(tuple(f"{path}/" for path in part.paths))]
+
+    return sum(weights[file] for file in own(weights)) / max(1, len(own(files)))
+
+
+def by_priority(root: pathlib.Path, parts: list[Part]) -> list[Part]:
+    if not (root / ".git").exists():
+        return parts
+    start = int(git(root, "rev-parse", "HEAD"), 16) % len(parts)
+    rotated = parts[start:] + parts[:start]
+    if git(root, "rev-parse", "--is-shallow-repository") == "true":
+        return rotated
+    files = git(root, "ls-tree", "-r", "--name-only", "HEAD").splitlines()
+    last = changed_files(root, "-1", "--diff-merges=first-parent")
+    recent = changed_files(root, f"-{RECENT_COMMITS}", "--no-merges")
+    # The sort is stable, so the unchanged parts stay rotated.
+    return sorted(rotated, key=lambda part: (-changed_share(part, files, last), -changed_share(part, files, recent)))
+
+
+def left_out(root: pathlib.Path) -> list[str]:
     parts = read_parts(root)
-    time = int(git(root, "log", "-1", "--format=%ct"))
-    turns = 1 + max(part.turn for part in parts)
-    today = time // DAY % turns
-    seconds += sum(part.seconds for part in parts if part.turn == today)
-    # The parts whose turn is next have waited longest.
-    waiting = sorted((part for part in parts if part.turn != today), key=lambda part: (part.turn - today) % turns)
-    for candidates, limit in ((changed_parts(root, waiting, time), LIMIT_WITH_CHANGED_PARTS), (waiting, LIMIT)):
-        for part in list(candidates):
-            if seconds + part.seconds <= limit:
-                seconds += part.seconds
-                waiting.remove(part)
-    return [part.name for part in waiting]
+    seconds = sum(part.seconds for part in parts if part.always_runs)
+    others = [part for part in parts if not part.always_runs]
+    if too_long := [part.name for part in others if seconds + part.seconds > BUDGET_SECONDS]:
+        sys.exit(f"these parts of rotation.txt could never run beside those that always do: {', '.join(too_long)}")
+    names = []
+    for part in by_priority(root, others):
+        if seconds + part.seconds <= BUDGET_SECONDS:
+            seconds += part.seconds
+        else:
+            names.append(part.name)
+    return names
 
 
 if __name__ == "__main__":
-    if len(sys.argv) not in (2, 3) or not sys.argv[1].isdecimal():
-        sys.exit("usage: rotation.py SECONDS [CHECKOUT], where SECONDS is a whole number")
-    print(*left_out(pathlib.Path(sys.argv[2]) if sys.argv[2:] else pathlib.Path(__file__).resolve().parents[2], int(sys.argv[1])))
+    if len(sys.argv) > 2:
+        sys.exit("usage: rotation.py [CHECKOUT]")
+    print(*left_out(pathlib.Path(sys.argv[1]) if sys.argv[1:] else pathlib.Path(__file__).resolve().parents[2]))

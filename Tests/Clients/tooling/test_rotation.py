@@ -1,6 +1,7 @@
-"""CI runs the parts whose turn has come, and then as many as its time allows, the changed ones first."""
+"""CI always runs the parts that guard data, then the changed ones, and then others in turn. Only the commit decides."""
 
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -13,73 +14,106 @@ from harness.roots import run
 
 pytestmark = pytest.mark.computes
 
-MINUTE, HOUR, DAY = 60, 3600, 86_400
-START = 20_000 * DAY
-"""Midnight before a day of turn 0."""
-
-ROTATION = "# part, turn, seconds, what it tests\narchive 0 300 Sources/Archive\nmirror 1 300 Sources/Mirror\n"
+ROTATING = ("archive", "groups", "mirror")
+# The budget has room for the first part and one other.
+ROTATION = "# part, seconds, what it tests\nupgrades 700 always\n\n" + "".join(f"{name} 300 Sources/{name}\n" for name in ROTATING)
 
 
-def commit(checkout: Path, time: int, *files: str) -> None:
+def git(checkout: Path, *arguments: str) -> None:
+    """With fixed dates, so that the commits' hashes are the same in each run."""
+    dates = dict.fromkeys(("GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"), "2026-01-01T00:00:00Z")
+    command = ["git", "-C", checkout, "-c", "user.name=Test", "-c", "user.email=test@example.com", *arguments]
+    subprocess.run(command, env={**os.environ, **dates}, check=True, capture_output=True)
+
+
+def commit(checkout: Path, *files: str) -> None:
     for file in files:
         (checkout / file).parent.mkdir(parents=True, exist_ok=True)
-        (checkout / file).write_text(ROTATION if file.endswith("rotation.txt") else str(time))
-    run("git", "-C", checkout, "add", ".")
-    command = ["git", "-C", checkout, "-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--quiet", "--message=change"]
-    subprocess.run(command, env={**os.environ, "GIT_COMMITTER_DATE": f"@{time} +0000"}, check=True)
+        with open(checkout / file, "a") as text:
+            text.write(ROTATION if file.endswith("rotation.txt") else "a change\n")
+    git(checkout, "add", ".")
+    git(checkout, "commit", "--message=change")
 
 
-def left_out(checkout: Path, minutes: int = 36, status: int = 0) -> str:
-    return run(sys.executable, ROOT / "scripts/lib/rotation.py", str(minutes * MINUTE), checkout, status=status).strip()
+def left_out(checkout: Path, status: int = 0) -> str:
+    return run(sys.executable, ROOT / "scripts/lib/rotation.py", checkout, status=status)
+
+
+def chosen(checkout: Path) -> str:
+    """The one part that runs beside `upgrades`."""
+    names = left_out(checkout).split()
+    assert "upgrades" not in names
+    [name] = set(ROTATING) - set(names)
+    return name
+
+
+@pytest.fixture(scope="module")
+def origin(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A repository in which no part has changed for 100 commits."""
+    path = tmp_path_factory.mktemp("origin")
+    git(path, "init", "--initial-branch=main")
+    commit(path, "Tests/rotation.txt", "upgrades/a", *(file for name in ROTATING for file in (f"{name}/a", f"Sources/{name}/a", f"Sources/{name}/b")))
+    for _ in range(100):
+        git(path, "commit", "--allow-empty", "--message=nothing")
+    return path
 
 
 @pytest.fixture
-def checkout(tmp_path: Path) -> Path:
-    run("git", "init", "--quiet", tmp_path / "checkout")
-    files = ["Sources/Archive/a", "Sources/Mirror/a", "archive/a", "mirror/a", "Tests/rotation.txt"]
-    commit(tmp_path / "checkout", START - DAY, *files)
+def checkout(origin: Path, tmp_path: Path) -> Path:
+    git(tmp_path, "clone", str(origin), "checkout")
     return tmp_path / "checkout"
 
 
-def test_the_parts_take_turns_from_day_to_day(checkout: Path) -> None:
-    for day, expected in enumerate(["mirror", "archive", "mirror"]):
-        commit(checkout, START + day * DAY, "README.md")
-        assert left_out(checkout) == expected
+def test_unchanged_parts_take_turns(checkout: Path) -> None:
+    seen = set()
+    while seen != set(ROTATING):
+        commit(checkout, "README.md")
+        seen.add(chosen(checkout))
+        assert len((checkout / "README.md").read_text().splitlines()) < 40, seen
 
 
-@pytest.mark.parametrize("file", ["Sources/Mirror/a", "mirror/new"])
-def test_a_part_runs_after_a_recent_change_to_it_or_its_modules(checkout: Path, file: str) -> None:
-    commit(checkout, START, file)
-    commit(checkout, START + 3 * HOUR, "README.md")
-    assert left_out(checkout) == ""
-    commit(checkout, START + 5 * HOUR, "README.md")
-    assert left_out(checkout) == "mirror"
+@pytest.mark.parametrize("name", ROTATING)
+def test_a_part_runs_after_a_change_to_it_or_its_modules(checkout: Path, name: str) -> None:
+    commit(checkout, *(f"Sources/{other}/{file}" for other in ROTATING if other != name for file in "ab"))
+    for file in (f"Sources/{name}/a", f"{name}/new"):
+        commit(checkout, file)
+        assert chosen(checkout) == name
 
 
-def test_time_that_is_left_goes_to_unchanged_parts(checkout: Path) -> None:
-    commit(checkout, START, "README.md")
-    assert left_out(checkout, minutes=20) == ""
+@pytest.mark.parametrize("name", ROTATING)
+def test_the_most_changed_part_of_a_long_push_with_merges_runs(checkout: Path, name: str) -> None:
+    git(checkout, "switch", "--create", "feature")
+    commit(checkout, f"{name}/a", f"Sources/{name}/a", f"Sources/{name}/b")
+    git(checkout, "switch", "main")
+    commit(checkout, *(f"{other}/a" for other in ROTATING if other != name))
+    git(checkout, "merge", "--no-ff", "--message=merge", "feature")
+    assert chosen(checkout) == name
+    for _ in range(80):
+        git(checkout, "commit", "--allow-empty", "--message=nothing")
+    assert chosen(checkout) == name
 
 
-def test_a_late_run_keeps_only_the_parts_whose_turn_has_come(checkout: Path) -> None:
-    commit(checkout, START, "Sources/Mirror/a")
-    assert left_out(checkout, minutes=60) == "mirror"
-
-
-def test_each_turn_has_client_tests_of_every_kind() -> None:
-    """A step without tests fails."""
-    rows = [line.split() for line in (ROOT / "Tests/rotation.txt").read_text().splitlines() if not line.startswith("#")]
-    for turn in {row[1] for row in rows}:
-        code = "".join(file.read_text() for row in rows if row[1] == turn for file in (ROOT / row[0]).glob("test_*.py"))
-        assert [kind for kind in KINDS if f"pytest.mark.{kind}" not in code] == [], turn
-
-
-def test_in_a_clone_without_history_everything_has_changed(checkout: Path, tmp_path: Path) -> None:
-    commit(checkout, START, "README.md")
-    run("git", "clone", "--quiet", "--depth=1", checkout.as_uri(), tmp_path / "shallow")
-    assert left_out(tmp_path / "shallow") == ""
+def test_a_checkout_without_history_still_gets_a_choice(checkout: Path, tmp_path: Path) -> None:
+    commit(checkout, "README.md")
+    git(tmp_path, "clone", "--depth=1", checkout.as_uri(), "shallow")
+    assert chosen(tmp_path / "shallow") == chosen(checkout)
+    shutil.rmtree(checkout / ".git")
+    assert chosen(checkout) == ROTATING[0]
 
 
 def test_a_module_that_has_moved_is_an_error(checkout: Path) -> None:
-    run("git", "-C", checkout, "mv", "Sources/Mirror", "Sources/Links")
-    assert "do not exist: Sources/Mirror" in left_out(checkout, status=1)
+    git(checkout, "mv", "Sources/mirror", "Sources/links")
+    assert "do not exist: Sources/mirror" in left_out(checkout, status=1)
+
+
+def test_a_part_that_can_never_fit_is_an_error(checkout: Path) -> None:
+    (checkout / "Tests/rotation.txt").write_text(ROTATION.replace("mirror 300", "mirror 900"))
+    assert "could never run beside those that always do: mirror" in left_out(checkout, status=1)
+
+
+def test_the_parts_that_guard_data_always_run_and_have_client_tests_of_every_kind() -> None:
+    """A step without tests fails."""
+    always = [line.split()[0] for line in (ROOT / "Tests/rotation.txt").read_text().splitlines() if line.endswith(" always")]
+    assert {"Tests/Clients/replication", "Tests/Clients/upgrades", "scripts/suites/behaviour"} <= set(always) - set(left_out(ROOT).split())
+    code = "".join(file.read_text() for part in always for file in (ROOT / part).glob("test_*.py"))
+    assert [kind for kind in KINDS if f"pytest.mark.{kind}" not in code] == []
