@@ -1,0 +1,83 @@
+"""scripts/suites/release and scripts/prepare/released, in a small repository whose builds and tests are stand-ins."""
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+
+from harness import released
+from harness.node import ROOT
+from harness.roots import run
+
+pytestmark = pytest.mark.computes
+
+STAND_INS = ("scripts/test", "scripts/mutants", "scripts/build-example", "bin/swift")
+COMMANDS = ("test --all", "mutants", "swift build", "swift test", "build-example")
+
+
+def write_script(path: Path, body: str) -> None:
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(f"#!/bin/sh\n{body}\n")
+    path.chmod(0o755)
+
+
+def commit(checkout: Path) -> str:
+    run("git", "-C", checkout, "add", ".")
+    run("git", "-C", checkout, "-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--message=change")
+    return run("git", "-C", checkout, "rev-parse", "HEAD")
+
+
+@pytest.fixture
+def checkout(tmp_path: Path) -> Path:
+    path = tmp_path / "a checkout"
+    shutil.copytree(ROOT / "scripts", path / "scripts")
+    shutil.copy(ROOT / ".gitignore", path)
+    for name in STAND_INS:
+        # Each fails after a count without failures, if FAILING names it.
+        write_script(path / name, 'set -- "${0##*/}" "$@"; echo "ran $* in $PWD"; echo "1 passed, 0 failed"; [ "$*" != "$FAILING" ]')
+    run("git", "init", path)
+    commit(path)
+    return path
+
+
+def check_release(checkout: Path, failing: str, status: int) -> list[str]:
+    return run("env", f"PATH={checkout}/bin:{os.environ['PATH']}", f"FAILING={failing}", checkout / "scripts/suites/release", status=status).splitlines()
+
+
+def test_a_release_passes_every_test_the_mutants_and_the_plain_build_of_a_fresh_clone(checkout: Path) -> None:
+    lines = check_release(checkout, "", status=0)
+    places = dict(line.removeprefix("ran ").split(" in ", 1) for line in lines if line.startswith("ran "))
+    assert tuple(places) == COMMANDS and lines[-1] == "5 passed, 0 failed"
+    assert places["swift build"] == places["swift test"] != str(checkout) and not Path(places["swift build"]).exists()
+
+
+@pytest.mark.parametrize("failing", COMMANDS)
+def test_a_release_fails_with_any_of_its_steps(checkout: Path, failing: str) -> None:
+    assert check_release(checkout, failing, status=1)[-1] == "5 passed, 1 failed"
+
+
+def test_a_release_is_checked_only_as_committed(checkout: Path) -> None:
+    (checkout / "forgotten").touch()
+    [line] = check_release(checkout, "", status=1)
+    assert "differs from its commit" in line
+
+
+@pytest.mark.parametrize("folder", [".build/bin", ".build/release"])
+def test_the_tests_run_the_program_that_was_built_from_a_releases_commit(checkout: Path, folder: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    write_script(checkout / "scripts/build", f'cd "$(dirname "$0")/.." && mkdir -p {folder} && cp program {folder}/martlet')
+    write_script(checkout / "program", "echo old")
+    old = commit(checkout)
+    write_script(checkout / "program", "echo new")
+    (checkout / "Tests/Clients/released/0.2.0").mkdir(parents=True)
+    (checkout / "Tests/Clients/released/0.2.0/commit").write_text(old)
+    commit(checkout)
+
+    assert "there is no release 9.9" in run(checkout / "scripts/prepare/released", "9.9", status=1)
+    shallow = checkout.with_name("shallow")
+    run("git", "clone", "--depth=1", checkout.as_uri(), shallow)
+    assert "run git fetch --unshallow" in run(shallow / "scripts/prepare/released", "0.2.0", status=1)
+    run("git", "-C", shallow, "fetch", "--unshallow")
+    run(shallow / "scripts/prepare/released", "0.2.0")
+    monkeypatch.setattr(released, "BUILT", shallow / released.BUILT.relative_to(ROOT))
+    assert run(released.V0_2.unpack_program(checkout.parent)) == "old\n"
