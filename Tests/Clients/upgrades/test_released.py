@@ -6,6 +6,7 @@ import pathlib
 import shutil
 import subprocess
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Callable
 from typing import Any
@@ -29,7 +30,7 @@ from harness.released import ARCHIVE, RELEASES, V0_1, V0_2, Release, restore_arc
 from harness.store import VARIABLES
 from harness.transactional import ConfluentWriter, TransactionalLoad
 from harness.upgrading import Upgrade
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=490)
 
@@ -160,9 +161,17 @@ def test_the_stored_schemas_queue_and_mirror_are_there(new_node: Callable[..., N
         with urllib.request.urlopen(f"http://{registry}{route}", timeout=DEADLINE) as response:
             return json.load(response)
 
-    def consume(*arguments: str) -> list[str]:
-        return node.martlet("consume", *arguments).split("\n")
+    def is_registry_ready() -> bool:
+        try:
+            return bool(get("/subjects"))
+        except urllib.error.URLError:
+            return False
 
+    def consume(*arguments: str) -> list[str]:
+        command = [binary(), "consume", *arguments, "--timeout", str(DEADLINE), "--bootstrap", node.address]
+        return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=2 * DEADLINE).stdout.split("\n")
+
+    until("the registry is ready", is_registry_ready)
     keys = ("subject", "version", "id", "schemaType", "schema", "references")
     assert release.stored("features") == {
         "schemas": sorted(([schema.get(key) for key in keys] for schema in get("/schemas?deleted=true")), key=lambda row: row[:2]),
