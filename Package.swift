@@ -224,7 +224,6 @@ layers["Program"] = [
 layers["Tools"] = [
     module("SchemaModel"),
     executable("schema-compiler", ["SchemaModel"], path: "Sources/Tools/SchemaCompiler"),
-    executable("wire-benchmark", ["KafkaMessages"], path: "Sources/Tools/WireBenchmark"),
 ]
 
 // MARK: - Features

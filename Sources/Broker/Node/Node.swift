@@ -73,7 +73,9 @@ package final class Node: Sendable {
         configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
         configuration.limits.fitMemory()
         coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
-        for feature in features { feature.fit(&configuration.limits) }
+        // Uploads and downloads hold several objects in memory at a time.
+        configuration.limits.archive.objectBytesMax = min(
+            configuration.limits.archive.objectBytesMax, configuration.limits.memory.bytesMax / 32)
         self.configuration = configuration
         self.environment = environment
         self.peers = peers

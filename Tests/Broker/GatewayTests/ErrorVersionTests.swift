@@ -50,7 +50,7 @@ struct ErrorVersionTests {
         let fixture = GatewayFixture(partitions: 1)
         for engine in fixture.engines {
             (engine.readFailure, engine.offsetOutcome, engine.appendOutcome) = (
-                .externalUnavailable(""), .failure(.corrupt("")), .failure(.diskFull)
+                .archiveUnavailable(""), .failure(.corrupt("")), .failure(.diskFull)
             )
         }
         func expected(since: Int16) -> ErrorCode { version < since ? .notLeaderOrFollower : .kafkaStorageError }

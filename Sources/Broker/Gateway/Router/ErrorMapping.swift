@@ -24,7 +24,7 @@ extension ErrorCode {
             case .overloaded, .notReady, .noMajority, .earlierBatchAwaited: api == .produce ? .notEnoughReplicas : .notLeaderOrFollower
             case .endUnknown, .notHereYet: .offsetNotAvailable
             // Consumers retry after this code.
-            case .diskFull, .corrupt, .externalUnavailable: .kafkaStorageError
+            case .diskFull, .corrupt, .archiveUnavailable: .kafkaStorageError
             // Consumers report this one to the application, instead of retrying silently for ever.
             case .recordsLost: .corruptMessage
             case .notForwarded(let code, _): code

@@ -12,16 +12,9 @@ package protocol NodeFeature: GatewayFeature {
     static var metrics: (any FeatureMetrics.Type)? { get }
     /// The feature's part of each partition's state, with its log entries and its admission rules.
     static var partitionSection: (any FeatureSection.Type)? { get }
-    /// Whether the group coordinators must note whose offsets have changed, because the feature copies them.
-    var exportsOffsets: Bool { get }
 
     /// Sets what the feature's topic settings mean for each of the topic's partitions.
     static func configure(_ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage)
-    /// Whether the partitions must be configured again when the topic gets more.
-    static func needsPartitionCount(of topic: TopicRecord) -> Bool
-
-    /// Lowers the feature's limits to what the node's memory allows.
-    static func fit(_ limits: inout Limits)
 
     /// Prepares the feature's files in the data directory when the node starts. Blocks.
     static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError)
@@ -40,12 +33,8 @@ extension NodeFeature {
     package static var topicMetrics: (any TopicMetrics.Type)? { nil }
     package static var metrics: (any FeatureMetrics.Type)? { nil }
     package static var partitionSection: (any FeatureSection.Type)? { nil }
-    package var exportsOffsets: Bool { false }
 
     package static func configure(_: inout PartitionSettings, of: TopicRecord, _: TopicSettings, in: MetadataImage) {}
-    package static func needsPartitionCount(of topic: TopicRecord) -> Bool { false }
-
-    package static func fit(_ limits: inout Limits) {}
 
     package static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError) {}
 

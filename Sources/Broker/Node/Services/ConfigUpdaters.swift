@@ -27,14 +27,11 @@ final class TopicConfigUpdater: CoreService {
         }
     }
 
-    /// The topics that got more partitions, and whose other partitions must learn the new count.
+    /// The topics that are published to SeaweedMQ and got more partitions. Their other partitions must learn the new count.
     private func grownTopics(in delta: MetadataDelta, _ image: MetadataImage) -> Set<KafkaUUID> {
         let new = delta.created.filter { $0.index == 0 }.map(\.topic)
         let grown = Set(delta.created.map(\.topic)).subtracting(new)
-        return grown.filter { id in
-            guard let topic = image.topic(id: id) else { return false }
-            return context.features.contains { type(of: $0).needsPartitionCount(of: topic) }
-        }
+        return grown.filter { image.topic(id: $0)?.configs[TopicConfigs.seaweedmqTopic.name] != nil }
     }
 }
 

@@ -88,7 +88,7 @@ final class CoordinatorHost: CoreService {
         let checkpoint = try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
-            exportsOffsets: context.features.contains { $0.exportsOffsets }, meter: rebalances, load: heartbeatLoad,
+            exportsOffsets: node.environment.archive != nil, meter: rebalances, load: heartbeatLoad,
             memory: .limited(for: "a consumer group", on: node),
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(

@@ -263,18 +263,18 @@ final class PartitionHost: CoreService {
 
 /// Whether any partition of a core may use an optional feature. While none does, the feature's service returns from its turn at once.
 package final class PartitionFeatures {
-    package var usesExternalLog = false
+    package var usesArchive = false
     package var needingTurns: Set<SectionSlot> = []
     var usesCompaction = false
 
     func include(_ settings: PartitionSettings) {
-        if settings.hasExternalLog { usesExternalLog = true }
+        if settings.isArchived { usesArchive = true }
         if settings.compaction != nil { usesCompaction = true }
         for (slot, feature) in settings.features where feature.needsTurns { needingTurns.insert(slot) }
     }
 
     func include(_ partition: Partition) {
-        if partition.usesExternalLog { usesExternalLog = true }
+        if partition.usesArchive { usesArchive = true }
         include(partition.settings)
     }
 }

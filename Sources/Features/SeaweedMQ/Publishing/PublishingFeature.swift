@@ -23,8 +23,6 @@ package struct PublishingFeature: NodeFeature {
         partition.features[.publishing] = PartitionTarget(place: target, format: settings.publishingFormat, reset: settings.publishingReset)
     }
 
-    package static func needsPartitionCount(of topic: TopicRecord) -> Bool { topic.configs[TopicConfigs.seaweedmqTopic.name] != nil }
-
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         [
             TopicPublisher(context, features: context.partitionFeatures),

@@ -35,13 +35,13 @@ final class ArchiveAuditor: CoreService {
     private var auditInterval: Duration { context.limits.archive.auditInterval }
 
     func turn(at now: Instant) -> Instant? {
-        guard features.usesExternalLog || reported != nil, let store = status.store else { return nil }
+        guard features.usesArchive || reported != nil, let store = status.store else { return nil }
         guard now >= next else { return next }
         next = now + Self.interval
         // In an archive that the cluster does not own, objects are expected to go, and ``ArchiveOwnerWatch`` has the remedy.
         let isBarred = store.standing.isBarred
         let wanted = context.engine.partitions {
-            $0.usesExternalLog && !isBarred && (isDue($0, at: now) || $0.leadingArchiver?.audit.hasAbsentObjects == true)
+            $0.usesArchive && !isBarred && (isDue($0, at: now) || $0.leadingArchiver?.audit.hasAbsentObjects == true)
         }
         report(wanted)
         startNext(of: wanted[...], in: store.base)

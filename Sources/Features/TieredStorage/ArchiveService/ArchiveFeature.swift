@@ -16,17 +16,10 @@ package struct ArchiveFeature: NodeFeature {
         AdminRoute { FlushArchiveHandler(localNode: $0.shared.localNode, cluster: $0.cluster, archive: $0.shared.archive) }
     ]
 
-    package let exportsOffsets: Bool
-
-    package init(_ localNode: LocalNode) { exportsOffsets = localNode.environment.archive != nil }
+    package init(_ localNode: LocalNode) {}
 
     package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         ArchiveStanding(localNode.environment, limits: localNode.limits.archive)
-    }
-
-    /// Uploads and downloads hold several objects in memory at a time.
-    package static func fit(_ limits: inout Limits) {
-        limits.archive.objectBytesMax = min(limits.archive.objectBytesMax, limits.memory.bytesMax / 32)
     }
 
     package static func prepareDirectory(_ environment: any NodeEnvironment) throws(DiskError) {
@@ -42,7 +35,7 @@ package struct ArchiveFeature: NodeFeature {
                 takesRecords: settings.archiveTakesRecords, localMilliseconds: settings.localRetentionMilliseconds,
                 localBytes: settings.localRetentionBytes, isRestored: settings.archiveOrigin != nil,
                 topic: ArchivedTopic(partitions: Int32(topic.partitions.count), configs: topic.configs))
-            partition.hasExternalLog = true
+            partition.isArchived = true
             partition.features[.archive] = ArchiveTarget(archive)
         }
         guard let origin = settings.archiveOrigin else { return }

@@ -14,7 +14,7 @@ final class ArchiveHousekeeping: FeatureObserver {
         self.features = features
     }
 
-    var canFreeSpace: Bool { features.usesExternalLog }
+    var canFreeSpace: Bool { features.usesArchive }
 
     func freeSpace(of partition: Partition, at now: WallTime) {
         // Another cluster may delete the objects of a barred archive.

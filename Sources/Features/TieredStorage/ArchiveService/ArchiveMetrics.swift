@@ -21,7 +21,7 @@ enum ArchiveMetrics: TopicMetrics {
 
     static func write(_ names: [String], replicas: (String) -> [PartitionReport], into text: inout MetricsText, seriesMax: Int) {
         let topics = names.compactMap { name -> (name: String, led: [ArchiveReport])? in
-            let led = replicas(name).compactMap { $0.isLeading ? $0.external as? ArchiveReport : nil }
+            let led = replicas(name).compactMap { $0.isLeading ? $0.archive as? ArchiveReport : nil }
             return led.isEmpty ? nil : (name, led)
         }.prefix(seriesMax)
         text.begin(bytes)

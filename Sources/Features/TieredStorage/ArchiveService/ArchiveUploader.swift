@@ -36,7 +36,7 @@ final class ArchiveUploader: FeatureObserver {
     func turn(at now: Instant) -> Instant? {
         let serial = status.flushes.serial(at: now)
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
-        guard features.usesExternalLog || !sweeper.isIdle else { return nil }
+        guard features.usesArchive || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
         if !awaited.isEmpty { startAwaitedJobs(at: now) }
         if !queue.isEmpty, running.jobs < context.limits.archive.uploadsMax { startJobs(at: now) }
@@ -60,7 +60,7 @@ final class ArchiveUploader: FeatureObserver {
     private func beginRound(at now: Instant) {
         nextRound = now + PartitionArchiver.interval
         let archived = context.engine.archived
-        features.usesExternalLog = !archived.isEmpty
+        features.usesArchive = !archived.isEmpty
         for partition in archived { partition.noteUnarchived(at: now) }
         if let access {
             sweeper.removeNextDeleted(from: access.store, at: now)
@@ -126,7 +126,7 @@ final class ArchiveUploader: FeatureObserver {
 
     private func lookAgain(at group: RaftGroupID) {
         // The last partition may have left the archive, and failed to remove its objects.
-        features.usesExternalLog = true
+        features.usesArchive = true
         queue.append(group)
         if prerequisites.contains(where: { $0.group == group }) { awaited.insert(group) }
         context.wake()

@@ -51,7 +51,7 @@ package final class ArchiveTarget: FeatureSettings {
     /// The name and the id under which a restored topic's objects are stored.
     let origin: (topic: String, topicID: String)?
 
-    /// The uploader follows `PartitionSettings.hasExternalLog` instead, and also visits partitions that have only objects left.
+    /// The uploader follows `PartitionSettings.isArchived` instead, and also visits partitions that have only objects left.
     package var needsTurns: Bool { false }
 
     package init(_ archive: ArchiveSettings?, objects: Objects = .own, origin: (topic: String, topicID: String)? = nil) {

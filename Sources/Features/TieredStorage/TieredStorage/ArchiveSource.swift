@@ -81,7 +81,7 @@ struct ArchiveSource {
         let needed = restored.snapshot.image.featureLevel
         let level = replica.featureLevel
         guard needed <= level else {
-            throw .externalUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
+            throw .archiveUnavailable("the archived objects need feature level \(needed), but the cluster is at level \(level)")
         }
         try state.propose(ArchivingCommand.restore(restored.encoded)) { _ in
             local.noteRestored()

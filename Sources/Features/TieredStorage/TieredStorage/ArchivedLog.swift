@@ -4,7 +4,7 @@ package import RecordLog
 package import Storage
 
 /// The archive as the partitions of one core see it.
-package final class ArchivedLog: ExternalLog {
+package final class ArchivedLog: LogArchive {
     /// nil if the node has no archive.
     let store: OwnedArchive?
     private let cold: ColdSegments
@@ -26,7 +26,7 @@ package final class ArchivedLog: ExternalLog {
 
     // MARK: - Reading
 
-    package func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ExternalRead) -> Void) {
+    package func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ArchiveRead) -> Void) {
         let segment = segment(holding: request.offset, of: partition)
         // Only the whole object tells which of its transactions were aborted.
         let offset = partition.needsAbortIndex(request) ? nil : request.offset

@@ -4,11 +4,11 @@ package import Storage
 extension PartitionState {
     package var archive: PartitionArchive { section(PartitionArchive.self) }
     /// The first offset that is not archived yet.
-    var archiveEnd: Int64 { externalOffsets?.upperBound ?? logStart }
+    var archiveEnd: Int64 { archivedOffsets?.upperBound ?? logStart }
     var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }
 
     /// Whether the partition has objects in the archive, or will have.
-    var hasArchive: Bool { settings.hasExternalLog || externalOffsets != nil || leadingArchiver?.mayHaveLeftovers == true }
+    var hasArchive: Bool { settings.isArchived || archivedOffsets != nil || leadingArchiver?.mayHaveLeftovers == true }
 
     /// A leader that has archived objects always has one.
     var leadingArchiver: PartitionArchiver? { leaderAttachment.flatMap { $0 as? PartitionArchiver } }
@@ -25,7 +25,7 @@ final class UnarchivedRecords {
 extension Partition {
     /// Created when it is first needed; nil if the partition does not use tiered storage.
     package var archiver: PartitionArchiver? {
-        if roleAttachment == nil, state.hasArchive, let log = state.external as? ArchivedLog {
+        if roleAttachment == nil, state.hasArchive, let log = state.logArchive as? ArchivedLog {
             roleAttachment = PartitionArchiver(ArchiveSource(state, aborts: abortIndexer), store: log.store)
         }
         return roleAttachment as? PartitionArchiver

@@ -20,7 +20,7 @@ struct ReadErrors {
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
             partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
         else { return }
-        let directory = partition.usesExternalLog && random.chance(0.3) ? ColdSegments.directory : "partitions/\(partition.group)"
+        let directory = partition.usesArchive && random.chance(0.3) ? ColdSegments.directory : "partitions/\(partition.group)"
         do throws(DiskError) {
             guard try disk.exists(directory), let name = try disk.list(directory).randomElement(using: &random) else { return }
             let path = "\(directory)/\(name)"

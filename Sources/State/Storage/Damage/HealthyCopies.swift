@@ -4,14 +4,14 @@ import Raft
 import RecordLog
 import Replication
 
-/// Finds an intact copy of a partition's records: on the other replicas, and then in the ``ExternalLog``.
+/// Finds an intact copy of a partition's records: on the other replicas, and then in the archive.
 struct HealthyCopies {
     let partition: PartitionView
     let peers: any RepairPeers
 
     struct Outcome {
         var response = RepairResponse.noHealthyCopy
-        /// The replica that returned the records; nil for the external log.
+        /// The replica that returned the records; nil for the archive.
         var source: NodeID?
         /// The replicas that returned no records, and are not known to be damaged.
         var undecided: [NodeID] = []
@@ -28,7 +28,7 @@ struct HealthyCopies {
         let nodes = others.filter { $0 == first } + others.filter { $0 != first }
         ask(nodes[...], .records(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax), Outcome()) { outcome in
             guard outcome.source == nil else { return done(outcome) }
-            readExternal(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax) { response in
+            readArchived(offsets, cleanedUpTo: cleaned, bytesMax: bytesMax) { response in
                 done(response == .noHealthyCopy ? outcome : Outcome(response: response, undecided: outcome.undecided))
             }
         }
@@ -46,11 +46,11 @@ struct HealthyCopies {
         }
     }
 
-    private func readExternal(_ offsets: Range<Int64>, cleanedUpTo: Int64, bytesMax: Int, done: @escaping (RepairResponse) -> Void) {
-        guard !partition.isRemoved, let external = partition.external, partition.externalOffsets?.contains(offsets.lowerBound) == true
+    private func readArchived(_ offsets: Range<Int64>, cleanedUpTo: Int64, bytesMax: Int, done: @escaping (RepairResponse) -> Void) {
+        guard !partition.isRemoved, let logArchive = partition.logArchive, partition.archivedOffsets?.contains(offsets.lowerBound) == true
         else { return done(.noHealthyCopy) }
-        guard partition.externalCleanedUpTo >= cleanedUpTo else { return done(.unavailable) }
-        partition.search(external, from: offsets.lowerBound) { [partition] found in
+        guard partition.archiveCleanedUpTo >= cleanedUpTo else { return done(.unavailable) }
+        partition.search(logArchive, from: offsets.lowerBound) { [partition] found in
             guard case .success((let search, let end)) = found, !partition.isRemoved else { return done(.unavailable) }
             let covered = offsets.clamped(to: offsets.lowerBound..<end)
             RepairSource.readVerified(covered, of: partition, by: search, bytesMax: bytesMax, done: done)

@@ -12,8 +12,8 @@ package struct PartitionReport: Sendable {
     package var isLeading: Bool
     /// nil: the topic is not compacted.
     package var compaction: CompactionReport?
-    /// The figures of the ``ExternalLog``, for its feature's metrics; nil if the partition does not use it.
-    package var external: (any Sendable)?
+    /// The archive's figures, for its metrics; nil if the partition does not use it.
+    package var archive: (any Sendable)?
 }
 
 extension EmbeddedEngine {
@@ -26,6 +26,6 @@ extension PartitionReport {
         self.init(
             group: partition.group, logStart: partition.logStart, logEnd: partition.highWatermark, bytes: partition.state.log.byteCount,
             segments: partition.state.log.segmentCount, isLeading: partition.isLeading, compaction: partition.compactionReport,
-            external: partition.state.external?.report(of: partition))
+            archive: partition.state.logArchive?.report(of: partition))
     }
 }

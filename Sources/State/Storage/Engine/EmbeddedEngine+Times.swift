@@ -27,7 +27,7 @@ extension EmbeddedEngine {
         var searches = 0
         return places.map { place in
             guard let partition = partitions[place.group]?.state else { return .known(nil) }
-            if let time = Self.externalTime(at: place.offset, of: partition) { return .known(time) }
+            if let time = Self.archivedTime(at: place.offset, of: partition) { return .known(time) }
             do throws(RecordLogError) {
                 let time = try partition.log.time(ofRecordAt: place.offset, readingFiles: false)
                 guard let time, !time.isExact, time != .onlyMarkers, searches < searchesMax else { return .known(time) }
@@ -39,9 +39,9 @@ extension EmbeddedEngine {
         }
     }
 
-    /// The approximate time of a record that only the external log has; nil for any other record.
-    private static func externalTime(at offset: Int64, of partition: PartitionState) -> RecordTime? {
-        let time = partition.externalLog(holding: offset)?.approximateTime(at: max(offset, partition.logStart), of: partition)
+    /// The approximate time of a record that only the archive has; nil for any other record.
+    private static func archivedTime(at offset: Int64, of partition: PartitionState) -> RecordTime? {
+        let time = partition.logArchive(holding: offset)?.approximateTime(at: max(offset, partition.logStart), of: partition)
         return time.map { RecordTime(milliseconds: $0, isExact: false) }
     }
 

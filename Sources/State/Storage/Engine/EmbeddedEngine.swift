@@ -12,15 +12,14 @@ package final class EmbeddedEngine: StorageEngine {
     /// Caches ``all``.
     private var sorted: [Partition]?
 
-    private var external: (any ExternalLog)?
+    private var logArchive: (any LogArchive)?
     private let observer = PartitionObserver()
 
     package init() {}
 
-    /// Registers the feature that keeps the part of each log that is not on this disk.
-    package func register(_ external: any ExternalLog) {
-        invariant(self.external == nil && partitions.isEmpty, "at most one feature may register, before the first partition opens")
-        self.external = external
+    package func register(_ logArchive: any LogArchive) {
+        invariant(self.logArchive == nil && partitions.isEmpty, "the archive must register once, before the first partition opens")
+        self.logArchive = logArchive
     }
 
     package var count: Int { partitions.count }
@@ -28,7 +27,7 @@ package final class EmbeddedEngine: StorageEngine {
     package func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
 
     package func insert(_ partition: Partition) {
-        partition.state.external = external
+        partition.state.logArchive = logArchive
         partition.state.observer = observer
         partition.state.countFollowerBytes()
         partitions[partition.group] = partition
@@ -66,8 +65,8 @@ package final class EmbeddedEngine: StorageEngine {
     /// The total size of the recent records that the partitions cache in memory.
     package var tailByteCount: Int { partitions.values.reduce(0) { $0 + $1.state.log.tailByteCount } }
 
-    /// See ``ExternalLog/eraseDeletedRecords(in:)``.
-    package func dropDeletedCopies() { external?.eraseDeletedRecords(in: self) }
+    /// See ``LogArchive/eraseDeletedRecords(in:)``.
+    package func dropDeletedCopies() { logArchive?.eraseDeletedRecords(in: self) }
 
     // MARK: - StorageEngine
 

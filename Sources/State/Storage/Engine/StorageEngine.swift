@@ -112,7 +112,7 @@ package struct ReadRequest: Sendable {
     package var committedOnly = false
     /// Nodes with replicas that are nearer to the client than the leader.
     package var nearer: [NodeID] = []
-    /// If false, a read of external records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
+    /// If false, a read of archived records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
     package var waitsForDownload = true
 
     package init(
@@ -145,7 +145,7 @@ package struct ReadOutcome: Sendable {
     /// Whether the node can read the requested offset yet.
     package enum Availability: Sendable {
         case local
-        /// The external records at that offset are being downloaded, and `records` is empty. Wait for data at the same offset, and
+        /// The archived records at that offset are being downloaded, and `records` is empty. Wait for data at the same offset, and
         /// read again: the end of the download ends the wait.
         case downloading
     }
@@ -193,9 +193,9 @@ package struct OffsetQuery: Sendable {
         case atOrAfter(timestamp: Int64)
         /// The first record on the nodes' own disks (KIP-405).
         case earliestLocal
-        /// The last record in the ``ExternalLog`` (KIP-1005).
-        case latestExternal
-        /// The first record that the external log does not have yet (KIP-1023).
+        /// The last record in the archive (KIP-1005).
+        case latestArchived
+        /// The first record that the archive does not have yet (KIP-1023).
         case earliestOnlyLocal
         /// Where the records of a leader epoch end (KIP-320).
         case endOfEpoch(Int32)

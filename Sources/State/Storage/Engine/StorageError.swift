@@ -54,15 +54,15 @@ package enum StorageError: Error, Equatable, Sendable {
     case notHereYet
     /// The disk that holds this partition is full or has failed.
     case diskFull
-    /// The requested records are only in the ``ExternalLog``, which is unavailable now. Retriable.
-    case externalUnavailable(String)
+    /// The requested records are only in the archive, which is unavailable now. Retriable.
+    case archiveUnavailable(String)
     /// The client's epoch is older than the leader's.
     case fencedLeaderEpoch
     /// The client's epoch is newer than the leader's.
     case unknownLeaderEpoch
     /// The bytes read from the log differ from those written. The text names the file and the position.
     case corrupt(String)
-    /// The requested records are damaged here, and neither a replica nor the external log has them intact. Not retriable.
+    /// The requested records are damaged here, and neither a replica nor the archive has them intact. Not retriable.
     case recordsLost(Range<Int64>)
     /// A mirror cannot forward the batch, or its source has rejected it.
     indirect case notForwarded(ErrorCode, reason: String)
@@ -70,7 +70,7 @@ package enum StorageError: Error, Equatable, Sendable {
     /// The error's message, or the name of the case if it has none.
     package var cause: String {
         switch self {
-        case .corrupt(let why), .externalUnavailable(let why): why
+        case .corrupt(let why), .archiveUnavailable(let why): why
         case .notReady(let wait): wait.message
         default: "\(self)"
         }

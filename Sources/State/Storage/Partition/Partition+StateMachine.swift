@@ -89,7 +89,7 @@ extension Partition: StateMachine {
             // Clients may know this leader epoch from before a restore, so no record may get it again.
             if term <= lostTermMax, replica.renewLeadership(after: lostTermMax) { break }
             state.changeRole(to: .leader(beginLeadership(in: term, at: now)))
-            state.external?.leadershipBegan(in: self)
+            state.logArchive?.leadershipBegan(in: self)
         case .readOnly(let term): state.changeRole(to: .readOnly(lastTerm: term))
         case .follower(let leader): state.changeRole(to: .follower(leaderlessSince: leader == nil ? now : nil))
         }

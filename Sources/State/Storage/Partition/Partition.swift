@@ -16,7 +16,7 @@ package final class Partition {
     private lazy var abortLookup = AbortIndexLookup(state.view)
     package private(set) lazy var abortIndexer = AbortIndexer(state, lookup: abortLookup)
     package private(set) lazy var compactor = PartitionCompactor(state.view, aborts: abortLookup)
-    /// What the ``ExternalLog`` keeps until the replica's role changes. Unlike ``PartitionState/attachments``, it may retain ``state``.
+    /// What the archive keeps until the replica's role changes. Unlike ``PartitionState/attachments``, it may retain ``state``.
     package var roleAttachment: AnyObject? {
         didSet { state.leadership?.attach(roleAttachment, WriteKey()) }
     }
@@ -79,15 +79,15 @@ package final class Partition {
     /// Whether this replica leads and serves.
     package var isLeading: Bool { state.isLeading }
 
-    /// The first offset that can be read, from the local log or from the ``ExternalLog``.
+    /// The first offset that can be read, from the local log or from the archive.
     package var logStart: Int64 { state.logStart }
     /// The end of what is committed and applied on this replica. Consumers read below it.
     package var highWatermark: Int64 { state.highWatermark }
     /// Every transaction below this offset is committed or aborted. `read_committed` consumers read below it.
     package var lastStableOffset: Int64 { state.lastStableOffset }
 
-    /// See ``ExternalLog/isUsed(by:)``.
-    package var usesExternalLog: Bool { state.usesExternalLog }
+    /// See ``LogArchive/isUsed(by:)``.
+    package var usesArchive: Bool { state.usesArchive }
     /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { state.isToBeRestored }
     /// The next checkpoint removes the files of dropped segments.
@@ -95,7 +95,7 @@ package final class Partition {
 
     package func configure(_ settings: PartitionSettings) {
         state.configure(settings, WriteKey())
-        state.external?.settingsChanged(in: self)
+        state.logArchive?.settingsChanged(in: self)
         state.log.configuration.segmentBytes = settings.segmentBytes
         state.log.configuration.segmentTime = settings.segmentTime
         state.log.configuration.indexIntervalBytes = settings.indexIntervalBytes

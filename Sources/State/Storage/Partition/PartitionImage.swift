@@ -48,7 +48,7 @@ package struct PartitionImage: Hashable, Sendable {
 
     /// See ``AbortIndexCommand/indexAborted``.
     package mutating func indexAborted(nextAt offset: Int64) {
-        transactions.index(nextAt: offset, externalPartEnd: features.externalPartEnd(at:))
+        transactions.index(nextAt: offset, archivedObjectEnd: features.archivedObjectEnd(at:))
         requireFeatureLevel(FeatureLevel.abortIndex)
     }
 }

@@ -17,11 +17,11 @@ package struct PartitionSettings: Sendable {
     package var indexIntervalBytes: Int
     /// nil: the topic is not compacted.
     package var compaction: CompactionSettings?
-    /// Whether the topic has enabled the ``ExternalLog``.
-    package var hasExternalLog = false
+    /// Whether the topic has enabled the archive.
+    package var isArchived = false
     /// False for a dead-letter topic, which must recognize a batch that its source sends again after an outage of any length.
     package var expiresProducers = true
-    /// What leaders of lower epochs have put in the external log may belong to a copy that a mirror has discarded.
+    /// What leaders of lower epochs have put in the archive may belong to a copy that a mirror has discarded.
     package var copyEpochMin: Int32 = 0
     /// Empty, and without memory of its own, for a topic that uses no feature.
     package var features: [SectionSlot: any FeatureSettings] = [:]

@@ -27,14 +27,14 @@ package final class PartitionState {
     var waiters = WaitList()
     var recentAppends = RecentAppends()
     package private(set) var rules = AdmissionRules()
-    /// Caches ``FeatureSection/externalOffsets``, because each produce and each fetch needs the log start offset.
-    package private(set) var externalOffsets: Range<Int64>?
+    /// Caches ``FeatureSection/archivedOffsets``, because each produce and each fetch needs the log start offset.
+    package private(set) var archivedOffsets: Range<Int64>?
     /// What the features keep for this replica without replicating it.
     package var attachments: [SectionSlot: AnyObject] = [:]
-    /// Until then, a snapshot leaves out the external records, because the disk was nearly full.
-    var skipsExternalUntil = Instant.origin
+    /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
+    var skipsArchivedUntil = Instant.origin
     /// Shared by all partitions of the core; nil if no feature provides it.
-    package internal(set) var external: (any ExternalLog)?
+    package internal(set) var logArchive: (any LogArchive)?
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
@@ -98,7 +98,7 @@ package final class PartitionState {
         var derived = AdmissionRules()
         for type in sections { usedSection(type)?.restrict(&derived, settings: settings) }
         rules = derived
-        externalOffsets = image.features.externalOffsets
+        archivedOffsets = image.features.archivedOffsets
     }
 
     func noteBatch(_ header: RecordBatchHeader, opening number: UInt64?, _: PartitionProducers.WriteKey) {
@@ -149,7 +149,7 @@ package final class PartitionState {
 
     // MARK: - Offsets
 
-    package var logStart: Int64 { externalOffsets?.lowerBound ?? log.startOffset }
+    package var logStart: Int64 { archivedOffsets?.lowerBound ?? log.startOffset }
     package var highWatermark: Int64 { log.endOffset }
     package var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
 
@@ -170,12 +170,12 @@ package final class PartitionState {
         request.committedOnly && request.offset < image.transactions.indexedBelow
     }
 
-    var usesExternalLog: Bool { external?.isUsed(by: self) ?? false }
+    var usesArchive: Bool { logArchive?.isUsed(by: self) ?? false }
 
     /// - Returns: nil if the record is to be read from this node's own disk.
-    func externalLog(holding offset: Int64) -> (any ExternalLog)? {
-        guard offset < log.startOffset, let externalOffsets, offset < externalOffsets.upperBound else { return nil }
-        return external
+    func logArchive(holding offset: Int64) -> (any LogArchive)? {
+        guard offset < log.startOffset, let archivedOffsets, offset < archivedOffsets.upperBound else { return nil }
+        return logArchive
     }
 
     /// See ``AdmissionRules/isToBeRestored``.
@@ -287,7 +287,7 @@ package final class PartitionState {
             return (search, found)
         } done: { [self] search, found in
             log.adopt(search)
-            if case .failure(let error) = found { external?.searchFailed(with: error) }
+            if case .failure(let error) = found { logArchive?.searchFailed(with: error) }
             done(found)
         }
     }

@@ -17,7 +17,7 @@ struct PartitionView: Equatable {
     var mutant: Mutant? { state.mutant }
     var replica: Replica { state.replica }
     var log: PartitionLog { state.log }
-    var external: (any ExternalLog)? { state.external }
+    var logArchive: (any LogArchive)? { state.logArchive }
     // These three are large, so they are borrowed instead of copied.
     var limits: Limits { _read { yield state.limits } }
     var settings: PartitionSettings { _read { yield state.settings } }
@@ -27,9 +27,9 @@ struct PartitionView: Equatable {
     var highWatermark: Int64 { state.highWatermark }
     var lastStableOffset: Int64 { state.lastStableOffset }
     var cleanedUpTo: Int64 { state.cleanedUpTo }
-    var externalOffsets: Range<Int64>? { state.externalOffsets }
-    var externalCleanedUpTo: Int64 { external?.cleanedUpTo(in: state) ?? 0 }
-    var cleanableEnd: Int64 { min(lastStableOffset, external?.cleanableEnd(of: state) ?? .max) }
+    var archivedOffsets: Range<Int64>? { state.archivedOffsets }
+    var archiveCleanedUpTo: Int64 { logArchive?.cleanedUpTo(in: state) ?? 0 }
+    var cleanableEnd: Int64 { min(lastStableOffset, logArchive?.cleanableEnd(of: state) ?? .max) }
 
     var leader: NodeID? { state.leader }
     var isLeading: Bool { state.isLeading }
@@ -45,9 +45,9 @@ struct PartitionView: Equatable {
 
     func detachedSearch(from offset: Int64) -> (search: LogSearch, finished: FinishedSearch) { state.detachedSearch(from: offset) }
 
-    /// See ``ExternalLog/search(from:of:done:)``.
-    func search(_ external: any ExternalLog, from offset: Int64, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void) {
-        external.search(from: offset, of: state, done: done)
+    /// See ``LogArchive/search(from:of:done:)``.
+    func search(_ logArchive: any LogArchive, from offset: Int64, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void) {
+        logArchive.search(from: offset, of: state, done: done)
     }
 }
 

@@ -56,7 +56,7 @@ struct ListOffsetsTests {
         let fixture = GatewayFixture(partitions: 1)
         for timestamp: Int64 in [-4, -5, -6] { _ = try ask(fixture, [(0, timestamp, -1)]) }
         let kinds = fixture.engines.flatMap(\.queries).map { "\($0.kind)" }
-        #expect(kinds == ["earliestLocal", "latestExternal", "earliestOnlyLocal"])
+        #expect(kinds == ["earliestLocal", "latestArchived", "earliestOnlyLocal"])
         for engine in fixture.engines { engine.offsetOutcome = .failure(.notLeader(leader: nil)) }
         #expect(try ask(fixture, [(0, -5, -1)]).map(\.errorCode) == [.notLeaderOrFollower])
     }

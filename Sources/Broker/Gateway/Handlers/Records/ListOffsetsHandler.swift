@@ -99,7 +99,7 @@ struct ListOffsetsHandler: RequestHandler {
             case -2: .earliest
             case -3: .maxTimestamp
             case -4: .earliestLocal
-            case -5: .latestExternal
+            case -5: .latestArchived
             case -6: .earliestOnlyLocal
             case let timestamp: .atOrAfter(timestamp: timestamp)
             }

@@ -27,7 +27,7 @@ final class SweeperWithoutManifest {
     var isIdle: Bool { deleted.isEmpty }
 
     func removeObjects(of partition: Partition) {
-        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.usesExternalLog,
+        guard context.replication.featureLevel < FeatureLevel.archiveManifest, partition.usesArchive,
             partition.archiver?.ownsObjects == true
         else { return }
         deleted.append(partition.settings.place)

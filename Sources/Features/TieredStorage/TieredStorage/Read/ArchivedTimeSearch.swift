@@ -4,7 +4,7 @@ import Storage
 
 /// Finds archived records by timestamp. The image has each object's largest timestamp, so only few objects are downloaded.
 struct ArchivedTimeSearch {
-    typealias Completion = ExternalLog.RecordCompletion
+    typealias Completion = LogArchive.RecordCompletion
 
     let partition: PartitionState
     let cold: ColdSegments

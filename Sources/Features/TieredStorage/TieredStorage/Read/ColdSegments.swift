@@ -67,7 +67,7 @@ package final class ColdSegments {
         let key = Key(group: partition.group, segment: segment)
         if let entry = cache.entry(of: key, at: offset.map { max($0, segment.baseOffset) }) { return done(open(entry, of: partition)) }
         guard startDownload(segment, at: offset, of: partition) else {
-            return done(.failure(failures[key]?.error ?? .externalUnavailable(ArchiveReport.withoutArchive)))
+            return done(.failure(failures[key]?.error ?? .archiveUnavailable(ArchiveReport.withoutArchive)))
         }
         // The running download may be that of another part.
         downloads[key]?.waiting.append { [self] in findOrDownload(segment, at: offset, of: partition, done: done) }
@@ -108,7 +108,7 @@ package final class ColdSegments {
             return .success(ColdSegment(entry.copy, in: file, of: disk))
         } catch {
             if error.kind != .tooManyFiles { removeFiles(of: cache.removeAll { $1.path == entry.copy.path }) }
-            return .failure(.externalUnavailable("\(error)"))
+            return .failure(.archiveUnavailable("\(error)"))
         }
     }
 
@@ -238,7 +238,7 @@ private struct ColdDownload: Sendable {
             return .copied(try ColdCopy(batches, on: disk, as: path, freeBytesMin: freeBytesMin))
         } catch {
             // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.
-            return .failed(error.isDiskFull ? .externalUnavailable("\(error)") : StorageError(error))
+            return .failed(error.isDiskFull ? .archiveUnavailable("\(error)") : StorageError(error))
         }
     }
 
@@ -256,6 +256,6 @@ extension ColdSegment {
 }
 
 extension StorageError {
-    /// Maps an object store error to `externalUnavailable`. Any other error means that the object is corrupt.
-    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .externalUnavailable("\(error)") : .corrupt("\(error)") }
+    /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
+    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
 }

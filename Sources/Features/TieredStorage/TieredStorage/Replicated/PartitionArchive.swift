@@ -104,9 +104,9 @@ extension PartitionArchive: FeatureSection {
 
     /// The commands raise the image's feature level instead.
     package var formatLevel: FeatureLevel? { nil }
-    package var externalOffsets: Range<Int64>? { endOffset.map { min(startOffset, $0)..<$0 } }
+    package var archivedOffsets: Range<Int64>? { endOffset.map { min(startOffset, $0)..<$0 } }
 
-    package func externalPartEnd(at offset: Int64) -> Int64? { segment(holding: offset)?.endOffset }
+    package func archivedObjectEnd(at offset: Int64) -> Int64? { segment(holding: offset)?.endOffset }
 
     package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {
         rules.isToBeRestored = !isRestored && settings.archive?.isRestored == true

@@ -133,7 +133,7 @@ package final class ArchiveCompactor {
         let environment = partition.environment
         if backoff.trouble != why { environment.log(.warning, "Raft group \(partition.group): \(why)") }
         backoff.failed(why, at: environment.clock.now)
-        if case .externalUnavailable = error, !backoff.isAtLongest { return }
+        if case .archiveUnavailable = error, !backoff.isAtLongest { return }
         // Give up for a while: other partitions wait for their turn, and the next attempt reads everything again.
         backoff.pausedUntil = environment.clock.now + partition.limits.archive.delayMax
         end()

@@ -34,7 +34,7 @@ package struct ArchiveRetention {
 
     /// Deletes local copies of archived records only, and all of them if the disk is nearly full.
     func enforceLocally(_ retention: PartitionLog.Retention, at now: WallTime, isPressed: Bool) {
-        guard let end = partition.externalOffsets?.upperBound else { return }
+        guard let end = partition.archivedOffsets?.upperBound else { return }
         guard let archive = partition.settings.archive else { return leaveArchive() }
         guard partition.leadingArchiver?.permitsLocalDeletion(isPressed: isPressed) == true else { return }
         var local = retention

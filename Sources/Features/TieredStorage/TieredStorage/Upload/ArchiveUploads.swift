@@ -116,7 +116,7 @@ final class ArchiveUploads {
             case .success(let object) where partition.leaderEpoch == epoch:
                 prerequisites { [self] obstacle in
                     guard obstacle == nil, partition.leaderEpoch == epoch else {
-                        return finish(upload, with: obstacle.map { .externalUnavailable($0) }, epoch)
+                        return finish(upload, with: obstacle.map { .archiveUnavailable($0) }, epoch)
                     }
                     send(object, of: upload, to: store, overwrites: overwrites, epoch)
                     progress()
@@ -137,10 +137,10 @@ final class ArchiveUploads {
                 try Self.create(object, in: store, overwrites: overwrites)
                 return nil
             } catch {
-                return .externalUnavailable("\(error)")
+                return .archiveUnavailable("\(error)")
             }
         } done: { [self] failure in
-            if failure == .externalUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }
+            if failure == .archiveUnavailable("\(ObjectStoreError.exists)") { avoidsNames = true }
             finish(upload, with: failure, epoch)
         }
     }

@@ -148,7 +148,7 @@ final class Consumer: SimulatedClient {
         // Another node may know the end offset by now.
         case .endUnknown: leader.node = nil
         // `diskFull` is not expected: neither reading nor deleting needs disk space.
-        case .overloaded, .notReady, .earlierBatchAwaited, .offsetOutOfRange, .externalUnavailable: break
+        case .overloaded, .notReady, .earlierBatchAwaited, .offsetOutOfRange, .archiveUnavailable: break
         // Retriable. Healthy copies exist, so `recordsLost` stays a failure.
         case .corrupt where world.bitRot != nil: leader.node = nil
         default: throw SimulationFailure(.safety, "group \(group): consumer \(index) is told \(error)")

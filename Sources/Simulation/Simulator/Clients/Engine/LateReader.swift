@@ -49,7 +49,7 @@ final class LateReader: SimulatedClient {
             switch error {
             case .notLeader, .unknownLeaderEpoch, .fencedLeaderEpoch, .outcomeUnknown, .noMajority, .endUnknown: link.forgetLeader()
             case .overloaded, .notReady: break
-            case .externalUnavailable where world.profile.traffic.isArchived: break
+            case .archiveUnavailable where world.profile.traffic.isArchived: break
             case .corrupt where world.bitRot != nil: link.forgetLeader()
             default: world.fail(SimulationFailure(.safety, "group \(group): reader \(index) gets the error \(error) at offset \(position)"))
             }

@@ -52,14 +52,14 @@ package struct CompactionAgreement {
         let members = configuration.voters + configuration.outgoing + configuration.learners
         let offsets = members.map { $0.node == partition.replica.node ? log.durablyCleanedUpTo : leadership.compaction.byMember[$0] ?? 0 }
         var least = offsets.min() ?? 0
-        // The external log counts as one more member, and as the only one for records that the disks have dropped.
-        if partition.usesExternalLog {
-            least = min(max(least, log.startOffset), partition.view.externalCleanedUpTo)
+        // The archive counts as one more member, and as the only one for records that the disks have dropped.
+        if partition.usesArchive {
+            least = min(max(least, log.startOffset), partition.view.archiveCleanedUpTo)
         }
         guard least > max(agreedOffset, leadership.compaction.proposed) else { return }
         leadership.compaction.proposed = least
         // This replica may have dropped more than the others, when it was a follower with a full disk.
-        if least > offsets.min() ?? 0 { partition.external?.proposeLocalStart(of: partition) }
+        if least > offsets.min() ?? 0 { partition.logArchive?.proposeLocalStart(of: partition) }
         partition.proposeQuietly(CompactionCommand.noteCleaned(upTo: least))
     }
 }
@@ -101,7 +101,7 @@ enum CompactionCommand: PartitionCommand {
 
 /// The section of a partition's image that says how far all its copies are compacted.
 struct CompactionProgress: Hashable, Sendable {
-    /// No member, and not the external log either, has two records with the same key below this offset. Tombstones below it delete
+    /// No member, and not the archive either, has two records with the same key below this offset. Tombstones below it delete
     /// nothing any more.
     fileprivate(set) var cleanedUpTo: Int64 = 0
 

@@ -166,7 +166,7 @@ package final class PartitionCompactor {
 }
 
 extension CleaningRules {
-    /// The rules for compacting a partition's local or external log.
+    /// The rules for compacting a partition's local or archived log.
     init(
         for partition: PartitionView, _ compaction: CompactionSettings, aborted: [AbortedTransaction], at now: WallTime,
         _ budget: CompactionBudget

@@ -161,7 +161,7 @@ package struct CopiedLog {
     /// Has the waiting fetches read again.
     package func wakeConsumers() { partition.waiters.wakeAll() }
 
-    /// Reads committed batches from the log or from the ``ExternalLog``, beginning with the one that holds or follows an offset.
+    /// Reads committed batches from the log or from the archive, beginning with the one that holds or follows an offset.
     package func read(from offset: Int64, bytesMax: Int, done: @escaping (Result<ByteBuffer, StorageError>) -> Void) {
         guard isLeading else { return done(.failure(.notLeader(leader: nil))) }
         guard offset >= startOffset else { return done(.failure(.offsetOutOfRange(logStart: startOffset, logEnd: endOffset))) }
@@ -173,8 +173,8 @@ package struct CopiedLog {
                 done($0.mapError { StorageError($0) })
             }
         }
-        guard let external = partition.externalLog(holding: offset) else { return run(partition.log.search(from: offset)) }
-        external.search(from: offset, of: partition) { found in
+        guard let logArchive = partition.logArchive(holding: offset) else { return run(partition.log.search(from: offset)) }
+        logArchive.search(from: offset, of: partition) { found in
             switch found {
             case .success((let search, _)): run(search)
             case .failure(let error): done(.failure(error))

@@ -36,10 +36,10 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     /// Called when copying ends, because new records will get the offsets after the log end.
     mutating func lowerOffsets(to logEnd: Int64)
 
-    /// The records that the feature's ``ExternalLog`` has; nil if none. The partition's log then starts where they do.
-    var externalOffsets: Range<Int64>? { get }
-    /// The end of the external records that are downloaded together with the one at an offset.
-    func externalPartEnd(at offset: Int64) -> Int64?
+    /// Only for the archive's section: the archived records; nil if none. The partition's log then starts where they do.
+    var archivedOffsets: Range<Int64>? { get }
+    /// Only for the archive's section: the end of the object that holds an offset.
+    func archivedObjectEnd(at offset: Int64) -> Int64?
     /// Called during replay, before the log start offset advances.
     static func deleteRecords(below offset: Int64, in partition: PartitionState)
 }
@@ -55,8 +55,8 @@ extension FeatureSection {
     package mutating func noteGap(before offset: Int64) {}
     package func hasOffset(past logEnd: Int64) -> Bool { false }
     package mutating func lowerOffsets(to logEnd: Int64) {}
-    package var externalOffsets: Range<Int64>? { nil }
-    package func externalPartEnd(at offset: Int64) -> Int64? { nil }
+    package var archivedOffsets: Range<Int64>? { nil }
+    package func archivedObjectEnd(at offset: Int64) -> Int64? { nil }
     package static func deleteRecords(below offset: Int64, in partition: PartitionState) {}
 }
 

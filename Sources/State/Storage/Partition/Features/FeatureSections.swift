@@ -1,4 +1,3 @@
-import Algorithms
 import Environment
 import NIOCore
 
@@ -47,9 +46,9 @@ struct FeatureSections: Hashable, Sendable {
 
     var formatLevel: FeatureLevel? { stored.lazy.compactMap { $0?.formatLevel }.max() }
     var byteCount: Int { stored.reduce(0) { $0 + ($1?.byteCount ?? 0) } }
-    var externalOffsets: Range<Int64>? { stored.firstNonNil { $0?.externalOffsets } }
+    var archivedOffsets: Range<Int64>? { self[.archive]?.archivedOffsets }
 
-    func externalPartEnd(at offset: Int64) -> Int64? { stored.firstNonNil { $0?.externalPartEnd(at: offset) } }
+    func archivedObjectEnd(at offset: Int64) -> Int64? { self[.archive]?.archivedObjectEnd(at: offset) }
     func hasOffset(past logEnd: Int64) -> Bool { stored.contains { $0?.hasOffset(past: logEnd) == true } }
 
     mutating func update<Section: FeatureSection>(_ type: Section.Type, _ change: (inout Section) -> Void) {

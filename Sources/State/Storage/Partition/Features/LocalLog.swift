@@ -5,7 +5,7 @@ package import Raft
 package import RecordLog
 import Replication
 
-/// What an ``ExternalLog`` may read and change of the partition's own sections, and of its leader's state.
+/// What the archive may read and change of the partition's own sections, and of its leader's state.
 package struct LocalLog {
     struct WriteKey { fileprivate init() {} }
 
@@ -30,7 +30,7 @@ package struct LocalLog {
 
     // MARK: - Events
 
-    /// Call it when ``ExternalLog/cleanedUpTo(in:)`` has advanced.
+    /// Call it when ``LogArchive/cleanedUpTo(in:)`` has advanced.
     package func proposeCleanedOffset() { CompactionAgreement(partition: partition).proposeCleanedOffset() }
 
     package func proposeLogStart(_ offset: Int64) { partition.proposeQuietly(RetentionCommand.advanceLogStart(offset)) }
@@ -38,9 +38,9 @@ package struct LocalLog {
     /// Call it when a download ends. The fetches whose reads returned `.downloading` then read again.
     package func wakeConsumers(below offset: Int64) { partition.waiters.wake(below: offset, stable: offset) }
 
-    /// For a follower whose disk is nearly full: fetches a snapshot that leaves out the external records.
+    /// For a follower whose disk is nearly full: fetches a snapshot that leaves out the archived records.
     package func requestSpaceFreeingSnapshot() {
-        partition.skipsExternalUntil = partition.environment.clock.now + .seconds(60)
+        partition.skipsArchivedUntil = partition.environment.clock.now + .seconds(60)
         SpaceFreeingSnapshot(for: partition.replica).request()
     }
 

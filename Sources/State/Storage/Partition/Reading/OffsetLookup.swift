@@ -46,7 +46,7 @@ struct OffsetLookup {
         switch query.kind {
         case .earliest, .earliestLocal: resolve(query, done)
         case .latest where partition.mutant == .caretakerTellsEnd: resolve(query, done)
-        case .latest, .maxTimestamp, .latestExternal, .earliestOnlyLocal: done(.failure(.endUnknown))
+        case .latest, .maxTimestamp, .latestArchived, .earliestOnlyLocal: done(.failure(.endUnknown))
         case .atOrAfter:
             // A match is the first of the whole partition. Without a match, there may be one past the known end.
             resolve(query) { outcome in done(outcome.flatMap { $0.offset < 0 ? .failure(.endUnknown) : .success($0) }) }
@@ -58,17 +58,17 @@ struct OffsetLookup {
 
     private func resolve(_ query: OffsetQuery, _ done: @escaping Completion) {
         let localStart = log.startOffset
-        let externalEnd = partition.externalOffsets?.upperBound
+        let archiveEnd = partition.archivedOffsets?.upperBound
         switch query.kind {
         case .earliest: done(.success(outcome(at: partition.logStart)))
         case .latest:
             guard let end = latestOffset(committedOnly: query.committedOnly) else { return done(.failure(.endUnknown)) }
             done(.success(OffsetOutcome(offset: end, timestamp: -1, leaderEpoch: epochAtEnd)))
         case .earliestLocal: done(.success(outcome(at: localStart)))
-        case .latestExternal: done(.success(externalEnd.map { outcome(at: $0 - 1) } ?? .nothing))
+        case .latestArchived: done(.success(archiveEnd.map { outcome(at: $0 - 1) } ?? .nothing))
         case .earliestOnlyLocal:
-            let isCopied = partition.settings.hasExternalLog || externalEnd != nil
-            done(.success(isCopied ? outcome(at: max(externalEnd ?? 0, partition.logStart)) : .nothing))
+            let isCopied = partition.settings.isArchived || archiveEnd != nil
+            done(.success(isCopied ? outcome(at: max(archiveEnd ?? 0, partition.logStart)) : .nothing))
         case .maxTimestamp where isCatchingUp: done(.failure(.endUnknown))
         case .maxTimestamp:
             TimestampSearch(partition: partition).findNewestRecord { respond(to: query, with: $0, localStart: localStart, done) }

@@ -5,7 +5,7 @@ import NIOCore
 package import RecordLog
 import Replication
 
-/// Serves the reads of one partition from memory, from a segment file, or from the ``ExternalLog``.
+/// Serves the reads of one partition from memory, from a segment file, or from the archive.
 ///
 /// A read from a file runs on a worker thread. The partition may lose its leadership or its records meanwhile, so the request is validated
 /// again when the result arrives.
@@ -102,13 +102,13 @@ struct ReplicaReader {
     }
 
     private func readFromFile(_ request: ReadRequest, mayRepeat: Bool, _ done: @escaping Completion) {
-        if let external = partition.externalLog(holding: request.offset) { return read(request, from: external, done) }
+        if let logArchive = partition.logArchive(holding: request.offset) { return read(request, from: logArchive, done) }
         let search = log.search(from: request.offset, recentFrom: partition.recentAppends.first(at: partition.environment.clock.now))
         findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), by: nil)
     }
 
-    private func read(_ request: ReadRequest, from external: any ExternalLog, _ done: @escaping Completion) {
-        external.prepare(request, of: partition) { prepared in
+    private func read(_ request: ReadRequest, from logArchive: any LogArchive, _ done: @escaping Completion) {
+        logArchive.prepare(request, of: partition) { prepared in
             switch prepared {
             case .ready(let search, let abortIndex):
                 findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: false, done: done), by: abortIndex)
@@ -123,14 +123,14 @@ struct ReplicaReader {
     }
 
     private func isDownloading(_ offset: Int64) -> Bool {
-        partition.externalLog(holding: offset)?.isDownloading(offset, of: partition) ?? false
+        partition.logArchive(holding: offset)?.isDownloading(offset, of: partition) ?? false
     }
 
     // MARK: - The steps of a read from a file
 
     /// Step 1 gets the aborted transactions that the image no longer lists.
     /// - Parameter loader: nil for a local segment.
-    private func findAborted(for read: FileRead, by loader: ExternalRead.AbortIndexLoader?) {
+    private func findAborted(for read: FileRead, by loader: ArchiveRead.AbortIndexLoader?) {
         guard partition.needsAbortIndex(read.request) else { return readRecords(read, indexed: []) }
         if let loader { return aborts.find(by: loader) { continueRead(read, with: $0) } }
         guard let file = log.abortIndexFile(at: read.request.offset) else { return readRecords(read, indexed: []) }

@@ -88,7 +88,7 @@ package struct PartitionRetention {
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
-        partition.external?.enforceLocalRetention(in: partition, retention, at: now, isPressed: isPressed)
+        partition.logArchive?.enforceLocalRetention(in: partition, retention, at: now, isPressed: isPressed)
         if let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
         }
@@ -96,14 +96,14 @@ package struct PartitionRetention {
 
     /// - Returns: nil if nothing is to be deleted.
     private func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        guard partition.externalOffsets != nil else { return log.retentionCandidate(at: now, retention) }
-        return partition.external?.newLogStart(of: partition, by: retention, at: now)
+        guard partition.archivedOffsets != nil else { return log.retentionCandidate(at: now, retention) }
+        return partition.logArchive?.newLogStart(of: partition, by: retention, at: now)
     }
 
     /// Deletes what the leader has deleted, on a follower that has no space for the entries that lead up to that deletion. The deletion is
     /// committed, so the follower replays it before it can lead.
     package func followDeletion(below leaderStart: Int64) {
-        guard !partition.isLeading, !partition.usesExternalLog, !partition.replica.isBusyWithSnapshot else { return }
+        guard !partition.isLeading, !partition.usesArchive, !partition.replica.isBusyWithSnapshot else { return }
         log.advanceLogStart(to: leaderStart)
     }
 

@@ -42,17 +42,17 @@ final class PartitionIntake: SnapshotIntake {
         skipDroppedRecords()
     }
 
-    /// A follower with a full disk drops external records by itself, so its log may begin after the sender's. It does not fetch them again.
+    /// A follower with a full disk drops archived records by itself, so its log may begin after the sender's. It does not fetch them again.
     private func skipDroppedRecords() {
         guard partition.log.startOffset > snapshot.startOffset else { return }
         snapshot.startOffset = min(partition.log.startOffset, snapshot.endOffset)
         stage.advanceLogStart(to: snapshot.startOffset)
     }
 
-    /// The sender's log may not fit on a nearly full disk. The snapshot then begins at the external end, which frees the stage too.
-    private func skipExternalRecords() {
-        guard partition.environment.clock.now < partition.skipsExternalUntil, !isSaving, !partition.replica.isBusyWithSnapshot,
-            let end = snapshot.image.features.externalOffsets?.upperBound, end > snapshot.startOffset, end <= snapshot.endOffset
+    /// The sender's log may not fit on a nearly full disk. The snapshot then begins at the archive's end, which frees the stage too.
+    private func skipArchivedRecords() {
+        guard partition.environment.clock.now < partition.skipsArchivedUntil, !isSaving, !partition.replica.isBusyWithSnapshot,
+            let end = snapshot.image.features.archivedOffsets?.upperBound, end > snapshot.startOffset, end <= snapshot.endOffset
         else { return }
         snapshot.startOffset = end
         emptyStage()
@@ -79,7 +79,7 @@ final class PartitionIntake: SnapshotIntake {
 
     var needs: Range<Int64>? {
         skipDroppedRecords()
-        skipExternalRecords()
+        skipArchivedRecords()
         align()
         let next = max(floor, snapshot.startOffset)
         return next < snapshot.endOffset ? next..<snapshot.endOffset : nil

@@ -19,8 +19,8 @@ package struct PartitionSnapshot: Hashable, Sendable {
         self.image = image
     }
 
-    /// The first offset that can be read, locally or from the ``ExternalLog``.
-    var logStart: Int64 { image.features.externalOffsets?.lowerBound ?? startOffset }
+    /// The first offset that can be read, locally or from the archive.
+    var logStart: Int64 { image.features.archivedOffsets?.lowerBound ?? startOffset }
 
     /// Layout, with sizes in bytes: version (2), start (8), end (8), epoch count (4), each epoch (4) and its start (8), then the image.
     /// - Parameter level: the cluster's feature level.

@@ -45,9 +45,9 @@ final class AbortIndexLookup {
     }
 
     /// The index of downloaded records.
-    func find(by load: @escaping ExternalRead.AbortIndexLoader, done: @escaping (Lookup) -> Void) {
-        runOnWorker(for: partition.directory, load) { [external = partition.external] result in
-            if case .failure(let error) = result { external?.searchFailed(with: error) }
+    func find(by load: @escaping ArchiveRead.AbortIndexLoader, done: @escaping (Lookup) -> Void) {
+        runOnWorker(for: partition.directory, load) { [logArchive = partition.logArchive] result in
+            if case .failure(let error) = result { logArchive?.searchFailed(with: error) }
             done(result)
         }
     }

@@ -30,7 +30,7 @@ package struct PartitionTransactions: Hashable, Sendable {
     /// Sorted by the offset of the marker.
     package private(set) var aborted: [AbortedTransaction] = []
     /// Transactions with markers below this offset are in the segments' indexes. ``aborted`` keeps only those that continue past the end of
-    /// a part of the ``ExternalLog``, because a read of that part cannot find their markers.
+    /// an archived object, because a read of that object cannot find their markers.
     private(set) var indexedBelow: Int64 = 0
     /// The next value of ``indexedBelow``. The replicas started a segment at this offset. It is used one round later, when the transactions
     /// that were open there have usually ended.
@@ -92,18 +92,18 @@ package struct PartitionTransactions: Hashable, Sendable {
     }
 
     /// Drops the transactions with markers below ``nextIndexedBelow``, which the indexes list from now on.
-    /// - Parameter externalPartEnd: see ``FeatureSection/externalPartEnd(at:)``.
-    mutating func index(nextAt offset: Int64, externalPartEnd: (Int64) -> Int64?) {
+    /// - Parameter archivedObjectEnd: see ``FeatureSection/archivedObjectEnd(at:)``.
+    mutating func index(nextAt offset: Int64, archivedObjectEnd: (Int64) -> Int64?) {
         let limit = nextIndexedBelow
         aborted.removeAll { transaction in
-            let partEnd = externalPartEnd(transaction.firstOffset) ?? .max
-            return transaction.lastOffset < limit && transaction.lastOffset < partEnd
+            let objectEnd = archivedObjectEnd(transaction.firstOffset) ?? .max
+            return transaction.lastOffset < limit && transaction.lastOffset < objectEnd
         }
         indexedBelow = limit
         nextIndexedBelow = offset
     }
 
-    /// Adds back the transactions that continue past the end of a new part of the ``ExternalLog``.
+    /// Adds back the transactions that continue past the end of a newly archived object.
     mutating func keep(_ spans: [AbortedSpan]) { aborted = Self.merge(aborted, spans) }
 
     /// Drops the aborted transactions that end below an offset, because their records are gone.

@@ -1,26 +1,26 @@
 package import Environment
 package import RecordLog
 
-/// A feature's copy of partitions' records outside the replicas' disks. The replicas may drop the records that it has, and read them
-/// through it. Each core has at most one, and all callbacks run on that core.
+/// The archive, as Storage calls it. The replicas may drop the records that it has, and read them through it. Each core has at most one,
+/// and all callbacks run on that core.
 ///
-/// Replay never calls it. The feature's ``FeatureSection`` has the replicated state: see ``FeatureSection/externalOffsets``.
-package protocol ExternalLog: AnyObject {
+/// Replay never calls it. The archive's ``FeatureSection`` has the replicated state: see ``FeatureSection/archivedOffsets``.
+package protocol LogArchive: AnyObject {
     typealias RecordCompletion = (Result<FoundRecord?, StorageError>) -> Void
 
     /// Whether it has records of the partition, or will have.
     func isUsed(by partition: PartitionState) -> Bool
     func leadershipBegan(in partition: Partition)
     func settingsChanged(in partition: Partition)
-    /// For ``PartitionReport/external``.
+    /// For ``PartitionReport/archive``.
     func report(of partition: Partition) -> (any Sendable)?
 
     // MARK: - Reading
 
-    // The first three functions need an offset below the end of the external records.
+    // The first three functions need an offset below the end of the archived records.
 
     /// Prepares a consumer's read.
-    func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ExternalRead) -> Void)
+    func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ArchiveRead) -> Void)
     func isDownloading(_ offset: Int64, of partition: PartitionState) -> Bool
     /// Prepares a search of the records from an offset up to `end`, which is at least one batch further.
     func search(from offset: Int64, of partition: PartitionState, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void)
@@ -50,12 +50,12 @@ package protocol ExternalLog: AnyObject {
 
     /// The local log may be compacted only below this offset.
     func cleanableEnd(of partition: PartitionState) -> Int64
-    /// No two external records below this offset have the same key.
+    /// No two archived records below this offset have the same key.
     func cleanedUpTo(in partition: PartitionState) -> Int64
 }
 
-/// How a consumer's read of external records continues.
-package enum ExternalRead {
+/// How a consumer's read of archived records continues.
+package enum ArchiveRead {
     /// Blocks.
     package typealias AbortIndexLoader = @Sendable () throws(RecordLogError) -> AbortIndex
 
