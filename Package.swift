@@ -49,7 +49,7 @@ func executable(
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
-    .testTarget(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settingsUnoptimised)
+    .testTarget(name: name, dependencies: dependencies + ["TestTraits"], exclude: exclude, swiftSettings: settingsUnoptimised)
 }
 
 // Notes on a module's design are beside its code.
@@ -102,6 +102,7 @@ layers["Base"] = [
     module("DisplayText", ["Environment"]),
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
+    module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
     tests("EnvironmentTests", ["Environment"]),
 ]
 

@@ -1,32 +1,38 @@
 # The steps that run Swift tests. Sourced after steps.sh, in the root of the checkout.
 # shellcheck shell=bash
 
-# Swift tests share one thread for each core. A test that awaits gets its next turn only after all tests that compute, minutes later and past its
-# deadlines. So the files with such tests have a run of their own. A test's id ends in /FILE:LINE:COLUMN.
-WAITING_TESTS="/($(grep -rlw await --include='*.swift' Tests | sed 's#.*/##' | sort -u | paste -sd'|')):"
-
-# The tests that take too long without optimisation.
-SLOW_TESTS="($(grep -v '^#' Tests/slow-tests.txt | grep . | paste -sd'|'))[/(]" || die "Tests/slow-tests.txt lists no test"
+# The quick step skips the tests with the trait `.slow`, and leaves a filter for them here.
+SLOW_TESTS=$RESULTS/slow-swift-tests
 
 # swift_tests BUILD REPORT ARGUMENT...: runs the test program itself, because `swift test` would lock the build folder against the other steps.
-swift_tests() {
-    local report=$RESULTS/$2.xml status=0 counts
-    "$1/martletPackageTests.xctest" --testing-library swift-testing --xunit-output "$report" "${@:3}" || status=$?
-    counts=$(junit count "$report")
+swift_tests() { "$1/martletPackageTests.xctest" --testing-library swift-testing --xunit-output "$2" "${@:3}"; }
+
+# count_swift_tests REPORT
+count_swift_tests() {
+    local counts
+    counts=$(junit count "$1")
     echo "$counts"
     if [ "${CI:-}" = true ] && [[ $counts != *" 0 skipped" ]]; then
         echo "No Swift test may be skipped in CI."
         return 1
     fi
-    return $status
 }
 
-# quick_swift_steps BUILD. The tests that compute start at once and share threads, so the time reported for one says nothing about it.
-quick_swift_steps() {
-    step "Swift tests that await sockets and clocks" swift_tests "$1" swift-awaits --no-parallel --filter "$WAITING_TESTS"
-    step "Swift tests that compute" swift_tests "$1" swift-computes.untimed --skip "$WAITING_TESTS" --skip "$SLOW_TESTS"
+quick_swift_tests() {
+    local report=$RESULTS/swift.untimed.xml status=0
+    MARTLET_SLOW_TESTS=0 swift_tests "$1" "$report" || status=$?
+    python3 "$ROOT/scripts/lib/slow_tests.py" "$report" >"$SLOW_TESTS" || status=$?
+    count_swift_tests "$report" && return $status
 }
 
-slow_swift_step() {
-    step "slow Swift tests" swift_tests .build/release swift-slow.untimed --skip "$WAITING_TESTS" --filter "$SLOW_TESTS"
+slow_swift_tests() {
+    local report=$RESULTS/swift-slow.untimed.xml status=0
+    [ -s "$SLOW_TESTS" ] || die "the quick Swift tests must run to their end first, because they list the slow ones"
+    MARTLET_SLOW_TESTS=1 swift_tests .build/release "$report" --filter "$(<"$SLOW_TESTS")" || status=$?
+    count_swift_tests "$report" && return $status
 }
+
+# quick_swift_steps BUILD. The tests start at once and share threads, so the time reported for one says nothing about it.
+quick_swift_steps() { step "Swift tests" quick_swift_tests "$1"; }
+
+slow_swift_step() { step "slow Swift tests" slow_swift_tests; }

@@ -4,10 +4,11 @@ import KafkaProtocol
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestTraits
 import Testing
 
 /// A cluster of two scripted nodes: 1 answers for both at first.
-struct ClusterTests {
+@Suite(.realTime) struct ClusterTests {
     @Test func aRequestForALeaderFollowsItWhereItWent() async throws {
         let ports = Mutex<[Int]>([])
         let leader = Atomic<Int>(1)

@@ -4,9 +4,10 @@ import KafkaProtocol
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestTraits
 import Testing
 
-struct ConnectionTests {
+@Suite(.realTime) struct ConnectionTests {
     private static let served: [ApiKey: ClosedRange<Int16>] = [.apiVersions: 0...4, .metadata: 0...5, .produce: 3...9]
 
     /// Runs `body` against a server that tells what it serves and answers the rest by `script`.

@@ -3,9 +3,10 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import Synchronization
+import TestTraits
 import Testing
 
-struct GroupTests {
+@Suite(.realTime) struct GroupTests {
     /// Two scripted nodes that know one another, and what each was asked.
     private final class Cluster: Sendable {
         typealias Script = @Sendable (_ node: Int32, RequestHeader, _ body: ByteBuffer) throws -> (any ResponseMessage)?

@@ -2,11 +2,12 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import KafkaClient
 
-struct ProducerTests {
+@Suite(.realTime) struct ProducerTests {
     /// A node with one partition, whose offsets are the producer's sequence numbers.
     private final class Leader: Sendable {
         let port = Mutex<Int32>(0)

@@ -2,10 +2,11 @@ import KafkaClient
 import KafkaMessages
 import KafkaProtocol
 import Synchronization
+import TestTraits
 import Testing
 
 /// When calls wait on, and when they give up.
-@Suite(.timeLimit(.minutes(1))) struct WaitingTests {
+@Suite(.realTime, .timeLimit(.minutes(1))) struct WaitingTests {
     /// A node that leads the one partition of topic `t`, and coordinates every group.
     ///
     /// - Parameter script: is asked first; nil leaves the answer to the node.

@@ -1,9 +1,10 @@
 import Environment
 import Foundation
+import TestTraits
 import Testing
 
 /// `MARTLET_SEEDS=A..B` runs other seeds than the few of every test run.
-@Suite struct JournalSimulationTests {
+@Suite(.slow) struct JournalSimulationTests {
     private static let seeds: ClosedRange<UInt64> = {
         let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "").split(separator: ".").compactMap { UInt64($0) }
         return bounds.count == 2 && bounds[0] <= bounds[1] ? bounds[0]...bounds[1] : 1...25

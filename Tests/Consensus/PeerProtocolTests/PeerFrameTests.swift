@@ -1,9 +1,10 @@
 import PeerProtocol
 import Replication
+import TestTraits
 import Testing
 
 @Suite struct PeerFrameTests {
-    @Test(arguments: 0..<100 as Range<UInt64>) func partsSayTheSameInTheSameOrder(seed: UInt64) throws {
+    @Test(.slow, arguments: 0..<100 as Range<UInt64>) func partsSayTheSameInTheSameOrder(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         var whole = frames.frame()
         for _ in 0..<10 {

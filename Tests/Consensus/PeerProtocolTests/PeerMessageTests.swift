@@ -4,12 +4,13 @@ import NIOCore
 import PeerProtocol
 import Raft
 import Replication
+import TestTraits
 import Testing
 
 @Suite struct PeerMessageTests {
     static let version = PeerMessage.versions.upperBound
 
-    @Test(arguments: 0..<400 as Range<UInt64>) func messagesRoundTrip(seed: UInt64) throws {
+    @Test(.slow, arguments: 0..<400 as Range<UInt64>) func messagesRoundTrip(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         for _ in 0..<10 {
             let message = frames.message()
@@ -20,7 +21,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>) func everyTruncationIsAnError(seed: UInt64) throws {
+    @Test(.slow, arguments: 0..<40 as Range<UInt64>) func everyTruncationIsAnError(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         let bytes = try frames.message().bytes()
         for length in 0..<min(bytes.readableBytes, 2000) {
@@ -32,7 +33,7 @@ import Testing
     }
 
     /// Whatever the bytes are: an error, or a message that is written and read the same.
-    @Test(arguments: 0..<200 as Range<UInt64>) func mutatedBytesNeverTrap(seed: UInt64) throws {
+    @Test(.slow, arguments: 0..<200 as Range<UInt64>) func mutatedBytesNeverTrap(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         var random = SeededRandom(seed: seed)
         for _ in 0..<40 {

@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import Raft
+import TestTraits
 import Testing
 
 @testable import Replication
@@ -117,7 +118,7 @@ import Testing
     }
 
     /// A restart of either side, after each number of turns.
-    @Test(arguments: 1..<40)
+    @Test(.slow, arguments: 1..<40)
     func aRestartOfEitherSideIsSurvived(turns: Int) throws {
         for (seed, who) in [(UInt64(1), 0), (2, 1), (3, 1)] {
             let (leader, new) = try pair(60, seed: seed * 100 + UInt64(turns))

@@ -1,6 +1,7 @@
 import Environment
 import RecordFormats
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import SchemaRegistry
@@ -8,7 +9,7 @@ import Testing
 @Suite struct RegistryLogTests {
     private let registry = TestRegistry()
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>) func compactionChangesNoResponseAndFreesNoID(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...5 as ClosedRange<UInt64>) func compactionChangesNoResponseAndFreesNoID(seed: UInt64) throws {
         var (random, meanings) = (SeededRandom(seed: seed), [Int: String]())
         func pick(_ count: Int) -> Int { Int.random(in: 1...count, using: &random) }
         func state() throws -> [String] {
@@ -57,7 +58,7 @@ import Testing
     }
 
     /// Each loss also takes the marker of the previous one.
-    @Test(arguments: [0, 3], [true, false]) func repeatedLossesNeverGiveAnIDTwice(kept: Int, isRestore: Bool) throws {
+    @Test(.slow, arguments: [0, 3], [true, false]) func repeatedLossesNeverGiveAnIDTwice(kept: Int, isRestore: Bool) throws {
         var ids: [Int] = []
         for round in 1...4 {
             for number in 1...30 { ids.append(try #require(registry.register("s\(number)", TestRegistry.avro("f\(round)_\(number)")).id)) }

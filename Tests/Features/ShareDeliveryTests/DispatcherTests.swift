@@ -1,6 +1,7 @@
 import Environment
 import KafkaProtocol
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import ShareDelivery
@@ -192,7 +193,7 @@ import Testing
     }
 
     /// With failovers, redrives, deleted records, and in odd seeds changes of the ordering.
-    @Test(arguments: UInt64(1)...40) func noRecordOrKeyIsOutTwiceAndAllFinish(seed: UInt64) throws {
+    @Test(.slow, arguments: UInt64(1)...40) func noRecordOrKeyIsOutTwiceAndAllFinish(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let keys = (0..<80).map { _ in "abcde-".randomElement(using: &random) ?? "-" }
         let queue = TestQueue(keys: String(keys)) {

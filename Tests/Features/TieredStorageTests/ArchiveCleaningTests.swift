@@ -3,6 +3,7 @@ import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
+import TestTraits
 import Testing
 
 @testable import Storage
@@ -107,7 +108,7 @@ struct ArchiveCleaningTests {
         }
     }
 
-    @Test(arguments: 1...40 as ClosedRange<UInt64>) func keepsTheStateWheneverItsLeaderIsDeposed(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>) func keepsTheStateWheneverItsLeaderIsDeposed(seed: UInt64) throws {
         let life = Life(seed: seed)
         for _ in 0..<15 {
             for _ in 0..<2 { try life.write(keys: 20, records: 2) }

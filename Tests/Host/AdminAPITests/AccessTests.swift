@@ -1,8 +1,9 @@
+import TestTraits
 import Testing
 
 @testable import AdminAPI
 
-@Suite struct AccessTests {
+@Suite(.realTime) struct AccessTests {
     private func admits(_ access: AdminAccess, _ authorization: String? = nil, hasCertificate: Bool = false) -> Bool {
         access.admits(authorization: authorization, hasCertificate: hasCertificate)
     }

@@ -1,9 +1,10 @@
+import TestTraits
 import Testing
 
 @testable import AdminAPI
 
 /// No test here takes a profile: its signals would interrupt the other tests of this process.
-@Suite struct DebugPageTests {
+@Suite(.realTime) struct DebugPageTests {
     @Test func theRecentLogKeepsTheNewestWholeLines() {
         let log = RecentLog(bytesMax: 10)
         for line in ["one\n", "two\n", "three\n"] { log.append(line) }

@@ -2,11 +2,12 @@ import Environment
 import Logging
 import NIOCore
 import Platform
+import TestTraits
 import Testing
 
 @testable import AdminAPI
 
-@Suite struct HTTPTests {
+@Suite(.realTime) struct HTTPTests {
     /// A server that knows of no node, for the time of a test.
     private func withServer(
         _ change: (inout AdminServer.Configuration) -> Void = { _ in }, _ test: (_ port: Int) async throws -> Void

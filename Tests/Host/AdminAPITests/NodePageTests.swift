@@ -1,10 +1,11 @@
 import Environment
 import Foundation
+import TestTraits
 import Testing
 
 @testable import AdminAPI
 
-@Suite struct NodePageTests {
+@Suite(.realTime) struct NodePageTests {
     @Test func aNodeIsReadyWhenClientsAreLetInAndNotBefore() async throws {
         let node = try TestNode()
         #expect(await node.ask("/live").status == 200)

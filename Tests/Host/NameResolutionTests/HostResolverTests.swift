@@ -3,9 +3,10 @@ import NIOCore
 import NIOPosix
 import NameResolution
 import Synchronization
+import TestTraits
 import Testing
 
-@Suite(.timeLimit(.minutes(1))) struct HostResolverTests {
+@Suite(.realTime, .timeLimit(.minutes(1))) struct HostResolverTests {
     /// A DNS server that blocks the look-up of a name for which it has no outcome.
     private final class FakeDNS: Sendable {
         let outcomes = Mutex<[String: HostTable.Outcome]>([:])

@@ -2,11 +2,12 @@ import Environment
 import Foundation
 import NIOCore
 import NIOHTTP1
+import TestTraits
 import Testing
 
 @testable import ObjectStorage
 
-struct WatchedTransferTests {
+@Suite(.realTime) struct WatchedTransferTests {
     private static let size = 4 << 20
 
     /// Starts a server on loopback that reads one request at 1 MB/s, and then responds. It hangs once it has read `limit` bytes.

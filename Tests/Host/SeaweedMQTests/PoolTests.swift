@@ -2,6 +2,7 @@ import Environment
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import SeaweedMQ
@@ -50,7 +51,7 @@ private struct FaultyServer {
     func close() { channel.close(promise: nil) }
 }
 
-@Suite struct SeaweedPoolTests {
+@Suite(.realTime) struct SeaweedPoolTests {
     private let loop = MultiThreadedEventLoopGroup.singleton.next()
 
     /// The text of a value, or of the error.

@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import SwiftProtobuf
+import TestTraits
 import Testing
 
 @testable import SeaweedMQ
@@ -46,7 +47,7 @@ private struct Listener {
     }
 }
 
-@Test func recordsAreStoredWhenTheFilerHasThem() async throws {
+@Test(.realTime) func recordsAreStoredWhenTheFilerHasThem() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     let publisher = seaweed.publisher()
@@ -67,7 +68,7 @@ private struct Listener {
     #expect(openings == 2)
 }
 
-@Test func morePartitionsThanAConnectionAllowsArePublished() async throws {
+@Test(.realTime) func morePartitionsThanAConnectionAllowsArePublished() async throws {
     let seaweed = try await StandIn(streamsMax: 8)
     defer { seaweed.close() }
     var patience = PublisherTimeouts.short
@@ -82,7 +83,7 @@ private struct Listener {
     for listener in listeners { listener.stream.close() }
 }
 
-@Test func aMissingTopicIsMadeByTheFirstPartition() async throws {
+@Test(.realTime) func aMissingTopicIsMadeByTheFirstPartition() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     seaweed.disk.withLock { $0.hasTopic = false }
@@ -97,7 +98,7 @@ private struct Listener {
     #expect(seaweed.disk.withLock { $0.makings } == 1)
 }
 
-@Test(arguments: [false, true])
+@Test(.realTime, arguments: [false, true])
 func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
@@ -117,7 +118,7 @@ func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async 
     #expect(seaweed.disk.withLock { $0.hasCrashed } == false)
 }
 
-@Test func aSecondTopicWithTheSameDestinationIsToldToUseItsOwn() async throws {
+@Test(.realTime) func aSecondTopicWithTheSameDestinationIsToldToUseItsOwn() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     var patience = PublisherTimeouts.short
@@ -133,7 +134,7 @@ func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async 
     moved.stream.close()
 }
 
-@Test func aTopicWithAnotherCountIsLeftAsItIs() async throws {
+@Test(.realTime) func aTopicWithAnotherCountIsLeftAsItIs() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     var listener = Listener(seaweed.publisher(), 0, of: 3)
@@ -141,7 +142,7 @@ func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async 
     #expect(seaweed.disk.withLock { $0.makings } == 0)
 }
 
-@Test func onlyTheGenerationThatWasPublishedToIsReplacedForAddedPartitions() async throws {
+@Test(.realTime) func onlyTheGenerationThatWasPublishedToIsReplacedForAddedPartitions() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     seaweed.disk.withLock { $0.ranges = [0] }
@@ -169,7 +170,7 @@ func aBrokerGetsNoRequestAboutATopicUntilItHasFoundAFiler(hasTopic: Bool) async 
     #expect(throws: CallFailure.self) { try AddedPartitions.configuration(ByteBuffer(string: "{}"), extendedTo: 2) }
 }
 
-@Test(arguments: [false, true])
+@Test(.realTime, arguments: [false, true])
 func anIdleStreamBreaksWhenItsTopicIsDeleted(isRecreated: Bool) async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
@@ -185,6 +186,7 @@ func anIdleStreamBreaksWhenItsTopicIsDeleted(isRecreated: Bool) async throws {
 }
 
 @Test(
+    .realTime,
     arguments: [
         (StandIn.Mood.refuses("not the leader"), "not the leader"), (.endsOpening(status: "14"), "unavailable: so it is"),
         (.endsStream(status: "2"), "error: so it is"), (.endsStream(status: "0"), "it ended the stream"),
@@ -211,7 +213,7 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     #expect(await next.next { $0 == .taken(before: 3) } == .taken(before: 3))
 }
 
-@Test func recordsThatAreNeverWrittenBreakTheStream() async throws {
+@Test(.realTime) func recordsThatAreNeverWrittenBreakTheStream() async throws {
     let seaweed = try await StandIn()
     defer { seaweed.close() }
     var patience = PublisherTimeouts.short
@@ -221,7 +223,7 @@ func aStreamBreaksOnceAndSaysWhy(mood: StandIn.Mood, reason: String) async throw
     #expect(await listener.reason()?.contains("has written no record to the filer") == true)
 }
 
-@Test func aBrokerThatIsNotThereIsNamed() async throws {
+@Test(.realTime) func aBrokerThatIsNotThereIsNamed() async throws {
     let seaweed = try await StandIn()
     let publisher = seaweed.publisher()
     try await seaweed.stop()

@@ -1,6 +1,7 @@
 import COpenSSL
 import Environment
 import NIOSSL
+import TestTraits
 import Testing
 
 @testable import TransportSecurity
@@ -62,7 +63,7 @@ struct CertificateTests {
     }
 
     /// A peer's certificate is read before anybody has vouched for it.
-    @Test func anyBytesAreReadToAnEndOrRefused() throws {
+    @Test(.slow) func anyBytesAreReadToAnEndOrRefused() throws {
         var random = SeededRandom(seed: 7)
         let whole = try NIOSSLCertificate(bytes: Array(Self.pem(SampleCertificates.alternatives).utf8), format: .pem).toDERBytes()
         for _ in 0..<20_000 {

@@ -2,10 +2,11 @@ import HTTPFetch
 import NIOCore
 import NIOPosix
 import NIOSSL
+import TestTraits
 import Testing
 import TransportSecurity
 
-struct HTTPCallTests {
+@Suite(.realTime) struct HTTPCallTests {
     /// Sends fixed bytes and closes the connection; nil: never responds. It replaces `REQUEST` in them with what it has received.
     private final class Responder: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer

@@ -1,12 +1,13 @@
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import TransportSecurity
 
 /// A flood of handshakes leaves room for those who are connected.
-struct HandshakeQueueTests {
+@Suite(.realTime) struct HandshakeQueueTests {
     /// A handshake that keeps the loop busy for a while.
     private final class Step: HandshakeStep {
         static let length: Duration = .milliseconds(5)

@@ -2,12 +2,13 @@ import AdminAPI
 import HTTPFetch
 import Logging
 import Platform
+import TestTraits
 import Testing
 
 @testable import NodeConfig
 @testable import martlet
 
-struct HealthTests {
+@Suite(.realTime) struct HealthTests {
     @Test func aWildcardListenerIsFoundOnThisMachine() {
         #expect(HostPort(host: "0.0.0.0", port: 1).dialled == HostPort(host: "127.0.0.1", port: 1))
         #expect(HostPort(host: "::", port: 1).dialled == HostPort(host: "::1", port: 1))

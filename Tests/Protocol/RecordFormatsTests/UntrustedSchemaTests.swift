@@ -1,6 +1,7 @@
 import Environment
 import Foundation
 import RecordFormats
+import TestTraits
 import Testing
 
 @Suite struct UntrustedSchemaTests {
@@ -22,7 +23,7 @@ import Testing
         #expect(failure { try ParsedSchema(type: .json, text: "?", imports: imports, limits: limits) }?.isOverLimit == true)
     }
 
-    @Test func exponentialWorkIsGivenUp() throws {
+    @Test(.slow) func exponentialWorkIsGivenUp() throws {
         var limits = SchemaLimits()
         limits.stepsMax = 100_000
         func json(_ text: String) throws -> ParsedSchema { try ParsedSchema(type: .json, text: quoted(text), limits: limits) }
@@ -77,7 +78,7 @@ import Testing
         #expect(error?.description == "line 3: invalid JSON at byte 18")
     }
 
-    @Test func workThatGrowsFasterThanTheTextIsCharged() throws {
+    @Test(.slow) func workThatGrowsFasterThanTheTextIsCharged() throws {
         var limits = SchemaLimits()
         limits.stepsMax = 20_000
         let (ranges, zeros) = (nested("1,", "1", "", 200), nested("0", "", "", 4000))
@@ -149,7 +150,7 @@ import Testing
     }
 
     /// `MARTLET_SEEDS=A..B` runs other seeds.
-    @Test(arguments: samples.indices) func aDamagedSchemaIsRejectedOrWorksInEveryOperation(index: Int) throws {
+    @Test(.slow, arguments: samples.indices) func aDamagedSchemaIsRejectedOrWorksInEveryOperation(index: Int) throws {
         let bounds = (ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "1..400").split(separator: ".").compactMap { UInt64($0) }
         let (type, text, json) = (samples[index].type, Array(quoted(samples[index].text).utf8), Array(quoted(samples[index].json).utf8))
         let intact = try parsed(type, samples[index].text)

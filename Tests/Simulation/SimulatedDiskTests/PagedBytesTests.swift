@@ -1,4 +1,5 @@
 import Environment
+import TestTraits
 import Testing
 
 @testable import SimulatedDisk
@@ -15,7 +16,7 @@ import Testing
     }
 
     /// Against a plain array.
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func pagesReadAsOneArray(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var bytes = PagedBytes()

@@ -1,5 +1,6 @@
 import Environment
 import SimulatedDisk
+import TestTraits
 import Testing
 
 @Suite struct SimulatedDiskTests {
@@ -46,7 +47,7 @@ import Testing
         #expect(try contents(disk, "file") == [0, 1, 4, 0])
     }
 
-    @Test func unsyncedDataIsLostKeptOrTornByTheSeed() throws {
+    @Test(.slow) func unsyncedDataIsLostKeptOrTornByTheSeed() throws {
         var sizes: Set<Int> = []
         var holes = 0
         for seed in 0..<200 as Range<UInt64> {

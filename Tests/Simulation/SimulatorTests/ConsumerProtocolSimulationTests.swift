@@ -1,11 +1,12 @@
 import Environment
 import Foundation
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Groups of the consumer protocol (KIP-848) with few other clients, so that many seeds are cheap.
-@Suite struct ConsumerProtocolSimulationTests {
+@Suite(.slow) struct ConsumerProtocolSimulationTests {
     static let marks: Set<Coverage> = [
         .partitionHandedOver, .heldHeartbeatAssigned, .assignmentResponseLost, .memberOutlivedCoordinator, .stalledMemberRemoved,
         .staticMemberReturned, .matchedTopicAssigned, .staleEpochRejected, .groupUpgraded, .groupDowngraded,

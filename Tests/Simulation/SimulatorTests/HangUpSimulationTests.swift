@@ -1,10 +1,11 @@
 import Environment
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct HangUpSimulationTests {
+@Suite(.slow) struct HangUpSimulationTests {
     @Test(arguments: [false, true]) func requestsThatOutliveTheirClientsCloseBreakNoRule(hasSingleAddress: Bool) throws {
         let world = SimulatedWorld(seed: 4) { profile in
             profile.resize(to: 3)

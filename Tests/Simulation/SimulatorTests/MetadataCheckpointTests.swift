@@ -3,9 +3,10 @@ import Environment
 import Raft
 import SimulatedDisk
 import Simulator
+import TestTraits
 import Testing
 
-@Suite struct MetadataCheckpointTests {
+@Suite(.slow) struct MetadataCheckpointTests {
     /// Found by seed 10: the name of the new directory was not durable.
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
     func theFirstCheckpointSurvivesThePower(seed: UInt64) throws {

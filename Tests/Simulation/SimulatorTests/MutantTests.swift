@@ -1,6 +1,7 @@
 import Environment
 import Foundation
 import Simulator
+import TestTraits
 import Testing
 
 /// A checker that cannot fail proves nothing: whole nodes with a known fault are caught. `martlet simulate --mutants` and
@@ -9,7 +10,7 @@ import Testing
 /// Any change to the nodes changes which seeds catch a mutant, so each budget follows from the share of seeds that catch it. A mutant that
 /// exceeds its budget has probably become much harder to find: improve its profile in `Simulation+Mutants.swift` before you move it to a
 /// larger budget.
-@Suite struct WholeNodeMutantTests {
+@Suite(.slow) struct WholeNodeMutantTests {
     /// Nearly every seed catches these.
     @Test(arguments: [Mutant.dedupTableForgotten, .producersNotRestored, .undecidedRead, .lateTransactionalBatchTaken])
     func isCaughtWithinSixSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 6) }

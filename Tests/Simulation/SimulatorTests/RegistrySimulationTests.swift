@@ -8,11 +8,12 @@ import RecordFormats
 import RegistryService
 import SchemaRegistry
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct RegistrySimulationTests {
+@Suite(.slow) struct RegistrySimulationTests {
     static let marks: Set<Coverage> = [.schemaRegistered, .registryRequestFailed]
 
     @Test func registrationsRaceUnderFaultsAndEveryNodeReturnsThem() throws {

@@ -3,12 +3,13 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Clients that hang up on the requests that a node delays during a failover.
-@Suite struct ShortTimeoutTests {
+@Suite(.slow) struct ShortTimeoutTests {
     /// Repeats one request until it succeeds. It reconnects after each timeout.
     private final class Caller: SimulatedClient {
         typealias Send = (ClientLink, SimulatedWorld, _ done: @escaping (_ isSuccess: Bool) -> Void) -> Void

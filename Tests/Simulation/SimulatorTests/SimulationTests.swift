@@ -1,10 +1,11 @@
 import Environment
 import Foundation
 import Simulator
+import TestTraits
 import Testing
 
 /// Whole clusters, each from a seed: seeds 1 to 100, each run once. `MARTLET_SEEDS=A..B` replaces those after the first forty.
-@Suite struct SimulationTests {
+@Suite(.slow) struct SimulationTests {
     static var seeds: [UInt64] {
         let text = ProcessInfo.processInfo.environment["MARTLET_SEEDS"] ?? "41..100"
         let bounds = text.split(separator: ".").compactMap { UInt64($0) }

@@ -1,10 +1,11 @@
 import Environment
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Seeds 8, 21 and 34 of `SimulationTests` use a single-address listener too, but have neither transactions nor the consumer protocol.
-@Suite struct SingleAddressSimulationTests {
+@Suite(.slow) struct SingleAddressSimulationTests {
     /// Runs the seed, and returns whether it has reached the situation.
     private func run(seed: UInt64, seconds: Int, reaching isReached: (SimulatedWorld) -> Bool) throws -> Bool {
         let world = SimulatedWorld(seed: seed) { profile in

@@ -2,6 +2,7 @@ import Environment
 import NIOCore
 import RecordLog
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import ArchiveFormat
@@ -66,7 +67,7 @@ private final class UnlistedStore: ObjectStore {
         try PartitionManifest.read(place, ownerEpoch: ownerEpoch, in: store)
     }
 
-    @Test func aMillionObjectsAreNotRewrittenWhenOneIsAddedOrDeleted() throws {
+    @Test(.slow) func aMillionObjectsAreNotRewrittenWhenOneIsAddedOrDeleted() throws {
         let pageObjects = ArchiveLimits().manifestPageObjects
         var large = manifest(0..<1_000_000)
         let whole = try write(large, pageObjects: pageObjects)

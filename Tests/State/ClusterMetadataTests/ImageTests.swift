@@ -2,12 +2,13 @@ import Coordination
 import Environment
 import KafkaProtocol
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import ClusterMetadata
 
 struct ImageTests {
-    @Test("an image, its checkpoint and the replay of its log are the same bytes", arguments: 0..<40)
+    @Test("an image, its checkpoint and the replay of its log are the same bytes", .slow, arguments: 0..<40)
     func imageIsItsLog(seed: UInt64) throws {
         var life = RandomOperations(seed: seed)
         var log: [ByteBuffer] = []

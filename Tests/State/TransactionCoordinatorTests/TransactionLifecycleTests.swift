@@ -1,13 +1,14 @@
 import Environment
 import KafkaProtocol
 import Replication
+import TestTraits
 import Testing
 
 @testable import TransactionCoordinator
 
 /// Producers that share ids, are fenced, come late and ask again, while leaders change and decisions are lost.
 @Suite struct TransactionLifecycleTests {
-    @Test(arguments: 1...90 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
+    @Test(.slow, arguments: 1...90 as ClosedRange<UInt64>) func everyParticipantHearsOneOutcome(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let host = TestTransactions(level: seed.isMultiple(of: 3) ? .transactions : FeatureLevel.carriedParticipants.lowerBound)
         let names = ["a", "b"]

@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import TransactionCoordinator
@@ -203,7 +204,7 @@ import Testing
         #expect(host.told.isEmpty && host.phase() == .ongoing)
     }
 
-    @Test func idsEndWithTheirEpochsAndWithTime() {
+    @Test(.slow) func idsEndWithTheirEpochsAndWithTime() {
         var last = host.initialize()
         for _ in 0..<Int(Int16.max) - 1 { last = host.initialize() }
         #expect(last == .success(producer(.max - 1)))

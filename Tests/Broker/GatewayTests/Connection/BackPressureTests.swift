@@ -2,6 +2,7 @@ import Environment
 import Gateway
 import NIOCore
 import NodeFixtures
+import TestTraits
 import Testing
 
 @Suite struct BackPressureTests {
@@ -224,7 +225,7 @@ import Testing
     }
 
     /// Everything at once, by chance: the order, the limits and the books hold whatever happens.
-    @Test func lawsHoldUnderRandomLimitsAndEvents() {
+    @Test(.slow) func lawsHoldUnderRandomLimitsAndEvents() {
         Seeds.each(40) { random, note in
             let drawn = limits {
                 $0.requestsInFlightMax = Int.random(in: 1...6, using: &random)

@@ -10,6 +10,7 @@ import Node
 import NodeFixtures
 import Replication
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Gateway
@@ -81,7 +82,7 @@ extension FetchResponse {
         }
     }
 
-    @Test(arguments: [10, 1100])
+    @Test(.slow, arguments: [10, 1100])
     func groupsAreListedInOrderWhetherTheCoreOrAWorkerSortsThem(count: Int) throws {
         let nodes = try SingleAddressCluster()
         let client = try nodes.connect(to: nodes.roles(ofGroups: true).leader)

@@ -4,11 +4,12 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import NodeFixtures
+import TestTraits
 import Testing
 
 /// A group that rebalances without pause takes nothing from its neighbours in the same shard and on the same core but the time of its own
 /// requests: counted in turns, whatever the machine.
-@Suite struct MadGroupTests {
+@Suite(.slow) struct MadGroupTests {
     @Test func neighboursAreAnsweredInAsManyTurnsAsAlone() throws {
         var limits = Limits()
         limits.groups.shards = 1

@@ -3,12 +3,13 @@ import Environment
 import KafkaProtocol
 import NIOCore
 import NodeFixtures
+import TestTraits
 import Testing
 
 @testable import Gateway
 
 /// A client is charged for the bytes that it has sent, against a share of its own.
-@Suite struct RequestMemoryTests {
+@Suite(.realTime) struct RequestMemoryTests {
     private static let budget = 1 << 20
 
     /// A connection that sends a request in pieces, as long as the node reads.

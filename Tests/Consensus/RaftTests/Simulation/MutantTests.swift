@@ -1,13 +1,16 @@
 import Environment
 import Raft
+import TestTraits
 import Testing
 
 /// A checker that cannot fail proves nothing: each known fault must be caught within a bounded number of seeds.
 @Suite struct MutantTests {
-    @Test(arguments: [
-        (Mutant.voteNotSynced, UInt64(300)), (.commitOlderTerm, 400), (.doubleVote, 100), (.conflictKept, 100), (.readUnconfirmed, 100),
-        (.answerBeforeSync, 200), (.newcomerVotes, 400),
-    ])
+    @Test(
+        .slow,
+        arguments: [
+            (Mutant.voteNotSynced, UInt64(300)), (.commitOlderTerm, 400), (.doubleVote, 100), (.conflictKept, 100), (.readUnconfirmed, 100),
+            (.answerBeforeSync, 200), (.newcomerVotes, 400),
+        ])
     func everyMutantIsCaught(mutant: Mutant, seeds: UInt64) throws {
         for seed in 1...seeds {
             do {

@@ -1,11 +1,12 @@
 import Environment
 import Foundation
 import Raft
+import TestTraits
 import Testing
 
 /// Runs seeds. `MARTLET_SEEDS=A..B` runs those instead of the few of a normal test run.
 @Suite struct SimulationTests {
-    @Test func noFaultBreaksALawOfRaft() throws {
+    @Test(.slow) func noFaultBreaksALawOfRaft() throws {
         for seed in Self.seeds(default: 1...60) {
             do {
                 var cluster = try Cluster(seed: seed)

@@ -3,9 +3,10 @@ import Glibc
 import NIOCore
 import Platform
 import Synchronization
+import TestTraits
 import Testing
 
-@Suite struct EventLoopCoresTests {
+@Suite(.realTime) struct EventLoopCoresTests {
     /// Counts its turns; wants the next when told to.
     private final class Counter: CoreBody, Sendable {
         let turns = Atomic<Int>(0)

@@ -1,10 +1,11 @@
 import Glibc
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import Platform
 
-@Suite(.timeLimit(.minutes(2))) struct LoopPoolTests {
+@Suite(.realTime, .timeLimit(.minutes(2))) struct LoopPoolTests {
     @Test func blockedCoresHoldUpNeitherTheLastCoreNorThePeers() async throws {
         let (pool, disk) = (LoopPool(cores: 3, processors: 1), Semaphore())
         for core in pool.cores[..<2] { core.execute { disk.wait() } }

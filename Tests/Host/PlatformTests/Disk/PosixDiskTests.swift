@@ -1,10 +1,11 @@
 import Environment
 import Foundation
+import TestTraits
 import Testing
 
 @testable import Platform
 
-@Suite struct PosixDiskTests {
+@Suite(.realTime) struct PosixDiskTests {
     let temporary: TemporaryDirectory
     let disk: PosixDisk
 

@@ -1,8 +1,9 @@
 import Glibc
 import Platform
+import TestTraits
 import Testing
 
-@Suite struct MemoryTuningTests {
+@Suite(.realTime) struct MemoryTuningTests {
     @Test func memoryThatAWorkerThreadHasFreedIsReturned() async {
         MemoryTuning.apply()
         let (lane, blockBytes) = (ThreadLane(name: "burst"), 100_000)

@@ -1,8 +1,9 @@
 import Platform
 import Synchronization
+import TestTraits
 import Testing
 
-@Suite struct AssistedLaneTests {
+@Suite(.realTime) struct AssistedLaneTests {
     private final class Record: Sendable {
         let numbers = Mutex<[Int]>([])
     }

@@ -1,8 +1,9 @@
 import Platform
 import Synchronization
+import TestTraits
 import Testing
 
-@Suite struct ThreadLaneTests {
+@Suite(.realTime) struct ThreadLaneTests {
     private final class Record: Sendable {
         let numbers = Mutex<[[Int]]>(Array(repeating: [], count: 4))
     }

@@ -3,12 +3,13 @@ import Glibc
 import NIOCore
 import NIOPosix
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Platform
 
 /// Plays the same random socket events against NIO's channel and ``PooledChannel``, on real sockets.
-@Suite struct ChannelComparisonTests {
+@Suite(.realTime) struct ChannelComparisonTests {
     @Test(arguments: seeds) func aPooledChannelBehavesLikeNIOs(seed: Int) async throws {
         let note: Comment = "repeat with: MARTLET_SEEDS=\(seed)..\(seed) swift test --filter aPooledChannelBehavesLikeNIOs"
         let (script, pool) = (SocketScript(seed: UInt64(seed)), LoopPool(cores: 1, processors: 1))

@@ -2,12 +2,13 @@ import Environment
 import KafkaProtocol
 import NIOCore
 import Platform
+import TestTraits
 import Testing
 
 @testable import Gateway
 
 /// Clients that close their side of a real socket.
-@Suite struct ClientHangUpTests {
+@Suite(.realTime) struct ClientHangUpTests {
     private static func requests(_ count: Int32, bodyBytes: Int = 0) -> ByteBuffer {
         var bytes = ByteBuffer()
         for id in 0..<count {

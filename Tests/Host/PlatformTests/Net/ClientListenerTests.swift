@@ -5,9 +5,10 @@ import Glibc
 import KafkaProtocol
 import NIOCore
 import Platform
+import TestTraits
 import Testing
 
-@Suite(.serialized) struct ClientListenerTests {
+@Suite(.realTime, .serialized) struct ClientListenerTests {
     private func limits(_ change: (inout ConnectionLimits) -> Void) -> ConnectionLimits {
         var limits = ConnectionLimits()
         change(&limits)

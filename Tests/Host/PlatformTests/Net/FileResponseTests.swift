@@ -5,9 +5,10 @@ import Glibc
 import KafkaProtocol
 import NIOCore
 import Platform
+import TestTraits
 import Testing
 
-@Suite struct FileResponseTests {
+@Suite(.realTime) struct FileResponseTests {
     /// A file without a name, with or without showing its descriptor.
     private final class TestFile: DiskFile {
         let path = "test"

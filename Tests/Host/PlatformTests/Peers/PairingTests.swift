@@ -1,5 +1,6 @@
 import Environment
 import Replication
+import TestTraits
 import Testing
 
 @testable import Platform
@@ -7,7 +8,7 @@ import Testing
 @Suite struct PairingTests {
     /// Whatever breaks and in whatever order news arrives: in the end one connection a lane is left, the same for both, and nobody dials
     /// any more.
-    @Test(arguments: [[true, true], [true, false], [false, true]], 0..<300 as Range<UInt64>)
+    @Test(.slow, arguments: [[true, true], [true, false], [false, true]], 0..<300 as Range<UInt64>)
     func twoNodesAgreeOnTheirConnections(reaches: [Bool], seed: UInt64) {
         var world = PairingWorld(seed: seed, reaches: reaches)
         for step in 0..<600 {

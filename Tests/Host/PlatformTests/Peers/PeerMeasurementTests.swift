@@ -2,11 +2,12 @@ import Environment
 import Foundation
 import PeerProtocol
 import Replication
+import TestTraits
 import Testing
 
 /// `MARTLET_MEASURE=<frames> swift test -c release --filter PeerMeasurementTests` prints how many frames a second go from one node to
 /// another on this machine. Without the variable few go, so that this keeps working.
-@Suite(.serialized) struct PeerMeasurementTests {
+@Suite(.realTime, .serialized) struct PeerMeasurementTests {
     private static let frames = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { UInt64($0) } ?? 1000
 
     @Test(arguments: [(PeerFrame.Lane.control, 100), (.bulk, 10_000), (.bulk, 1_000_000)]) func frames(lane: PeerFrame.Lane, bytes: Int)

@@ -3,11 +3,12 @@ import NIOCore
 import PeerProtocol
 import Replication
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Platform
 
-@Suite(.serialized) struct PeerMeshTests {
+@Suite(.realTime, .serialized) struct PeerMeshTests {
     @Test func threeNodesHearEachOther() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])

@@ -4,12 +4,13 @@ import KafkaProtocol
 import NIOCore
 import PeerProtocol
 import Replication
+import TestTraits
 import Testing
 
 @testable import Platform
 
 /// Who should not be there is told so, and harms nobody.
-@Suite(.serialized) struct PeerRefusalTests {
+@Suite(.realTime, .serialized) struct PeerRefusalTests {
     private func expectRefusal(
         _ text: String, dialling node: Int32 = 1, cluster: UInt64 = 0, versions: ClosedRange<Int16> = PeerMessage.versions
     ) async throws {

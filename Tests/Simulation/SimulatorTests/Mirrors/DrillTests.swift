@@ -1,10 +1,11 @@
 import KafkaRecords
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct DrillTests {
+@Suite(.slow) struct DrillTests {
     /// The last two digits of a seed select its disasters and faults. Some seed that ends in them must reach each mark.
     private static let drills: [(UInt64, [DrillCoverage])] = [
         (4, [.emptyRestartRefused, .offsetLowered, .archiveReclaimed, .deliveryStateRestored, .recordOfRecentSchemaRestored]),
@@ -31,7 +32,7 @@ import Testing
 }
 
 /// Each law of a drill fails when it is broken, and an accepted loss excuses nothing else.
-@Suite struct DrillLedgerTests {
+@Suite(.slow) struct DrillLedgerTests {
     private let ledger = DrillLedger()
     private let orders = DrillNames.orders
 

@@ -1,8 +1,9 @@
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct MirrorSimulationTests {
+@Suite(.slow) struct MirrorSimulationTests {
     private func run(_ seed: UInt64) -> MirrorSimulation.Summary? {
         do throws(Simulation.Failed) {
             return try MirrorSimulation(seed: seed).run()

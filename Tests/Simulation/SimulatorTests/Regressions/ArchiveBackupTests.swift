@@ -7,13 +7,14 @@ import NIOCore
 import Node
 import RecordLog
 import Storage
+import TestTraits
 import Testing
 import TieredStorage
 
 @testable import Simulator
 
 /// Clusters that are started from a backup of the owner's data.
-@Suite struct ArchiveBackupTests {
+@Suite(.slow) struct ArchiveBackupTests {
     /// Two runs of one seed and one script end with the same disks, so the second is a backup of the first. It is not running yet.
     private func originalAndBackup(
         mergesFrom: Int = 32, script: (ScriptedCluster) throws -> Void = { _ in }

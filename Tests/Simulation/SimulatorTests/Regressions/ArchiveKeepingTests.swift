@@ -4,12 +4,13 @@ import Environment
 import KafkaProtocol
 import NIOCore
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// The objects that a cluster keeps for a while although it no longer uses them.
-@Suite struct ArchiveKeepingTests {
+@Suite(.slow) struct ArchiveKeepingTests {
     private let keep: Duration = .seconds(12)
 
     private func earlierManifest(in cluster: ScriptedCluster) throws -> PartitionManifest? {

@@ -5,11 +5,12 @@ import Gateway
 import Node
 import Replication
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct ArchiveMistakeTests {
+@Suite(.slow) struct ArchiveMistakeTests {
     @Test(arguments: [true, false])
     func theHeartbeatDistinguishesAnIdleOwnerFromAStoppedOneDespiteAWrongClock(isRunning: Bool) throws {
         let cluster = try ScriptedCluster.archiving { $0.heartbeatInterval = .seconds(10) }

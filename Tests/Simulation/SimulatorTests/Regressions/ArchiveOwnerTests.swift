@@ -9,12 +9,13 @@ import NIOCore
 import Node
 import RecordLog
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// What clusters write to the archive and delete from it.
-@Suite struct ArchiveOwnerTests {
+@Suite(.slow) struct ArchiveOwnerTests {
     // MARK: - Ownership
 
     @Test func anOldClusterThatComesBackWritesAndDeletesNothingAndSaysSo() throws {

@@ -4,13 +4,14 @@ import Environment
 import Gateway
 import Node
 import Storage
+import TestTraits
 import Testing
 
 @testable import Replication
 @testable import Simulator
 
 /// When records are uploaded, and what that costs.
-@Suite struct ArchiveUploadTests {
+@Suite(.slow) struct ArchiveUploadTests {
     @Test func theDelayIsABoundAlthoughTheLeaderKeepsRestarting() throws {
         let cluster = try ScriptedCluster.archiving(nodes: 3) { ($0.objectBytesMax, $0.delayMax) = (1 << 20, .seconds(10)) }
         try cluster.createPartition(on: [1])

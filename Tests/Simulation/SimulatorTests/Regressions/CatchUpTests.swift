@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Raft
+import TestTraits
 import Testing
 
 @testable import Node
@@ -8,7 +9,7 @@ import Testing
 @testable import Simulator
 
 /// Replicas that are behind their leader.
-@Suite struct CatchUpTests {
+@Suite(.slow) struct CatchUpTests {
     /// The former leader cannot open its replica, so it starts no election, and it is back before its silence is noticed.
     @Test func aSleepingPartitionElectsALeaderAfterAQuickRestartWithoutItsManifest() throws {
         let cluster = try ScriptedCluster(nodes: 3)

@@ -7,12 +7,13 @@ import KafkaProtocol
 import Node
 import Raft
 import Replication
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Bugs in bootstrap, restarts and reassignments that the simulator once found.
-@Suite struct ClusterRegressionTests {
+@Suite(.slow) struct ClusterRegressionTests {
     @Test func aFullMetadataLogDoesNotSplitADecision() throws {
         let cluster = try ScriptedCluster(nodes: 1) { $0.limits.raft.uncommittedBytesMax = 4000 }
         let commands: [MetadataCommand] = (1...50).map { (number: UInt64) in

@@ -7,12 +7,13 @@ import Node
 import Raft
 import Replication
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// No file holds a deleted record for longer than the limit.
-@Suite struct ErasureTests {
+@Suite(.slow) struct ErasureTests {
     private let limit = Duration.seconds(4)
     private let secret = "passport-number"
 

@@ -8,13 +8,14 @@ import KafkaProtocol
 import NIOCore
 import Node
 import Raft
+import TestTraits
 import Testing
 
 @testable import Replication
 @testable import Simulator
 
 /// A member of the classic protocol whose coordinator moves to another node.
-@Suite struct FormerCoordinatorTests {
+@Suite(.slow) struct FormerCoordinatorTests {
     /// A group of one member on three nodes.
     private final class Scene {
         let cluster: ScriptedCluster

@@ -2,12 +2,13 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Consumer groups while their coordinator, or the path to it, is away.
-@Suite struct GroupOutageTests {
+@Suite(.slow) struct GroupOutageTests {
     static let marks: Set<Coverage> = [.offsetEndedWithTopic, .balancerRestarted]
 
     private func send<Message: RequestMessage>(_ request: Message, _ version: Int16, on link: ClientLink, _ cluster: ScriptedCluster) throws

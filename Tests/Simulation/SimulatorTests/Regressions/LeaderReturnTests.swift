@@ -2,13 +2,14 @@ import ClusterMetadata
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import Node
 @testable import Simulator
 
 /// When a node that has restarted gets its leaderships back.
-@Suite struct LeaderReturnTests {
+@Suite(.slow) struct LeaderReturnTests {
     private static let backoff: Duration = .seconds(4)
 
     /// Node 1 leads the partition.

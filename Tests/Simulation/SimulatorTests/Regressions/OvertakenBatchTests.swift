@@ -1,12 +1,13 @@
 import Environment
 import Storage
+import TestTraits
 import Testing
 import TransactionCoordinator
 
 @testable import Simulator
 
 /// A producer retries a batch that a former leader stored, after it has sent more than five later batches to a new leader.
-@Suite struct OvertakenBatchTests {
+@Suite(.slow) struct OvertakenBatchTests {
     private func cluster(mutant: Mutant? = nil) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.limits.recordLog.producersMax = 8 }
         try cluster.createPartition(on: [1, 2, 3])

@@ -3,13 +3,14 @@ import NIOCore
 import Raft
 import RecordLog
 import Storage
+import TestTraits
 import Testing
 import TransactionCoordinator
 
 @testable import Simulator
 
 /// Bugs in partitions that the simulator once found. See ``ScriptedCluster`` for the role of the mutants.
-@Suite struct PartitionRegressionTests {
+@Suite(.slow) struct PartitionRegressionTests {
     /// A producer's first batch stays with an isolated leader, and its second batch reaches the new leader first. If the new leader stored
     /// it, the retry of the first batch would be rejected for good.
     @Test(arguments: [(1, nil), (1, .beginningAtFormerLeaderForgotten), (0, nil)] as [(Int64, Mutant?)])

@@ -2,12 +2,13 @@ import Environment
 import Node
 import SimulatedDisk
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// A process that is killed in the middle of a change to its disk starts again, and needs no help from a third node.
-@Suite struct ProcessKillTests {
+@Suite(.slow) struct ProcessKillTests {
     /// The changes of a flush are its write, its seal, the sync and the durable mark.
     @Test(arguments: 0..<4) func twoNodesAcceptWritesAfterAllWereKilledDuringAFlush(changes: Int) throws {
         let cluster = try ScriptedCluster(nodes: 3) { $0.limits.journal.growthBytes = 0 }

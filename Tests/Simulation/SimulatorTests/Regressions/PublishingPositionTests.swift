@@ -8,11 +8,12 @@ import KafkaProtocol
 import Node
 import Publishing
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite("The published offset belongs to a destination")
+@Suite("The published offset belongs to a destination", .slow)
 struct PublishingPositionTests {
     private func cluster(isOld: Bool = false) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster.archiving(isOld: isOld)

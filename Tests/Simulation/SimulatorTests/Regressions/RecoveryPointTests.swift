@@ -5,13 +5,14 @@ import Gateway
 import NIOCore
 import Node
 import Storage
+import TestTraits
 import Testing
 import TransactionCoordinator
 
 @testable import Simulator
 
 /// When the controller takes recovery points, and what depends on them. `WholeNodeMutantTests` shows that they are consistent.
-@Suite struct RecoveryPointTests {
+@Suite(.slow) struct RecoveryPointTests {
     private static let copies = ManifestCopies.names(of: RecoveryPoint.file(ownerEpoch: 1).name)
 
     /// One node, whose every batch becomes an object at once. It returns after the first recovery point.

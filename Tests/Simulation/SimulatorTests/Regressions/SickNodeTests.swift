@@ -3,6 +3,7 @@ import Environment
 import KafkaProtocol
 import SimulatedDisk
 import Storage
+import TestTraits
 import Testing
 import TransactionCoordinator
 
@@ -12,7 +13,7 @@ import TransactionCoordinator
 @testable import Simulator
 
 /// Nodes that run out of space, inodes or descriptors, and work that makes no progress.
-@Suite struct SickNodeTests {
+@Suite(.slow) struct SickNodeTests {
     enum Shortage: CaseIterable { case space, inodes, descriptors }
 
     /// Node 1 leads the partition. Each record needs a new segment, and the journal often does too.

@@ -5,12 +5,13 @@ import NIOCore
 import Node
 import Raft
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Bugs in the simulator itself, which made it report a correct cluster as broken.
-@Suite struct SimulatorRegressionTests {
+@Suite(.slow) struct SimulatorRegressionTests {
     @Test func aPausedNodeReleasesThePartialRequestOfAClientThatDisconnected() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         let (world, budget) = (cluster.world, try #require(cluster.node(1)).budget)

@@ -2,6 +2,7 @@ import ClusterMetadata
 import Environment
 import Raft
 import Storage
+import TestTraits
 import Testing
 
 @testable import Node
@@ -9,7 +10,7 @@ import Testing
 @testable import Simulator
 
 /// Disks that hang or are slow while their nodes run.
-@Suite struct SlowDiskTests {
+@Suite(.slow) struct SlowDiskTests {
     private let everybody = [1, 2, 3]
 
     /// Node 1 leads the partition and the metadata.

@@ -3,12 +3,13 @@ import Environment
 import Node
 import Replication
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Node 2 gets a replica of 100 kB from node 1.
-@Suite struct ThrottleTests {
+@Suite(.slow) struct ThrottleTests {
     private static let rates = ["leader.replication.throttled.rate", "follower.replication.throttled.rate", BrokerConfigs.catchUpRate.name]
 
     private func beginMove(_ rate: String, _ value: String, leaders: String = "0:1", followers: String = "*") throws -> ScriptedCluster {

@@ -5,12 +5,13 @@ import Raft
 import Replication
 import SimulatedDisk
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// A backup from before the upgrade to ``FeatureLevel/journalWitnesses`` does not know that its peers can check it.
-@Suite struct UpgradeBackupTests {
+@Suite(.slow) struct UpgradeBackupTests {
     /// Node 3 keeps the level down until it restarts.
     private func clusterBeforeUpgrade(seed: UInt64) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: 3, down: [1, 2, 3], seed: seed)

@@ -1,11 +1,12 @@
 import Environment
 import Gateway
 import Node
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct WriteOrderTests {
+@Suite(.slow) struct WriteOrderTests {
     @Test(arguments: [false, true])
     func aLeaderAtItsLimitKeepsTheOrderOfEachConnection(hasSingleAddress: Bool) throws {
         let world = SimulatedWorld(seed: 4) { profile in

@@ -6,12 +6,13 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Kills a restore after each of its writes. Each cluster has its own event queue, so one that the test does not run appears stopped.
-@Suite struct InterruptedRestoreTests {
+@Suite(.slow) struct InterruptedRestoreTests {
     private static let topics: [String: [Int32]] = ["orders": [0, 1], "payments": [0]]
     private static let groups = ["audit", "billing"]
     /// How the writes of a whole restore begin, in their order.

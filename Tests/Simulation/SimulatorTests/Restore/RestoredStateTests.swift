@@ -13,13 +13,14 @@ import SchemaRegistry
 import ShareDelivery
 import ShareGroups
 import Storage
+import TestTraits
 import Testing
 import TieredStorage
 
 @testable import Simulator
 
 /// A restore returns each kind of state together with the kinds that it refers to.
-@Suite struct RestoredStateTests {
+@Suite(.slow) struct RestoredStateTests {
     private static let tiered = ["remote.storage.enable": "true"]
 
     @Test func archivedStateDependsOnlyOnStateThatIsRestoredBeforeIt() {

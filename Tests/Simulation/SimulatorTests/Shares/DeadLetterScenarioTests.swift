@@ -11,11 +11,12 @@ import Replication
 import ShareDelivery
 import ShareGroups
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct DeadLetterScenarioTests {
+@Suite(.slow) struct DeadLetterScenarioTests {
     private static let settings = ["errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true"]
 
     private func headers(_ name: String, in cluster: ScriptedCluster) throws -> [String?] {

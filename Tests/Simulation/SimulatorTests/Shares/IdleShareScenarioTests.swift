@@ -7,12 +7,13 @@ import KafkaProtocol
 import Node
 import ShareDelivery
 import ShareGroups
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Sessions with the cluster's partition and 70 empty ones.
-@Suite struct IdleShareScenarioTests {
+@Suite(.slow) struct IdleShareScenarioTests {
     private let cluster: ScriptedCluster
     private let emptyID = KafkaUUID(high: 8, low: 8)
     private let emptyCount: Int32 = 70

@@ -7,12 +7,13 @@ import Node
 import ShareDelivery
 import ShareGroups
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// One member has sessions on nodes 1 and 2, which lead a partition each. The record on node 1 is due for its last delivery.
-@Suite struct LastDeliveryScenarioTests {
+@Suite(.slow) struct LastDeliveryScenarioTests {
     private let cluster: ScriptedCluster
     private let first: ScriptedWorker
     private let second: ScriptedWorker

@@ -3,11 +3,12 @@ import Gateway
 import Node
 import ShareDelivery
 import ShareGroups
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct ShareDeletionScenarioTests {
+@Suite(.slow) struct ShareDeletionScenarioTests {
     private func deleted(in cluster: ScriptedCluster) -> Int64? { cluster.core(1)?.gateway.shareLeaders.reports.first?.deleted }
 
     @Test func aGroupWithoutWorkersReportsItsDeletedRecordsUntilItIsDeleted() throws {

@@ -10,12 +10,13 @@ import NIOCore
 import ShareDelivery
 import ShareGroups
 import Storage
+import TestTraits
 import Testing
 import TransactionCoordinator
 
 @testable import Simulator
 
-@Suite struct ShareDeliveryScenarioTests {
+@Suite(.slow) struct ShareDeliveryScenarioTests {
     private static let deadLetters = ["errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true"]
 
     @Test func aLeaderThatIsCutOffDeliversNothing() throws {

@@ -7,11 +7,12 @@ import ShareDelivery
 import ShareGroups
 import Storage
 import Synchronization
+import TestTraits
 import Testing
 
 @testable import Simulator
 
-@Suite struct ShareFetchScenarioTests {
+@Suite(.slow) struct ShareFetchScenarioTests {
     private func report(in cluster: ScriptedCluster) -> SharePartitionReport? { cluster.core(1)?.gateway.shareLeaders.reports.first }
 
     @Test(arguments: [false, true]) func aFetchWaitsForItsMinimumBytesWithoutLocks(isForwarded: Bool) throws {

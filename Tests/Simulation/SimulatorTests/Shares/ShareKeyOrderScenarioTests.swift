@@ -9,12 +9,13 @@ import Node
 import ShareDelivery
 import ShareGroups
 import Storage
+import TestTraits
 import Testing
 
 @testable import Gateway
 @testable import Simulator
 
-@Suite struct ShareKeyOrderScenarioTests {
+@Suite(.slow) struct ShareKeyOrderScenarioTests {
     /// Has one batch, with a record for each key.
     private func queue(keys: [String], codec: CompressionCodec = .none, in cluster: ScriptedCluster) throws -> ScriptedWorker {
         try cluster.createQueue(records: 0, settings: ["share.ordering": "key"])

@@ -5,13 +5,14 @@ import Node
 import Replication
 import ShareDelivery
 import Storage
+import TestTraits
 import Testing
 
 @testable import Gateway
 @testable import ShareGroups
 @testable import Simulator
 
-@Suite struct ShareLimitScenarioTests {
+@Suite(.slow) struct ShareLimitScenarioTests {
     @Test func aWaitingWorkerThatHoldsAllLocksDoesNotStopOthers() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createQueue(records: 102, settings: ["share.partition.max.record.locks": "100"])

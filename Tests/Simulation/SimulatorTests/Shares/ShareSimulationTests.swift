@@ -2,12 +2,13 @@ import Environment
 import Foundation
 import KafkaRecords
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Share groups with few other clients, so that many seeds are cheap.
-@Suite struct ShareSimulationTests {
+@Suite(.slow) struct ShareSimulationTests {
     static let marks: Set<Coverage> = [
         .retryAwaited, .keyWaitedForRetry, .deadLetterWritten, .redeliveredByNewLeader, .lateAcknowledgementRejected,
         .keyOrderAfterRedrive, .keyOrderAfterReset, .backlogStored,

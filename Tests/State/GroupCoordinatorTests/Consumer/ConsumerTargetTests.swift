@@ -2,6 +2,7 @@ import Coordination
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import GroupCoordinator
@@ -311,7 +312,7 @@ struct ConsumerTargetTests {
         #expect(coordinator.logic.state.memory.shard["g"] == nil)
     }
 
-    @Test func tenThousandMembersAreCountedAsLessThanSixtyMegabytes() throws {
+    @Test(.slow) func tenThousandMembersAreCountedAsLessThanSixtyMegabytes() throws {
         var group = ConsumerMembership(epoch: 2, emptySince: nil, history: [])
         let names = (0..<100).map { Name("orders.payments.accepted-\($0)") }
         var info = ConsumerMemberInfo(clientID: "billing-service-consumer", subscription: TopicSubscription(names: names, pattern: nil))

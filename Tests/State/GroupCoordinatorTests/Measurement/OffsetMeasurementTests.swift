@@ -4,13 +4,14 @@ import Foundation
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import GroupCoordinator
 
 /// Times and bytes, not laws: `MARTLET_MEASURE=<rounds> scripts/swift test --filter OffsetMeasurementTests` prints
 /// them. Without the variable a few rounds run, so that this keeps working.
-@Suite(.serialized) struct OffsetMeasurementTests {
+@Suite(.slow, .serialized) struct OffsetMeasurementTests {
     private static let chosen = ProcessInfo.processInfo.environment["MARTLET_MEASURE"].flatMap { Int($0) }
     private static let rounds = chosen ?? 100
     private static let groups = chosen == nil ? 200 : 10_000

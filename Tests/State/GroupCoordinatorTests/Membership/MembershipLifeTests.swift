@@ -1,10 +1,11 @@
 import Environment
+import TestTraits
 import Testing
 
 @testable import GroupCoordinator
 
 @Suite struct MembershipLifeTests {
-    @Test func partitionsAlwaysHaveOneOwnerAndEveryRequestGetsAResponse() {
+    @Test(.slow) func partitionsAlwaysHaveOneOwnerAndEveryRequestGetsAResponse() {
         for seed in GroupSeeds.chosen(1...60) {
             let life = RandomMembership(seed: seed)
             life.run(steps: 800)

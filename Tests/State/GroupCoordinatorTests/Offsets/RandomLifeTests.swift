@@ -1,12 +1,13 @@
 import Coordination
 import Environment
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import GroupCoordinator
 
 /// Random lives of a shard against a model that knows what was acknowledged and when it may be forgotten.
-struct RandomLifeTests {
+@Suite(.slow) struct RandomLifeTests {
     private struct Kept: Equatable {
         var offset: Int64
         var dueAt: WallTime

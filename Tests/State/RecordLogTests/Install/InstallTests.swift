@@ -2,6 +2,7 @@ import Environment
 import NIOCore
 import RecordLog
 import SimulatedDisk
+import TestTraits
 import Testing
 
 @Suite struct InstallTests {
@@ -92,7 +93,7 @@ import Testing
     }
 
     /// The power goes at every change of the disk in turn.
-    @Test(arguments: 0..<60)
+    @Test(.slow, arguments: 0..<60)
     func aCrashAnywhereLeavesTheOldLogOrTheSnapshot(change: Int) throws {
         for seed in 1...12 as ClosedRange<UInt64> {
             let fixture = try LogFixture(seed: seed)

@@ -1,8 +1,9 @@
 import RecordLog
+import TestTraits
 import Testing
 
 @Suite struct RandomCleaningTests {
-    @Test func theLastRecordOfEachKeyStaysWhateverTheDiskDoes() {
+    @Test(.slow) func theLastRecordOfEachKeyStaysWhateverTheDiskDoes() {
         var saved: Int64 = 0
         var tombstonesGone = 0
         for seed in Seeds.chosen(smoke: 0..<60) {

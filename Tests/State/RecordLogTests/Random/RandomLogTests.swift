@@ -1,6 +1,7 @@
 import Environment
 import Platform
 import RecordLog
+import TestTraits
 import Testing
 
 /// Random lives of a log, by seed. `MARTLET_SEEDS=A..B` chooses others than the smoke seeds.
@@ -14,7 +15,7 @@ import Testing
         }
     }
 
-    @Test func aLogHoldsWhatWasCommittedWhateverTheDiskDoes() {
+    @Test(.slow) func aLogHoldsWhatWasCommittedWhateverTheDiskDoes() {
         for seed in Seeds.chosen(smoke: 0..<30) {
             do {
                 try run(seed, steps: 150)
