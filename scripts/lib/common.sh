@@ -28,6 +28,10 @@ quietly() {
     rm -f "$log"
 }
 
+# The release of Swift with which the build and the tests are run, here and in docker/Dockerfile.
+# shellcheck disable=SC2034
+TESTED_SWIFT=6.3
+
 # The toolchain's lib/swift.
 swift_resources() { swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p'; }
 
