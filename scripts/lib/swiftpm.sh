@@ -7,10 +7,10 @@ JOB_BYTES=$((2 << 30))
 # The scripts read the files of the native build system, which is not the default from Swift 6.4 on.
 has_native_build_system() { swift build --build-system native --version >/dev/null 2>&1; }
 
-# memory_bytes [PREFIX]: the machine's memory, or the lowest limit of this process's control groups. Tests put their own /proc and /sys in PREFIX.
+# memory_bytes PREFIX: the machine's memory, or the lowest limit of this process's control groups. PREFIX is the folder with proc and sys.
 # The free memory would not do: it varies, and with another number of jobs SwiftPM compiles everything again.
 memory_bytes() {
-    local prefix=${1:-} controllers group
+    local prefix=$1 controllers group
     {
         echo $(($(awk '$1 == "MemTotal:" { print $2 }' "$prefix/proc/meminfo") * 1024))
         while IFS=: read -r _ controllers group; do
@@ -34,5 +34,5 @@ job_options() {
 # Prints the options, one a line.
 swiftpm_options() {
     if has_native_build_system; then printf '%s\n' --build-system native; fi
-    job_options "$(memory_bytes)" "$(nproc)"
+    job_options "$(memory_bytes /)" "$(nproc)"
 }
