@@ -50,8 +50,8 @@ def small_checkout(folder: Path) -> Path:
     manifest = f"""let package = Package(
         name: "martlet", dependencies: [.package(url: "{library.as_uri()}", from: "1.0.0")],
         targets: [.executableTarget(name: "small", dependencies: [.product(name: "CToy", package: "toy")])])\n"""
-    pins = f"{library.as_uri()} 1.0.0\n"
-    write(checkout, {"Package.swift": HEAD + manifest + SWITCHES, "Sources/small/main.swift": "import CToy\nprint(toy())\n", "packaging/swift-packages.txt": pins})
+    write(checkout, {"Package.swift": HEAD + manifest + SWITCHES, "Sources/small/main.swift": "import CToy\nprint(toy())\n"})
+    write(checkout, {"packaging/swift-packages.txt": f"{library.as_uri()} 1.0.0\n"})
     shutil.copytree(ROOT / "scripts", checkout / "scripts")
     for name in ("link-static", "resolver.c"):
         shutil.copy(ROOT / "packaging" / name, checkout / "packaging")
