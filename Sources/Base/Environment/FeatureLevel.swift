@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(15)
+    public static let known = first...FeatureLevel(16)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -108,4 +108,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let imports = FeatureLevel(15)
     /// Partitions log the SeaweedMQ topic that their published offset belongs to, and topics have more settings for publishing.
     public static let publishingPositions = FeatureLevel(15)
+    /// Nodes report to each other which nodes they hear, and so find broken links.
+    public static let linkReports = FeatureLevel(16)
 }

@@ -29,8 +29,8 @@ extension NodeProblem.Kind {
     package static let nodeDown = Self("node_down", .degraded, mayStop: .affectedNode)
     /// Replicas are assigned to a node that the cluster does not list. Remedy: Start the node, or decommission it. Alert: MartletNodeDown.
     package static let nodeUnknown = Self("node_unknown", .degraded, mayStop: .noNode)
-    /// Two running nodes have no contact with each other, or one cannot forward requests to the other. Remedy: Check the network, the peer
-    /// addresses and the certificates. Alert: MartletNodesApart.
+    /// Two running nodes have no contact with each other, or one cannot forward requests to the other. Remedy: Check the network and its
+    /// MTU, the peer addresses and the certificates. Alert: MartletNodesApart.
     package static let nodesApart = Self("nodes_apart", .degraded, mayStop: .noNode)
     /// A node has had no contact with the controller for 2 s, so its ACLs and settings may be old. Remedy: Start the nodes that are down,
     /// and check the network. Alert: MartletNodeDown.

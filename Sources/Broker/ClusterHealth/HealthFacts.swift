@@ -66,6 +66,8 @@ package struct HealthFacts: Sendable {
     package var shardsWithoutLeader = 0
     /// Coordinator shards, including the metadata group, with a replica that is offline, lagging or not a voter yet.
     package var shardsUnderReplicated = 0
+    /// The pairs of running nodes that have no link, as one node has learnt from its peers. A command compares the nodes' reports instead.
+    package var brokenLinks: [(NodeID, NodeID)] = []
     /// In order of topic and index.
     package var partitions: [Partition] = []
 
@@ -73,7 +75,7 @@ package struct HealthFacts: Sendable {
 
     /// Nodes that do not respond at their own address, and with which no other node has contact.
     var downNodes: Set<NodeID> {
-        let heard = Set(nodes.flatMap { $0.report?.peers ?? [] })
+        let heard = Set(nodes.flatMap { $0.report?.peers ?? [] } + brokenLinks.flatMap { [$0, $1] })
         let hasWitness = nodes.contains { $0.report?.peers != nil }
         let down = nodes.filter { node in
             guard node.report == nil, !heard.contains(node.id) else { return false }

@@ -13,6 +13,7 @@ struct NodeRules {
     var problems: [HealthProblem] {
         var problems = facts.nodes.compactMap(reachability)
         problems += facts.nodes.compactMap(links)
+        problems += facts.brokenLinks.map { apart($0, from: [$1], though: "other nodes reach both") }
         problems += facts.nodes.compactMap(state)
         for node in facts.nodes {
             problems += node.securityProblems.map { reported($0, by: node.id) }
@@ -54,18 +55,19 @@ struct NodeRules {
                 + "an address that clients here can reach, or give them their own listener (docs/operate/addresses.md)")
     }
 
+    private func apart(_ node: NodeID, from others: [NodeID], though evidence: String) -> HealthProblem {
+        HealthProblem(
+            .nodesApart, node: node, culprits: others,
+            "node \(node) has no contact with \(others.map { "node \($0)" }.joined(separator: " and ")), though \(evidence)",
+            remedy: "check the network between them and its MTU, their peer addresses and their certificates; both nodes log the cause")
+    }
+
     private func links(of node: HealthFacts.Node) -> HealthProblem? {
         guard node.contact == .responds, let report = node.report, let peers = report.peers else { return nil }
         let unheard = facts.nodes.filter {
             $0.id != node.id && $0.contact == .responds && $0.report?.peers != nil && !peers.contains($0.id)
         }
-        if !unheard.isEmpty {
-            let names = unheard.map { "node \($0.id)" }.joined(separator: " and ")
-            return HealthProblem(
-                .nodesApart, node: node.id, culprits: unheard.map(\.id),
-                "node \(node.id) has no contact with \(names), though clients reach both",
-                remedy: "check the network between them, their peer addresses and their certificates; both nodes log the cause")
-        }
+        if !unheard.isEmpty { return apart(node.id, from: unheard.map(\.id), though: "clients reach both") }
         guard facts.nodes.count > 1, let age = report.metadataAge, age >= Self.metadataAgeMax else { return nil }
         return HealthProblem(
             .staleMetadata, node: node.id, culprits: down.isEmpty ? [node.id] : down.sorted(),

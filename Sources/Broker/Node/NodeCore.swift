@@ -20,6 +20,7 @@ package final class NodeCore: CoreBody {
     let diskWatch: DiskWatch?
     let secondCluster: SecondClusterWatch?
     let historyExchange: HistoryExchange?
+    let brokenLinks: BrokenLinkWatch?
     let historyRepair: HistoryRepair
     let clusterEpoch: ClusterEpoch
     let steering: ReplicaSteering
@@ -54,6 +55,7 @@ package final class NodeCore: CoreBody {
         let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
+        brokenLinks = heartbeats.map { BrokenLinkWatch(context, node: node, heartbeats: $0) }
         secondCluster = isHome ? SecondClusterWatch(node) : nil
         historyRepair = HistoryRepair(context, node: node, leftovers: leftovers)
         diskWatch = isHome ? DiskWatch(context, node: node) : nil
@@ -88,6 +90,7 @@ package final class NodeCore: CoreBody {
             // After replication, so that they see the entries and the elections of this turn.
             metadata,
             heartbeats,
+            brokenLinks,
             historyExchange,
             historyRepair,
             heartbeats.map { NodeRegistration(context, node: node, heartbeats: $0) },

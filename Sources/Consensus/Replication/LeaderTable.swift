@@ -28,7 +28,7 @@ public final class LeaderTable: Sendable {
         var version: UInt64 = 0
         var highestTerm = Term.zero
         var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
-        /// Nodes that this node no longer hears from.
+        /// Nodes that this node no longer hears from, unless only the link to them is broken.
         var lost: Set<NodeID> = [] { didSet { version += 1 } }
         /// For each lost node, how many groups it led, and how many of them have no new leader yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
@@ -176,6 +176,12 @@ public final class LeaderTable: Sendable {
     public var version: UInt64 { state.withLock { $0.version } }
 
     public func leader(of group: RaftGroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
+
+    /// The groups that a node leads, sorted.
+    public func groups(ledBy node: NodeID) -> [LeaderNote] {
+        let led = state.withLock { $0.leaders.filter { $0.value.node == node } }
+        return led.map { LeaderNote(group: $0.key, leader: node, term: $0.value.term) }.sorted { $0.group < $1.group }
+    }
 
     /// The index of the first group, from `start` on, that has no leader. Nil if all have one.
     public func firstWithoutLeader(in groups: [RaftGroupID], from start: Int = 0) -> Int? {

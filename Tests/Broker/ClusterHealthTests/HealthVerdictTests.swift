@@ -122,6 +122,7 @@ struct HealthVerdictTests {
 
     @Test func aNodeWithoutContactIsReported() {
         #expect(summary(verdict { $0.nodes[0].report?.peers = ids([2]) }) == ["nodes_apart degraded 1"])
+        #expect(summary(verdict { $0.brokenLinks = [(NodeID(1), NodeID(3))] }) == ["nodes_apart degraded 1"])
         #expect(summary(verdict { $0.nodes[0].report?.metadataAge = .seconds(2) }) == ["stale_metadata degraded 1"])
         #expect(summary(verdict { $0.nodes[0].report?.metadataAge = .seconds(1) }) == [])
         #expect(summary(verdict(nodes: 1) { $0.nodes[0].report?.metadataAge = .seconds(100) }) == [])

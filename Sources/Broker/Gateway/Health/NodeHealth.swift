@@ -68,6 +68,7 @@ package final class NodeHealth: Sendable {
         }
         let security = SecurityFindings(image)
         for index in facts.nodes.indices { facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id) }
+        facts.brokenLinks = presence.brokenLinks.all.map { ($0.lower, $0.higher) }
         facts.hasController = liveCluster.leader(of: .metadata) != nil
         facts.metadataVoters = image.shards?.replicas ?? []
         facts.shardsWithoutLeader = leaderlessShards(image)
@@ -85,7 +86,7 @@ package final class NodeHealth: Sendable {
                     .init(
                         topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
                         replicas: partition.replicas,
-                        missing: partition.replicas.filter { !presence.isHere($0) || lagging.contains($0) },
+                        missing: partition.replicas.filter { !presence.isServing($0) || lagging.contains($0) },
                         isMoving: image.moves[partition.group] != nil))
             }
         }

@@ -56,7 +56,11 @@ package final class LiveCluster: Sendable {
 
     package var presence: Presence { peerTable.presence(seenBy: own) }
     package var living: [NodeID] { peerTable.living }
-    var lost: Set<NodeID> { peerTable.lost }
+    /// The nodes that are known to be unreachable, unless only this node's link to them is broken.
+    package var lost: Set<NodeID> {
+        let lost = peerTable.lost
+        return lost.isEmpty ? lost : lost.subtracting(presence.apart)
+    }
     var absent: Set<NodeID> { peerTable.absent }
     var longAbsent: Set<NodeID> { peerTable.longAbsent }
     package var voters: [NodeID: VoterID] { peerVoters.all }

@@ -85,7 +85,7 @@ extension Node {
     }
 
     /// An attempt to connect to a node has failed.
-    /// - Parameter isRefused: the connection was refused, so the peer's process is not running.
+    /// - Parameter isRefused: the peer's machine has refused the connection, so its process is not running.
     package func unreachable(_ peer: NodeID, isRefused: Bool) {
         guard nodes.note(peer, isRefused: isRefused) else { return }
         for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
@@ -94,7 +94,15 @@ extension Node {
     /// Marks a peer's leaderships as lost or valid, by its current liveness. Different threads report a disconnect and the reconnect.
     /// Reading the liveness under the lock keeps a stale value from being written last.
     private func noteStanding(of peer: NodeID) {
-        standing.withLock { _ in gateway.leaders.note(peer, isLost: nodes.isLost(peer)) }
+        standing.withLock { _ in gateway.leaders.note(peer, isLost: gateway.liveCluster.lost.contains(peer)) }
+    }
+
+    /// The leaders behind a broken link still serve clients, so this node advertises them.
+    func note(_ brokenLinks: BrokenLinks) {
+        let before = gateway.liveCluster.presence.apart
+        nodes.note(brokenLinks)
+        for peer in before.symmetricDifference(gateway.liveCluster.presence.apart).sorted() { noteStanding(of: peer) }
+        for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
     }
 
     private func came(_ peer: NodeID) {

@@ -47,6 +47,7 @@ struct PeerHandlers: Sendable {
         table.add(CompactedOffsetsReport.self, "the compaction progress report") { report, _ in noteCompaction(report) }
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(FitnessReport.self) { report, peer in home.post { $0.diskWatch?.receive(report, from: peer) } }
+        table.add(LinkReport.self) { report, peer in home.post { $0.brokenLinks?.receive(report, from: peer) } }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }

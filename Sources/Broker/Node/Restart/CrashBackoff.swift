@@ -2,6 +2,8 @@ import Environment
 
 /// Decides how long a node that has crashed must stay up before it gets its leaderships back. Pure.
 ///
+/// An outage of the node's network, or of one of its links, counts as a crash.
+///
 /// A single crash costs no time. After a second one the node waits for `initial`, and each further crash doubles the wait.
 struct CrashBackoff {
     /// The longest wait, as a multiple of the initial one. A node's crashes are forgotten when it has led for that long.
@@ -38,6 +40,11 @@ struct CrashBackoff {
             case .waiting(let end): if now >= end { nodes[node]?.phase = .recovered(at: now) }
             }
         }
+    }
+
+    /// Whether the node's current outage has been counted, or has interrupted its wait.
+    func isDown(_ node: NodeID) -> Bool {
+        if case .down = nodes[node]?.phase { true } else { false }
     }
 
     func holdsBack(_ node: NodeID) -> Bool {

@@ -25,15 +25,23 @@ struct LeaderReturns {
     /// Call it before a round, and whenever a node has come or gone.
     mutating func observe(at now: Instant) {
         isAutomatic = context.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.autoLeaderRebalanceEnable]
-        for node in LeaderChoice(context.replication).takeCrashedLeaders() {
-            let wait = backoff.noteCrash(of: node)
-            guard wait > .zero, isAutomatic, context.isHome else { continue }
-            context.environment.log(
-                .info, "node \(node) was lost again: it gets its leaderships back after it has been up for \(wait.milliseconds) ms")
+        let presence = context.liveCluster.presence
+        let unfit = presence.brokenLinks.unfit.subtracting([context.nodeID])
+        let failed = LeaderChoice(context.replication).takeFailedLeaders(at: now) + unfit.sorted()
+        // A node that is cut off cannot blame the others.
+        if !failed.isEmpty, !presence.lacksMajority(context.gateway.metadata.nodes.keys) {
+            for node in failed where !backoff.isDown(node) { noteFailure(of: node) }
         }
         let living = context.liveCluster.living
-        backoff.note(living: living, at: now)
+        backoff.note(living: living.filter { !unfit.contains($0) }, at: now)
         delay.note(living: living, at: now)
+    }
+
+    private mutating func noteFailure(of node: NodeID) {
+        let wait = backoff.noteCrash(of: node)
+        guard wait > .zero, isAutomatic, context.isHome else { return }
+        context.environment.log(
+            .info, "node \(node) was lost again: it gets its leaderships back after it has been up for \(wait.milliseconds) ms")
     }
 
     /// Records that this core has begun to lead a Raft group. A request from an earlier leadership has been served.

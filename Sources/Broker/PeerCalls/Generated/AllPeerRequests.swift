@@ -23,6 +23,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     DiskReport.self,  // 150
     RepairCall.self,  // 151
     FitnessReport.self,  // 155
+    LinkReport.self,  // 156
     EndpointsCall.self,  // 160
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171

@@ -170,3 +170,27 @@ package struct LedGroupsCall: PeerCall {
         if self.electsPreferred != false { self.electsPreferred.write(to: &writer) }
     }
 }
+
+/// Which of the other registered nodes the sender hears from. Nodes send it with each heartbeat while any node misses another.
+package struct LinkReport: PeerNotification, Equatable {
+    package static let kind: UInt8 = 156
+
+    package var heard: [NodeID]
+    package var unheard: [NodeID]
+
+    package init(heard: [NodeID], unheard: [NodeID]) {
+        self.heard = heard
+        self.unheard = unheard
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let heard = try [NodeID](from: &reader)
+        let unheard = try [NodeID](from: &reader)
+        self.init(heard: heard, unheard: unheard)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.heard.write(to: &writer)
+        self.unheard.write(to: &writer)
+    }
+}

@@ -11,6 +11,8 @@ public struct LeaderChoice {
     private static let returnMin: Duration = .seconds(5)
     /// A transfer stops all writes until its target has caught up, so the target must lag by less than this.
     private static let targetLagMax: Duration = .seconds(1)
+    /// A node that is heard again sooner than this after its loss may only have been overloaded.
+    private static let outageMin: Duration = .seconds(1)
 
     private let core: ReplicationCore
 
@@ -60,18 +62,19 @@ public struct LeaderChoice {
     /// Starts an election if the lost node led the Raft group.
     func noteLoss(of node: NodeID, in replica: Replica) {
         guard replica.raft.leader?.node == node else { return replica.raft.reportUnreachable(node) }
-        core.ranking.lostLeaders.insert(node)
+        if core.ranking.lostLeaders[node] == nil { core.ranking.lostLeaders[node] = core.environment.clock.now }
         core.elect(replica)
     }
 
-    /// The nodes whose connections have closed while they led a Raft group of this core, since the last call. A node that stops gracefully
-    /// has transferred its leaderships. An unresponsive one may only be overloaded, so it counts only once it refuses connections.
-    public func takeCrashedLeaders() -> [NodeID] {
+    /// The nodes that have failed while they led a Raft group of this core, since the last call: their connections have closed, or they
+    /// have stayed unresponsive. A node that stops gracefully has transferred its leaderships.
+    public func takeFailedLeaders(at now: Instant) -> [NodeID] {
         let leaders = core.ranking.lostLeaders
         guard !leaders.isEmpty else { return [] }
         let silent = core.nodes.silent()
-        core.ranking.lostLeaders = leaders.intersection(silent)
-        return leaders.subtracting(silent).filter(core.nodes.isLost).sorted()
+        let failed = leaders.filter { node, lostAt in now - lostAt >= Self.outageMin || core.nodes.isLost(node) && !silent.contains(node) }
+        core.ranking.lostLeaders = leaders.filter { failed[$0.key] == nil && silent.contains($0.key) }
+        return failed.keys.sorted()
     }
 
     /// Sets how a member on this node behaves, from the present state of the disks and the group.
@@ -115,13 +118,20 @@ public struct LeaderChoice {
     /// - Returns: whether a transfer has begun.
     func improve(_ replica: Replica, preferred: NodeID?) -> Bool {
         // Whether a sick disk is a reason to transfer depends on the majority: see `leaveSickNode`.
-        let own = core.ranking.configured[core.voter.node] ?? .suited
+        let own = core.ranking.rankWithoutDisk(of: core.voter.node)
         guard own > .suited || preferred.map({ $0 != core.voter.node }) ?? false else { return false }
         let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + Self.returnMin ? $0.node : nil }
         let heirs = fittest(of: readyVoters(of: replica).filter { $0.id.node != giver }, in: replica)
         guard let best = heirs.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
         if let heir = heirs.first(where: { $0.id.node == preferred }) { return transfer(replica, toOneOf: [heir]) }
         return best < own && transfer(replica, toOneOf: heirs)
+    }
+
+    /// Wakes a leader at the end of a broken link, and transfers to a fitter voter at once. Steering repeats a transfer that fails.
+    func leaveBrokenLink(_ replica: Replica) {
+        replica.raft.wake()
+        core.markDirty(replica)
+        if core.ranking.withBrokenLink.contains(core.voter.node) { _ = improve(replica, preferred: nil) }
     }
 
     private func leaveSickNode(_ replica: Replica) {

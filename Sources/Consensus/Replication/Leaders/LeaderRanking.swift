@@ -4,6 +4,8 @@ import Raft
 /// How fit a replica is to lead. The best comes first, and a replica has the worst rank that applies to it.
 public enum LeaderRank: Comparable, Sendable {
     case suited
+    /// Its node has no link to another running node, so it can neither replicate to that node nor serve its calls.
+    case brokenLink
     /// Clients of one of the cluster's listeners cannot reach its node.
     case lacksListener
     /// Its node is drained or leaving.
@@ -24,10 +26,16 @@ struct LeaderRanking {
     var configured: [NodeID: LeaderRank] = [:]
     /// The nodes whose disks are slow or cannot be written.
     var sick: [NodeID: LeaderRank] = [:]
-    /// The nodes that were lost while they led a Raft group, until it is known whether they have crashed.
-    var lostLeaders: Set<NodeID> = []
+    /// See ``BrokenLinks/unfit``.
+    var withBrokenLink: Set<NodeID> = []
+    /// The nodes that were lost while they led a Raft group, and when, until it is known whether they have failed.
+    var lostLeaders: [NodeID: Instant] = [:]
 
-    func rank(of node: NodeID) -> LeaderRank { max(configured[node] ?? .suited, sick[node] ?? .suited) }
+    func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
+
+    func rankWithoutDisk(of node: NodeID) -> LeaderRank {
+        max(configured[node] ?? .suited, withBrokenLink.contains(node) ? .brokenLink : .suited)
+    }
 
     /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an
     /// election would also stop the reads.

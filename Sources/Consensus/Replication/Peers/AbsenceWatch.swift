@@ -27,7 +27,7 @@ public struct AbsenceWatch {
         for nodes: some Collection<NodeID>, _ presence: Presence, silent: Set<NodeID> = [], at now: Instant
     ) -> Set<NodeID> {
         var since: [NodeID: Instant] = [:]
-        for node in nodes where !presence.isHere(node) { since[node] = awaySince[node] ?? now }
+        for node in nodes where !presence.isServing(node) { since[node] = awaySince[node] ?? now }
         awaySince = since
         recentlyLost = Set(since.filter { now - $0.value < patience }.keys)
         let longAway = since.filter { node, since in now - since >= (silent.contains(node) ? min(patience, silencePatience) : patience) }

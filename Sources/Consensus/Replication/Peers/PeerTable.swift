@@ -13,6 +13,7 @@ public final class PeerTable: Sendable {
 
     private let nodes = Mutex<[NodeID: Standing]>([:])
     private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
+    private let links = Mutex(BrokenLinks())
 
     public init() {}
 
@@ -134,10 +135,12 @@ public final class PeerTable: Sendable {
         away.withLock { $0 = (nodes, nodes.subtracting(recentlyLost)) }
     }
 
+    public func note(_ brokenLinks: BrokenLinks) { links.withLock { $0 = brokenLinks } }
+
     /// A copy of all nodes' liveness, so that a caller can decide about many groups without locking each time.
     public func presence(seenBy own: NodeID) -> Presence {
+        var presence = Presence(own: own)
         nodes.withLock { nodes in
-            var presence = Presence(own: own)
             for (node, standing) in nodes {
                 switch standing {
                 case .living: presence.living.insert(node)
@@ -145,7 +148,12 @@ public final class PeerTable: Sendable {
                 case .lost: break
                 }
             }
-            return presence
         }
+        presence.brokenLinks = links.withLock { $0 }
+        guard !presence.brokenLinks.all.isEmpty else { return presence }
+        presence.apart = presence.brokenLinks.servingNodes(apartFrom: own).subtracting(presence.living)
+        // A firewall has refused the connections to a node that others hear.
+        presence.gone.subtract(presence.brokenLinks.all.compactMap { $0.end(opposite: own) })
+        return presence
     }
 }

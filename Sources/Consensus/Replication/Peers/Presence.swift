@@ -9,10 +9,19 @@ public struct Presence: Equatable, Sendable {
     public var living: Set<NodeID> = []
     /// Nodes whose machines refuse connections, so their process has exited. A node in neither set may be running but unreachable.
     public var gone: Set<NodeID> = []
+    public var brokenLinks = BrokenLinks()
+    /// The nodes that this one does not hear from, although they serve clients and other nodes hear them.
+    public var apart: Set<NodeID> = []
 
     public init(own: NodeID) { self.own = own }
 
     public func isHere(_ node: NodeID) -> Bool { node == own || living.contains(node) }
+
+    /// Whether clients can use the node, as far as this node knows.
+    public func isServing(_ node: NodeID) -> Bool { isHere(node) || apart.contains(node) }
+
+    /// Whether this node is an end of a broken link.
+    var hasBrokenLink: Bool { brokenLinks.all.contains { $0.end(opposite: own) != nil } }
 
     /// Whether this node hears from fewer than a majority of the voters, counting itself.
     public func lacksMajority(_ voters: some Collection<NodeID>) -> Bool { voters.count(where: isHere) < voters.count / 2 + 1 }

@@ -7,6 +7,16 @@ extension ReplicationCore {
     /// Ticks between the staggered campaigns of a group's voters after the leader's node is lost.
     private static let ticksBetweenCampaigns = 3
 
+    /// Called when a node comes up, becomes unreachable or is known to have exited, and when a link breaks or works again.
+    public func presenceChanged() {
+        let before = presence
+        presence = nodes.presence(seenBy: voter.node)
+        guard presence != before else { return }
+        presenceVersion += 1
+        ranking.withBrokenLink = presence.brokenLinks.unfit
+        MajorityCheck(self).run(since: before)
+    }
+
     /// Handles a lost node. The groups that it led start an election at once, without waiting for their election timeouts.
     ///
     /// The fittest live voter campaigns now, and the others follow a little later in case it fails. The order rotates with the group id,

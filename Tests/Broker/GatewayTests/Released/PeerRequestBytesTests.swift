@@ -246,6 +246,7 @@ import TransactionCoordinator
     @Test func diskReports() throws {
         try expectRequest(DiskReport(isSuspect: true, latency: .nanoseconds(258)), "96", "010000", "0000000000000102")
         try expectRequest(FitnessReport(canWrite: true), "9b", "01")
+        try expectRequest(LinkReport(heard: [NodeID(1)], unheard: [NodeID(2)]), "9c", "00000001", "00000001", "00000001", "00000002")
         try expectRequest(DiskReport(isSlow: true), "96", "000100", "ffffffffffffffff")
         try expectRequest(DiskReport(isStalled: true, latency: .zero), "96", "000001", "0000000000000000")
     }
