@@ -16,7 +16,8 @@ package protocol PeerEvents: AnyObject, Sendable {
     /// failure is detected only by a timeout.
     func disconnected(from peer: NodeID)
     /// An attempt to connect has failed.
-    /// - Parameter isRefused: the connection was refused, so the peer's process is not running. Otherwise its state is unknown.
+    /// - Parameter isRefused: the peer's machine has refused the connection, so its process is not running. Otherwise its state is
+    ///   unknown, also after a refusal that may come from a firewall.
     func unreachable(_ peer: NodeID, isRefused: Bool)
     /// The node at the peer's address belongs to another cluster.
     func estranged(from peer: NodeID)

@@ -62,10 +62,12 @@ package struct PeerGreeting: Hashable, Sendable {
     }
 
     /// The greeting with its length before it.
-    package func encode(with writer: inout WireWriter) throws(ProtocolError) -> WireOutput {
+    /// - Parameter padding: the number of zero bytes after it, which every release ignores.
+    package func encode(with writer: inout WireWriter, padding: Int = 0) throws(ProtocolError) -> WireOutput {
         writer.beginFrame()
         writer.int64(Self.magic)
         write(to: &writer, version: Self.version)
+        for _ in 0..<padding { writer.int8(0) }
         return try writer.takeFrame()
     }
 

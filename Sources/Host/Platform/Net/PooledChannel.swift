@@ -56,6 +56,9 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     private var hasHadUrgentData = false
     private var isReadScheduled = false
 
+    /// The errno of the first read or write that has failed. After a failed write, the pipeline may see only the end of the stream.
+    private(set) var socketError: Int32?
+
     private var allowsHalfClosure = false
     /// Whether the other end has closed or reset the connection. Its last bytes may still be unread.
     package private(set) var hasPeerEnded = false
@@ -128,6 +131,8 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
     /// Closes the socket without asking the handlers. A TLS handler would wait for the other end to confirm the close.
     package func closeSocket() { close0(error: ChannelError.ioOnClosedChannel, mode: .all, promise: nil) }
 
+    private func noteSocketError(_ error: any Error) { socketError = socketError ?? (error as? IOError)?.errnoCode }
+
     private func notePeerEnded(failure: (any Error)?) {
         let isNews = breakage == nil && (failure != nil || !hasPeerEnded)
         hasPeerEnded = true
@@ -183,7 +188,10 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
         }
         // Before the error, because the TLS handler passes on its bytes only now.
         if isActive { pipeline.fireChannelReadComplete() }
-        if let failure { return endInput(with: breakage ?? failure) }
+        if let failure {
+            noteSocketError(failure)
+            return endInput(with: breakage ?? failure)
+        }
         if isActive, autoRead, !wantsBytes { pipeline.read() }
         scheduleRead()
     }
@@ -254,6 +262,7 @@ package final class PooledChannel: Channel, ChannelCore, @unchecked Sendable {
                 isKernelBufferFull = complete == nil
                 for promise in complete ?? [] { promise.succeed() }
             } catch {
+                noteSocketError(error)
                 return loop.execute { self.end(afterFailedSend: error) }
             }
             if isActive, !isWritable, writes.bytes <= unsentBytesMax / 2 { setWritable(true) }

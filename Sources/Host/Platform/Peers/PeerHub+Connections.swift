@@ -21,7 +21,10 @@ extension PeerHub {
                     self.perform(node)
                 }
             case .open(let id, let lane): if let socket = sockets[id] { open(socket, lane, to: node) }
-            case .close(let id): sockets.removeValue(forKey: id)?.close()
+            case .close(let id):
+                // A killed process resets the connections that have unread bytes, and closes the others in order.
+                let socket = sockets.removeValue(forKey: id)
+                if socket?.lane != .control, peers[node]?.trustsRefusal == false { socket?.linger() } else { socket?.close() }
             case .probe(let id):
                 // A peer that already uses this connection ignores the message.
                 sockets[id]?.write(.chosen)
@@ -42,6 +45,7 @@ extension PeerHub {
         let key = PeerOutbox.Key(node: node, lane: lane)
         open[key] = socket
         outbox.open(key)
+        peers[node]?.trustsRefusal = false
         guard lane == .control else { return }
         if peers[node]?.pairing.choosesHere == true { socket.write(.chosen) }
         if socket.announced != own { sendIntroduction(socket) }
@@ -95,6 +99,7 @@ extension PeerHub {
     }
 
     private func connected(_ channel: any Channel, _ dialled: PeerSocket.Dialled) {
+        reachedMachine(of: dialled.address.node)
         do {
             try secure?(channel, false, dialled.address.node)
             add(channel, dialled)
@@ -127,7 +132,7 @@ extension PeerHub {
     private func failed(_ dialled: PeerSocket.Dialled, _ error: any Error) {
         let node = dialled.address.node
         let cause = NetworkErrorText.cause(error)
-        events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error))
+        events?.unreachable(node, isRefused: NetworkErrorText.isRefusal(error) && peers[node]?.trustsRefusal != false)
         // Stay quiet during the first attempts, about two seconds in total: nodes that start together need that long to listen.
         if events != nil { peers[node]?.failedDials += 1 }
         if events != nil, peers[node]?.failedDials ?? 0 >= 8 {
@@ -196,6 +201,21 @@ extension PeerHub {
     func outwaited(_ socket: PeerSocket) {
         if socket.isSilent, socket.dialled != nil { return broken(socket, "no response") }
         drop(socket)
+    }
+
+    func closedInOrder(by node: NodeID) { peers[node]?.trustsRefusal = true }
+
+    /// Called on a sign that no firewall is in the way. It counts only between two control connections.
+    func reachedMachine(of node: NodeID) {
+        if open[PeerOutbox.Key(node: node, lane: .control)] == nil { peers[node]?.trustsRefusal = true }
+    }
+
+    /// Called when the peer's machine has not acknowledged what was sent. The whole link then counts as broken, even if heartbeats pass.
+    func timedOut(_ socket: PeerSocket) {
+        let node = socket.peer?.voter.node
+        let isInUse = open.values.contains { $0 === socket }
+        broken(socket, "packets were not acknowledged: the node is frozen, the network has failed, or a wrong MTU drops large packets")
+        if isInUse, let node, let control = open[PeerOutbox.Key(node: node, lane: .control)] { drop(control) }
     }
 
     func heardStranger(_ socket: PeerSocket) { broken(socket, "it did not send a Martlet peer handshake") }

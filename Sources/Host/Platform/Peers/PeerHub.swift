@@ -15,6 +15,9 @@ final class PeerHub {
         var pairing: Pairing
         /// Attempts to connect that have failed since the last connection.
         var failedDials = 0
+        /// Whether a refused connection proves that the peer's process has exited. A firewall can refuse and reset connections too, but it
+        /// neither closes one in order nor accepts one.
+        var trustsRefusal = true
     }
 
     let loop: PooledLoop

@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 import KafkaProtocol
 import NIOCore
 import NetworkErrors
@@ -23,11 +24,18 @@ final class PeerSocket: ChannelInboundHandler {
         /// The handshake is complete, but the connection has not been chosen yet.
         case greeted(version: Int16)
         case open(NodeID, version: Int16)
+        /// No longer in use, but the peer may yet close it in order.
+        case lingering(NodeID)
         case ended
     }
 
     /// A handshake is small. A sender that announces a larger one is not a peer.
     private static let greetingBytesMax = 64 << 10
+    /// More than a jumbo frame. A link that loses large packets, as with a wrong MTU, then completes no handshake. It would otherwise carry
+    /// heartbeats but no records.
+    private static let greetingPadding = 9216
+    /// A process that exits closes all its connections within this time.
+    private static let lingerTime = TimeAmount.milliseconds(250)
 
     let id: Int
     /// Nil if the other end dialled.
@@ -69,7 +77,7 @@ final class PeerSocket: ChannelInboundHandler {
     func greet(_ greeting: PeerGreeting) {
         announced = greeting.introduction
         do throws(ProtocolError) {
-            write(try greeting.encode(with: &hub.writer))
+            write(try greeting.encode(with: &hub.writer, padding: Self.greetingPadding))
         } catch {
             violated("encoding a peer handshake must not fail: \(error)")
         }
@@ -102,6 +110,13 @@ final class PeerSocket: ChannelInboundHandler {
         context?.close(promise: nil)
     }
 
+    /// Like ``close()``, but first waits briefly to see how the peer ends a connection that was in use.
+    func linger() {
+        guard case .open(let node, _) = state, let context else { return close() }
+        state = .lingering(node)
+        patience = context.eventLoop.assumeIsolated().scheduleTask(in: Self.lingerTime) { self.close() }
+    }
+
     private func write(_ output: WireOutput) {
         guard let context else { return }
         for piece in output.pieces {
@@ -126,7 +141,7 @@ final class PeerSocket: ChannelInboundHandler {
             switch state {
             case .silent, .greeted: frameBytesMax = Self.greetingBytesMax
             case .open: frameBytesMax = hub.limits.messageBytesMax
-            case .ended: return splitter.clear()
+            case .lingering, .ended: return splitter.clear()
             }
             switch splitter.next(frameBytesMax: frameBytesMax) {
             case .needsBytes: return
@@ -149,6 +164,7 @@ final class PeerSocket: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        reportEnd()
         if !NetworkErrorText.isDisconnect(error) { hub.broken(self, "\(error)") }
         context.close(promise: nil)
     }
@@ -160,8 +176,23 @@ final class PeerSocket: ChannelInboundHandler {
         hub.began(self)
     }
 
+    /// Reports a timeout or a close by the peer, before the hub drops the connection. A reset is neither.
+    private func reportEnd() {
+        guard let channel = context?.channel as? PooledChannel else { return }
+        // EPIPE is a reset that follows the peer's close.
+        let code = channel.socketError == EPIPE ? nil : channel.socketError
+        if code != nil, code != ECONNRESET { return hub.timedOut(self) }
+        guard code == nil, !channel.isActive else { return }
+        switch state {
+        case .open(let node, _): hub.closedInOrder(by: node)
+        case .lingering(let node): hub.reachedMachine(of: node)
+        case .silent, .greeted, .ended: break
+        }
+    }
+
     private func end() {
         patience?.cancel()
+        reportEnd()
         let isUnanswered = isSilent && dialled != nil
         state = .ended
         if isUnanswered { hub.broken(self, "the other end closed it without a handshake") } else { hub.ended(self) }
@@ -192,7 +223,7 @@ final class PeerSocket: ChannelInboundHandler {
                 // Either the bulk connection has already implied the choice, or the peer is probing whether this connection is alive.
                 case .chosen: break
                 }
-            case .ended: break
+            case .lingering, .ended: break
             }
         } catch {
             hub.broken(self, "a message cannot be decoded: \(error)")

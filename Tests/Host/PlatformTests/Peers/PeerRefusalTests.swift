@@ -60,6 +60,37 @@ import Testing
         try await second.stop()
     }
 
+    /// A firewall resets connections, and then refuses new ones. A killed process resets only those that have unread bytes.
+    @Test(arguments: [([PeerFrame.Lane](), true), ([.control], true), ([.control, .bulk], false)])
+    func aRefusalProvesAnExitOnlyAfterAnOrderlyClose(reset: [PeerFrame.Lane], isTrusted: Bool) async throws {
+        let gone = try await TestPeer(1)
+        let address = gone.address
+        try await gone.stop()
+        let second = try await TestPeer(2)
+        let port = second.mesh.port
+        try await BlockingClient.onThread {
+            var clients: [BlockingClient] = []
+            for lane in [PeerFrame.Lane.control, .bulk] {
+                var writer = WireWriter()
+                let greeting = PeerGreeting(lane: lane, link: 7, to: second.node, introduction: gone.introduction)
+                let client = try BlockingClient(port: port)
+                try client.send(try #require(try greeting.encode(with: &writer).joined()))
+                #expect(try client.answer()?.readableBytes ?? 0 > 9000, "the handshake needs large packets")
+                if reset.contains(lane) { client.resetOnClose() }
+                clients.append(client)
+            }
+            second.mesh.connect(to: address)
+            #expect(BlockingClient.wait { second.now { $0.connected.count } == 1 })
+            // In the order in which a process closes them.
+            clients.removeFirst()
+            clients.removeAll()
+        }
+        // Longer than the other connections linger, and than the pause between two attempts.
+        try await Task.sleep(for: .seconds(1))
+        try await second.wait(for: "an attempt to connect") { $0.refusals[NodeID(1)] == isTrusted }
+        try await second.stop()
+    }
+
     @Test func aNonPeerIsClosedAndTheOthersContinue() async throws {
         let first = try await TestPeer(1)
         let second = try await TestPeer(2, peers: [first.address])
