@@ -59,6 +59,7 @@ package struct Simulation: Sendable {
             if seed > 40, seed % 17 == 5, mutant == nil { ShareGroupWorkload.adjust(&profile) }
             if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
             if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
+            if seed > 100, seed.isMultiple(of: 3), mutant == nil { NetworkDrill.adjust(&profile) }
             if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
         }
         trace.note("\(world.profile)")
@@ -189,6 +190,7 @@ extension SimulatedWorld {
         try verifyPublished()
         try restoreCheck.run(in: self)
         try MajorityLoss(self)?.run()
+        try NetworkDrill.run(in: self)
         try HealthCheck(self).run()
     }
 

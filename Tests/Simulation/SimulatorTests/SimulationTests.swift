@@ -38,6 +38,8 @@ import Testing
             .restoreCut,
             // Only later seeds have members that rejoin. `FormerCoordinatorTests` reaches these.
             .followerResumed, .leaderResumed,
+            // Only later seeds run the drill. `NetworkFaultTests` reaches it.
+            .networkDrilled,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.

@@ -94,7 +94,7 @@ extension Node {
     /// Marks a peer's leaderships as lost or valid, by its current liveness. Different threads report a disconnect and the reconnect.
     /// Reading the liveness under the lock keeps a stale value from being written last.
     private func noteStanding(of peer: NodeID) {
-        standing.withLock { _ in gateway.leaders.note(peer, isLost: gateway.liveCluster.lost.contains(peer)) }
+        standing.withLock { _ in gateway.leaders.note(peer, isLost: !gateway.liveCluster.presence.isServing(peer)) }
     }
 
     /// The leaders behind a broken link still serve clients, so this node advertises them.

@@ -131,7 +131,10 @@ public struct LeaderChoice {
     func leaveBrokenLink(_ replica: Replica) {
         replica.raft.wake()
         core.markDirty(replica)
-        if core.ranking.withBrokenLink.contains(core.voter.node) { _ = improve(replica, preferred: nil) }
+        guard core.ranking.withBrokenLink.contains(core.voter.node) else { return }
+        // The node that has just returned this leadership may be the only one that reaches both ends.
+        replica.giver = nil
+        _ = improve(replica, preferred: nil)
     }
 
     private func leaveSickNode(_ replica: Replica) {

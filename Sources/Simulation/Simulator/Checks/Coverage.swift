@@ -169,4 +169,6 @@ package enum Coverage: String, CaseIterable, Sendable {
     case redeliveredByNewLeader
     /// A worker acknowledged a record whose lock it had lost.
     case lateAcknowledgementRejected
+    /// Quiet clients went through a lasting fault of the network (``NetworkDrill``).
+    case networkDrilled
 }

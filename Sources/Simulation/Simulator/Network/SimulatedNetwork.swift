@@ -16,6 +16,11 @@ final class SimulatedNetwork: Sendable {
         var clogs: [[Int64]]
         /// The bulk connections that deliver nothing until a simulated time.
         var stuck: [(from: Int, to: Int, until: Int64)] = []
+        var narrow: [NarrowLink] = []
+
+        func isCut(from: Int, to: Int, at now: Int64) -> Bool {
+            cuts[from][to] > 0 || narrow.contains { $0.ends == [from, to] && $0.isClosed(at: now) }
+        }
     }
 
     /// Whether a client's close reaches the node as the end of its stream, and not as a reset.
@@ -38,6 +43,7 @@ final class SimulatedNetwork: Sendable {
 
     func send(_ frame: PeerFrame, from: Int, to: Int) {
         let now = queue.now
+        guard fitsMTU(frame, from: from, to: to, at: now) else { return }
         let delays = state.withLock { state -> [Int64] in
             guard state.cuts.indices.contains(to), state.cuts[from][to] == 0, !state.random.chance(state.loss) else { return [] }
             let copies = state.random.chance(state.duplication) ? 2 : 1
@@ -46,6 +52,25 @@ final class SimulatedNetwork: Sendable {
             return (0..<copies).map { _ in clog + Int64.random(in: 1...max(1, state.delayMax), using: &state.random) }
         }
         for delay in delays { queue.post(after: delay, .frame(from: from, to: to, frame)) }
+    }
+
+    private func fitsMTU(_ frame: PeerFrame, from: Int, to: Int, at now: Int64) -> Bool {
+        state.withLock { state in
+            guard let place = state.narrow.firstIndex(where: { now < $0.until && $0.ends == [from, to] }) else { return true }
+            let wasStalled = state.narrow[place].closesAt != nil
+            let passes = state.narrow[place].carry(frame, from: from, at: now)
+            if !wasStalled, let time = state.narrow[place].closesAt, time < state.narrow[place].until {
+                queue.post(at: time, .parted(from: from, at: to))
+                queue.post(at: time, .parted(from: to, at: from))
+            }
+            return passes
+        }
+    }
+
+    /// Makes a link a ``NarrowLink`` for the next `time` nanoseconds.
+    func loseLargePackets(between one: Int, and other: Int, for time: Int64) {
+        let link = NarrowLink(ends: [one, other], until: queue.now + time)
+        state.withLock { $0.narrow.append(link) }
     }
 
     /// A random one-way latency between a client and a node.
@@ -65,13 +90,17 @@ final class SimulatedNetwork: Sendable {
 
     func mend(from: Int, to: Int) { state.withLock { $0.cuts[from][to] = max(0, $0.cuts[from][to] - 1) } }
 
-    func isCut(from: Int, to: Int) -> Bool { state.withLock { $0.cuts[from][to] > 0 } }
+    func isCut(from: Int, to: Int) -> Bool {
+        let now = queue.now
+        return state.withLock { $0.isCut(from: from, to: to, at: now) }
+    }
 
     /// Ends all network faults.
     func calm() {
         state.withLock { state in
             state.loss = 0
             state.stuck = []
+            state.narrow = []
             state.duplication = 0
             state.delayMax = min(state.delayMax, 2_000_000)
             state.cuts = state.cuts.map { $0.map { _ in 0 } }

@@ -29,4 +29,6 @@ enum NodeFault: CaseIterable, Sendable {
     case checkpoint
     /// SIGKILL in the middle of one of the next writes. See ``ProcessKills``.
     case killWhileWriting
+    /// A ``LinkFault``.
+    case links
 }

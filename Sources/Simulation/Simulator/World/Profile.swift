@@ -24,6 +24,8 @@ struct Profile: Sendable {
     var hasSickDisks = false
     /// See ``Shortages``.
     var hasShortages = false
+    /// See ``NetworkDrill``.
+    var hasNetworkDrill = false
     /// The listener is a single-address listener, and each connection of a client lands on a random node.
     var hasSingleAddress = false
     /// See ``EdgeCaseWorkload``.
@@ -42,7 +44,7 @@ struct Profile: Sendable {
 
     var traffic = Traffic()
 
-    var misfortunes = NodeFault.allCases.filter { $0 != .killWhileWriting }
+    var misfortunes = NodeFault.allCases.filter { $0 != .killWhileWriting && $0 != .links }
     /// The longest pause between two faults; nil disables them.
     var faultPause: Duration?
     /// How long a node stays down, at most.

@@ -22,17 +22,12 @@ extension SimulatedWorld {
             queue.post(after: Int64.random(in: 1...500_000_000, using: &faultRandom), .powerLoss(node.key))
         case .everybody: for other in nodes.indices { end(other, power: true) }
         case .pause: self.pause(node, for: Int64.random(in: 1...profile.pauseMax.nanosecondsSaturating, using: &faultRandom))
-        case .cut:
-            let other = Int.random(in: 0..<nodes.count, using: &faultRandom)
-            if other != index { cut(index, other) }
-        case .clog:
-            let other = Int.random(in: 0..<nodes.count, using: &faultRandom)
-            guard other != index else { return }
-            network.clog(
-                from: index, to: other, for: Int64.random(in: 1...profile.cutMax.nanosecondsSaturating, using: &faultRandom))
-        case .isolate: isolate(index)
+        case .cut: LinkFaults(self).cutOne(from: index)
+        case .clog: LinkFaults(self).clogOne(from: index)
+        case .isolate: LinkFaults(self).isolate(index)
+        case .links: LinkFaults(self).strike(index)
         case .freeze:
-            isolate(index)
+            LinkFaults(self).isolate(index)
             self.pause(node, for: Int64.random(in: 1...profile.pauseMax.nanosecondsSaturating, using: &faultRandom))
         case .clockJump:
             clockJumpedAt = queue.now
@@ -75,19 +70,6 @@ extension SimulatedWorld {
         saw(.diskLost)
         end(node.index, power: true)
         node.replaceDisk(seed: faultRandom.next(), directory: faultRandom.next(), faults: profile.disk)
-    }
-
-    private func isolate(_ index: Int) {
-        for other in nodes.indices where other != index {
-            cut(index, other)
-            if faultRandom.chance(0.7) { cut(other, index) }
-        }
-    }
-
-    private func cut(_ from: Int, _ to: Int) {
-        network.cut(from: from, to: to)
-        queue.post(
-            after: Int64.random(in: 1...profile.cutMax.nanosecondsSaturating, using: &faultRandom), .mend(from: from, to: to))
     }
 
     /// Stops all faults and starts the nodes that are down.
