@@ -5,7 +5,7 @@ import os
 import pathlib
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 
@@ -17,6 +17,7 @@ from harness.disk import OWN_BOOKS_MB, SIZE_MB
 from harness.faulty_store import FaultyStore
 from harness.isolation import ISOLATED
 from harness.links import Links
+from harness.network import Network
 from harness.node import NODES, Node, NodeDied, binary
 from harness.pace import Pace
 from harness.store import Minio, RealStore, Seaweed, make_bucket
@@ -123,6 +124,15 @@ def new_cluster(request, tmp_path):
         cluster.end()
         for node in cluster.nodes:
             shutil.rmtree(node.directory / "data", ignore_errors=True)
+
+
+@pytest.fixture
+def network(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> Iterator[Network]:
+    """Network namespaces for a cluster with TLS and for its clients. `network.start()` starts the cluster."""
+    if not Links.allowed():
+        pytest.skip("network namespaces are not allowed here")
+    with Network(new_cluster, Certificates(tmp_path / "certificates")) as made:
+        yield made
 
 
 @pytest.fixture

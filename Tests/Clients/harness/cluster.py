@@ -48,7 +48,9 @@ class Cluster:
         if not self.certificates:
             return ["--peer-security", "plaintext"] if self.links else []
         name = f"node-{number}"
-        if number > 1:
+        if self.links:
+            self.certificates.make("node", name, self.links.client_host(number), self.links.peer_host(number))
+        elif number > 1:
             self.certificates.make("node", name, "localhost", "127.0.0.1")
         made = self.certificates
         return ["--tls-certificate", made.certificate(name), "--tls-key", made.key(name), "--tls-ca", made.ca]

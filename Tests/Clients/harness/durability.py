@@ -4,7 +4,7 @@ import time
 
 from adapters.confluent import Confluent
 from harness.cluster import Cluster
-from harness.load import Load, number, payload
+from harness.load import Load, number
 from harness.node import Node
 from harness.waiting import DEADLINE
 from harness.wire import Wire
@@ -19,7 +19,7 @@ def contents(node: Node, load: Load) -> dict[tuple[int, int], int]:
         for expected, r in enumerate(reader.consume(load.topic, p, 0, high, timeout=DEADLINE)):
             assert r.offset == expected, f"{load.name}/{p}: offset {r.offset} where {expected} was due"
             n = number(r.value)
-            assert r.value == payload(load.name, n), f"{load.name}/{p}@{r.offset}: other bytes than were sent as record {n}"
+            assert r.value == load.value(n), f"{load.name}/{p}@{r.offset}: other bytes than were sent as record {n}"
             found[p, r.offset] = n
     return found
 

@@ -69,10 +69,14 @@ class Machine:
 
     def call(self, name: str, timeout: float, **options) -> dict:
         """What the program answers: `result`, or `error` and, where Kafka has one for it, `code`."""
+        return self.submit(name, **options).result(timeout)
+
+    def submit(self, name: str, **options: object) -> Future:
+        """The same without waiting."""
         number, future = next(self.numbers), Future()
         self.waiting[number] = future
         self._write({"id": number, "call": name, **options})
-        return future.result(timeout)
+        return future
 
     def host(self, options: dict, hear: Callable[[dict], None]) -> int:
         """Makes a group member, whose events `hear` is given. Its number."""

@@ -29,6 +29,15 @@ class Links:
     NOBODY = "02:00:00:00:00:01"
     """An address that no interface has: what is sent there vanishes, and the sender hears nothing of it."""
 
+    DROP_LARGE = "meta length > 1400 drop"
+    """A wrong MTU on the path: large packets vanish, and no ICMP message reports it."""
+
+    REJECT_WITH_RESET = "tcp flags & rst == 0 reject with tcp reset"
+    """Resets pass, because the firewall at the other end responds with them."""
+
+    REJECT_WITH_ICMP = "meta l4proto tcp reject with icmp type port-unreachable"
+    """The default of iptables' REJECT."""
+
     @staticmethod
     def allowed() -> bool:
         """Whether this machine lets us make them: a container often does not."""
@@ -38,6 +47,7 @@ class Links:
         self.numbers = range(1, count + 1)
         self.subnets = dict(zip(self.numbers, unused_subnets(count)))
         self.cuts: set[tuple[int, int]] = set()
+        self.firewalls: set[int] = set()
         for n in self.numbers:
             ip("netns", "add", self.name(n))
             ip("-n", self.name(n), "link", "set", "lo", "up")
@@ -74,8 +84,31 @@ class Links:
         ip("-n", self.name(sender), "neigh", "replace", self.peer_host(receiver), "lladdr", self.NOBODY, "dev", device, "nud", "permanent")
         self.cuts.add((sender, receiver))
 
+    def disconnect(self, node: int, *peers: int) -> None:
+        """Cuts the links between a node and these peers in both directions."""
+        for peer in peers:
+            self.cut(node, peer)
+            self.cut(peer, node)
+
+    def filter(self, rule: str, node: int, *peers: int) -> None:
+        """Applies an nftables rule to the links between a node and these peers, at both ends.
+
+        It acts on arriving packets, because the kernel would report a dropped outgoing packet to its sender.
+        """
+        for peer in peers:
+            for sender, receiver in ((node, peer), (peer, node)):
+                chain = "chain arriving { type filter hook input priority 0; " + f'iifname "node-{sender}" {rule}; }}'
+                self.nft(receiver, f"table ip faults {{ {chain}; }}")
+                self.firewalls.add(receiver)
+
+    def nft(self, number: int, commands: str) -> None:
+        subprocess.run([*self.command(number), "nft", commands], check=True, timeout=20)
+
     def heal(self) -> None:
-        """Every cut is undone."""
+        """Every cut and every rule is undone."""
+        for number in self.firewalls:
+            self.nft(number, "delete table ip faults")
+        self.firewalls.clear()
         for sender, receiver in self.cuts:
             ip("-n", self.name(sender), "neigh", "del", self.peer_host(receiver), "dev", f"node-{receiver}")
         self.cuts.clear()

@@ -57,6 +57,13 @@ class Load(abc.ABC):
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self._guarded, name=name, daemon=True)
 
+    def value(self, n: int) -> bytes:
+        """That of its nth record."""
+        return payload(self.name, n)
+
+    def acknowledge(self, n: int, partition: int, offset: int | None) -> None:
+        self.acknowledged[n] = partition, offset
+
     def start(self) -> "Load":
         RUNNING.append(self)
         self.thread.start()
@@ -111,12 +118,12 @@ class ConfluentLoad(Load):
                 if error:
                     self.errors.append(f"{self.name}: record {n}: {error}")
                 else:
-                    self.acknowledged[n] = message.partition(), message.offset()
+                    self.acknowledge(n, message.partition(), message.offset())
 
             return callback
 
         for n in self.numbers():
-            producer.produce(self.topic, payload(self.name, n), partition=n % self.partitions, on_delivery=delivered(n))
+            producer.produce(self.topic, self.value(n), partition=n % self.partitions, on_delivery=delivered(n))
             producer.poll(0)
         producer.flush(PATIENCE)
 
@@ -138,7 +145,7 @@ class KafkaPythonLoad(Load):
 
         def told(n):
             def callback(meta):
-                self.acknowledged[n] = meta.partition, meta.offset
+                self.acknowledge(n, meta.partition, meta.offset)
 
             return callback
 
@@ -146,7 +153,7 @@ class KafkaPythonLoad(Load):
             return lambda error: self.errors.append(f"{self.name}: record {n}: {error!r}")
 
         for n in self.numbers():
-            future = producer.send(self.topic, payload(self.name, n), partition=n % self.partitions)
+            future = producer.send(self.topic, self.value(n), partition=n % self.partitions)
             future.add_callback(told(n))
             future.add_errback(failed(n))
         producer.flush(PATIENCE)
@@ -177,14 +184,14 @@ class AioKafkaLoad(Load):
                 if future.cancelled() or future.exception():
                     self.errors.append(f"{self.name}: record {n}: {'cancelled' if future.cancelled() else future.exception()!r}")
                 else:
-                    self.acknowledged[n] = future.result().partition, future.result().offset
+                    self.acknowledge(n, future.result().partition, future.result().offset)
 
             return callback
 
         began = time.monotonic()
         while not self.stopping.is_set():
             n = self.sent
-            future = await producer.send(self.topic, payload(self.name, n), partition=n % self.partitions)
+            future = await producer.send(self.topic, self.value(n), partition=n % self.partitions)
             self.sent += 1
             pending.add(future)
             future.add_done_callback(done(n))
@@ -240,7 +247,7 @@ class LineLoad(ProcessLoad):
     """Its program takes records as JSON lines and tells acknowledgements so."""
 
     def entry(self, n):
-        value = base64.b64encode(payload(self.name, n)).decode()
+        value = base64.b64encode(self.value(n)).decode()
         return json.dumps({"index": n, "key": None, "value": value, "headers": [], "timestamp": None}).encode() + b"\n"
 
     def listen(self, process):
@@ -253,7 +260,7 @@ class LineLoad(ProcessLoad):
             elif "error" in x:
                 self.errors.append(f"{self.name}: {x}")
             else:
-                self.acknowledged[x["index"]] = x["partition"], x.get("offset")
+                self.acknowledge(x["index"], x["partition"], x.get("offset"))
         drain.join(5)
 
 
@@ -323,7 +330,7 @@ class KcatLoad(ProcessLoad):
         return ["kcat", "-b", self.bootstrap, "-P", "-t", self.topic, "-p", "0", "-E", "-vvv", "-D", delimiter, *options]
 
     def entry(self, n):
-        return payload(self.name, n) + self.end
+        return self.value(n) + self.end
 
     def listen(self, process):
         drain = threading.Thread(target=process.stdout.read, daemon=True)
@@ -332,7 +339,7 @@ class KcatLoad(ProcessLoad):
         for text in process.stderr:
             delivered = re.search(rb"Message delivered to partition (\d+) \(offset (\d+)\)", text)
             if delivered:
-                self.acknowledged[n] = int(delivered.group(1)), int(delivered.group(2))
+                self.acknowledge(n, int(delivered.group(1)), int(delivered.group(2)))
                 n += 1
             elif b"Delivery failed" in text:
                 self.errors.append(f"{self.name}: {text.decode(errors='replace').strip()}")

@@ -111,7 +111,7 @@ class Node:
         logins = f",LOGIN://127.0.0.1:{self.login_port}" if self.asks_for_logins else ""
         if not self.certificates:
             return f"PLAINTEXT://{self.address}{logins}" if logins else self.address
-        return f"PLAINTEXT://{self.address},SSL://127.0.0.1:{self.tls_port},MUTUAL://127.0.0.1:{self.mutual_port}{logins}"
+        return f"PLAINTEXT://{self.address},SSL://{self.host}:{self.tls_port},MUTUAL://{self.host}:{self.mutual_port}{logins}"
 
     def start(self, timeout: float = DEADLINE) -> float:
         """Starts the process and waits until it answers Metadata with itself as a broker. Returns the seconds taken."""
@@ -150,7 +150,7 @@ class Node:
         """Whether Metadata is answered now, with at least one broker."""
         try:
             if self.certificates:  # the last listener that opens
-                socket.create_connection(("127.0.0.1", self.mutual_port), timeout).close()
+                socket.create_connection((self.host, self.mutual_port), timeout).close()
             with Wire(self.host, self.port, timeout) as wire:
                 return bool(wire.metadata([])["brokers"])
         except (OSError, EOFError):

@@ -16,7 +16,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Records on their way in. */
 final class Producing {
-    private static KafkaProducer<byte[], byte[]> producer(Map<String, Object> options) {
+    static KafkaProducer<byte[], byte[]> producer(Map<String, Object> options) {
         Properties settings = Program.settings(options, "linger.ms", 5, "max.request.size", 10_000_000);
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
@@ -31,7 +31,7 @@ final class Producing {
         return new ProducerRecord<>(topic, partition, (Long) line.get("timestamp"), key, value, headers);
     }
 
-    private static Map<String, Object> acknowledged(RecordMetadata told) {
+    static Map<String, Object> acknowledged(RecordMetadata told) {
         Map<String, Object> answer = new LinkedHashMap<>();
         answer.put("partition", told.partition());
         answer.put("offset", told.offset());

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
  * <pre>
  * Program serve            many calls, at the same time: {"id": 1, "call": "topics", "bootstrap": ...}; answers {"id": 1, "result": ...}
  *                          or {"id": 1, "error": ..., "code": Kafka's}. And many members: {"member": 2, "options": ...} makes one,
- *                          {"member": 2, "word": "join"} commands it, and each of its events has its number
+ *                          {"member": 2, "word": "join"} commands it, and each of its events has its number. The call "send" goes to a HostedProducer
  * Program member OPTIONS   a group member, as Tests/Clients/members/base.py describes it
  * Program produce OPTIONS  one producer, of records that come in on standard input
  * Program transform OPTIONS  reads, changes, writes and commits in transactions, as Tests/Clients/transformers/base.py describes it
@@ -66,18 +66,23 @@ public final class Program {
         member.live();
     }
 
+    static Thread daemon(Runnable work) {
+        Thread thread = new Thread(work);
+        thread.setDaemon(true);
+        return thread;
+    }
+
     private static void serve() throws Exception {
-        ExecutorService pool = Executors.newCachedThreadPool(work -> {
-            Thread thread = new Thread(work);
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService pool = Executors.newCachedThreadPool(Program::daemon);
         Map<Object, Member> members = new ConcurrentHashMap<>();
+        Map<Object, HostedProducer> producers = new LinkedHashMap<>();
         BufferedReader in = input();
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             Map<String, Object> asked = Json.object(line);
             Object number = asked.get("member");
-            if (number == null) {
+            if ("send".equals(asked.get("call"))) {
+                producers.computeIfAbsent(asked.get("producer"), name -> new HostedProducer(asked)).send(asked);
+            } else if (number == null) {
                 pool.execute(() -> tell(answer(asked)));
             } else if (asked.containsKey("options")) {
                 Member member = new Member(map(asked.get("options")), number);
