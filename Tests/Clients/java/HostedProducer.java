@@ -10,20 +10,18 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * when the record is acknowledged. The first call with a name creates the producer.
  */
 final class HostedProducer {
-    private final KafkaProducer<byte[], byte[]> producer;
-    /** Keeps the records in order. A send blocks while the producer has no metadata, which must not delay other calls. */
+    /** Keeps the records in order. Creating the producer and waiting for its metadata take time, which must not delay other producers. */
     private final ExecutorService sender = Executors.newSingleThreadExecutor(Program::daemon);
-
-    HostedProducer(Map<String, Object> options) {
-        producer = Producing.producer(options);
-    }
+    private KafkaProducer<byte[], byte[]> producer;
 
     void send(Map<String, Object> call) {
         ProducerRecord<byte[], byte[]> record =
             new ProducerRecord<>((String) call.get("topic"), Program.integer(call.get("partition")), null, Program.decoded(call.get("value")));
         sender.execute(() -> {
             try {
-                producer.send(record, (metadata, error) -> answer(call, error == null ? Map.of("result", Producing.acknowledged(metadata)) : Program.error(error)));
+                if (producer == null) producer = Producing.producer(call);
+                producer.send(record, (metadata, error) ->
+                    answer(call, error == null ? Map.of("result", Producing.acknowledged(metadata)) : Program.error(error)));
             } catch (RuntimeException error) {
                 answer(call, Program.error(error));
             }

@@ -81,7 +81,7 @@ public final class Program {
             Map<String, Object> asked = Json.object(line);
             Object number = asked.get("member");
             if ("send".equals(asked.get("call"))) {
-                producers.computeIfAbsent(asked.get("producer"), name -> new HostedProducer(asked)).send(asked);
+                producers.computeIfAbsent(asked.get("producer"), name -> new HostedProducer()).send(asked);
             } else if (number == null) {
                 pool.execute(() -> tell(answer(asked)));
             } else if (asked.containsKey("options")) {
