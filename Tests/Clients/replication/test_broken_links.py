@@ -16,7 +16,7 @@ from harness.waiting import until
 
 pytestmark = pytest.mark.measures(seconds=110)
 
-PROBLEM_KIND = "link-broken"
+PROBLEM_KIND = "nodes_apart"
 EACH_NODE = [[number] for number in NODES]
 NOTICED = 2
 """Seconds after a fault at which the new applications start. Earlier, the nodes would still respond as if the links worked."""

@@ -29,6 +29,8 @@ package final class LiveCluster: Sendable {
 
     package func leaders(of groups: some Sequence<RaftGroupID>) -> [LeaderTable.Leader?] { leaderTable.leaders(of: groups) }
 
+    func leadsAnyGroup(_ node: NodeID) -> Bool { !leaderTable.groups(ledBy: node).isEmpty }
+
     package func lastTerm(of group: RaftGroupID) -> Term? { leaderTable.lastTerm(of: group) }
 
     package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }

@@ -43,6 +43,18 @@ import Testing
         #expect(cluster.leader(among: [2, 3]) != nil)
     }
 
+    @Test(arguments: [("librdkafka", false), ("apache-kafka-java", false), ("martlet", true)])
+    func anIsolatedNodeThatLeadsNothingServesOnlyTheCommands(software: String, isServed: Bool) throws {
+        let cluster = try cluster()
+        cluster.isolate(1)
+        try cluster.run(for: .seconds(2))
+        let link = try cluster.connect(to: 1)
+        link.introduce(as: software, version: "1.0", cluster.world)
+        link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(100))
+        #expect(link.answers == (isServed ? 1 : 0) && link.isClosed != isServed)
+    }
+
     @Test func aSleepingLeaderWithAMajorityStaysAsleepWhenAFollowerDies() throws {
         let cluster = try cluster()
         cluster.kill(3)

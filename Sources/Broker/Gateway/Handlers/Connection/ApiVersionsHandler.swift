@@ -47,6 +47,7 @@ struct ApiVersionsHandler: RequestHandler {
     }
 
     func handle(_ message: ApiVersionsRequest, _ request: Request) {
+        let isMartlet = message.clientSoftwareName.hasPrefix("martlet")
         var response = ApiVersionsResponse()
         if request.version >= 3 {
             guard Self.isValid(message.clientSoftwareName), Self.isValid(message.clientSoftwareVersion) else {
@@ -56,6 +57,9 @@ struct ApiVersionsHandler: RequestHandler {
             request.connection.clientSoftware = ClientSoftware(
                 name: message.clientSoftwareName.prefix(bytesMax: Self.softwareBytesMax),
                 version: message.clientSoftwareVersion.prefix(bytesMax: Self.softwareBytesMax))
+            // Clients send every request that any node could serve to one that is connected, and retry it there. The commands must still
+            // reach this node, to report its state.
+            if !isMartlet, cluster.isOfNoUse { return request.turnAway() }
         }
         response.errorCode = checkDestination(of: message, request)
         guard response.errorCode.isNone else { return request.respond(response) }
@@ -68,7 +72,7 @@ struct ApiVersionsHandler: RequestHandler {
                 response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
             }
         }
-        if message.clientSoftwareName.hasPrefix("martlet") { response.apiKeys.append(Self.administration) }
+        if isMartlet { response.apiKeys.append(Self.administration) }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
     }

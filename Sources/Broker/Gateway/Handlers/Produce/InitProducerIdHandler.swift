@@ -40,8 +40,9 @@ struct InitProducerIdHandler: RequestHandler {
         producerIDs.next { result in
             switch result {
             case .success(let id): Self.respond(request, ProducerIdentity(id: id, epoch: 0))
-            case .failure(let error):
-                Self.fail(request, error)
+            // A client would retry on the same connection.
+            case .failure where cluster.isCutOff(from: [cluster.metadata.shards?.replicas ?? []]): request.turnAway()
+            case .failure(let error): Self.fail(request, error)
             }
         }
     }

@@ -58,6 +58,7 @@ struct NetworkDrill {
         let groups = QuietMember.Kind.allCases.map { (kind: $0, owners: ConfirmedOwners(group: groupName($0, ledBy: victim))) }
         var members = groups.map { addMember($0.kind, $0.owners) }
         let readers = world.nodes.indices.map { addClient(.reader, asking: $0) }
+        for reader in readers { reader.seekToEnd(world) }
         try expectProgress("before the fault", since: world.queue.now, writersAsking: [victim], readers: readers, members: members)
         try run(for: 3 * Self.second)
 

@@ -4,6 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
+import Storage
 
 /// Writes one large record to each partition of a topic, or waits for the records of others.
 ///
@@ -38,6 +39,13 @@ final class ProgressClient: SimulatedClient {
         metadataNode = firstNode
         metadataLink = ClientLink(client: index, random: random.fork())
         links = ClusterLinks(client: index, topics: [], nodes: nodes, random: random)
+    }
+
+    /// Makes a reader skip the records that exist, which may have been deleted or be only in tiered storage.
+    func seekToEnd(_ world: SimulatedWorld) {
+        for (partition, record) in topic.partitions.enumerated() {
+            ends[Int32(partition)] = world.replicas(of: record.group).map(\.highWatermark).max()
+        }
     }
 
     var hasWritten: Bool { ends.count == topic.partitions.count }
@@ -118,8 +126,7 @@ final class ProgressClient: SimulatedClient {
             let results = response?.responses.flatMap(\.partitions) ?? []
             for partition in partitions {
                 let result = results.first { $0.partitionIndex == partition }
-                // Retention may have deleted the offset. The reader then skips to the log's start, or to its end if that is known.
-                if let result { ends[partition] = max(ends[partition] ?? 0, result.highWatermark, result.logStartOffset) }
+                if let result { ends[partition] = max(ends[partition] ?? 0, result.highWatermark) }
                 if result?.errorCode != ErrorCode.none { leaders[partition] = nil }
             }
         }
