@@ -177,6 +177,11 @@ public final class LeaderTable: Sendable {
 
     public func leader(of group: RaftGroupID) -> Leader? { state.withLock { $0.leader(of: group) } }
 
+    /// Whether this node leads any group, or serves one read-only.
+    public func servesAnyGroup(own: NodeID) -> Bool {
+        state.withLock { state in !state.readOnlyTerm.isEmpty || state.leaders.values.contains { $0.node == own } }
+    }
+
     /// The groups that a node leads, sorted.
     public func groups(ledBy node: NodeID) -> [LeaderNote] {
         let led = state.withLock { $0.leaders.filter { $0.value.node == node } }

@@ -91,11 +91,14 @@ package final class ClusterState {
         return presence.lacksMajority(metadata.nodes.keys) && replicas.contains(where: presence.mayBeLedElsewhere)
     }
 
-    /// Whether this node is cut off from the controller's possible majority, and leads nothing. Any other node serves a client better.
-    var isOfNoUse: Bool {
-        guard let voters = metadata.shards?.replicas, isCutOff(from: [voters]) else { return false }
-        return !liveCluster.leadsAnyGroup(localNode.id)
+    /// Whether the cluster may have a controller that this node cannot reach.
+    var isCutOffFromController: Bool {
+        guard let voters = metadata.shards?.replicas else { return false }
+        return isCutOff(from: [voters]) && presence.lacksMajority(voters)
     }
+
+    /// Whether any other node would serve a new client better.
+    var isOfNoUse: Bool { isCutOffFromController && !liveCluster.servesAnyGroup }
 
     /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }

@@ -29,7 +29,7 @@ package final class LiveCluster: Sendable {
 
     package func leaders(of groups: some Sequence<RaftGroupID>) -> [LeaderTable.Leader?] { leaderTable.leaders(of: groups) }
 
-    func leadsAnyGroup(_ node: NodeID) -> Bool { !leaderTable.groups(ledBy: node).isEmpty }
+    var servesAnyGroup: Bool { leaderTable.servesAnyGroup(own: own) }
 
     package func lastTerm(of group: RaftGroupID) -> Term? { leaderTable.lastTerm(of: group) }
 

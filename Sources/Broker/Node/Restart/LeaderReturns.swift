@@ -27,10 +27,12 @@ struct LeaderReturns {
         isAutomatic = context.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.autoLeaderRebalanceEnable]
         let presence = context.liveCluster.presence
         let unfit = presence.brokenLinks.unfit.subtracting([context.nodeID])
-        let failed = LeaderChoice(context.replication).takeFailedLeaders(at: now) + unfit.sorted()
-        // A node that is cut off cannot blame the others.
-        if !failed.isEmpty, !presence.lacksMajority(context.gateway.metadata.nodes.keys) {
-            for node in failed where !backoff.isDown(node) { noteFailure(of: node) }
+        let choice = LeaderChoice(context.replication)
+        if presence.lacksMajority(context.gateway.metadata.nodes.keys) {
+            // A node that is cut off cannot blame the others.
+            choice.forgetLostLeaders()
+        } else {
+            for node in choice.takeFailedLeaders(at: now) + unfit.sorted() where !backoff.isDown(node) { noteFailure(of: node) }
         }
         let living = context.liveCluster.living
         backoff.note(living: living.filter { !unfit.contains($0) }, at: now)

@@ -31,7 +31,8 @@ final class BrokenLinkWatch: CoreService {
         let view = LinkWatch.View(heard: others.filter(living.contains), unheard: others.filter { !living.contains($0) })
         adopt(watch.look(view))
         guard watch.sendsView else { return nil }
-        for peer in view.heard { node.peerClient.notify(peer, of: LinkReport(heard: view.heard, unheard: view.unheard)) }
+        // A node that this one does not hear may still hear this one.
+        for peer in others { node.peerClient.notify(peer, of: LinkReport(heard: view.heard, unheard: view.unheard)) }
         if now >= nextRelay {
             nextRelay = now + Self.relayInterval
             relayLeaders(among: view.heard)

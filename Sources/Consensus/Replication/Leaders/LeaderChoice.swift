@@ -77,6 +77,8 @@ public struct LeaderChoice {
         return failed.keys.sorted()
     }
 
+    public func forgetLostLeaders() { core.ranking.lostLeaders = [:] }
+
     /// Sets how a member on this node behaves, from the present state of the disks and the group.
     func adapt(_ replica: Replica) {
         replica.raft.defersToOthers = core.ranking.shuns(core.voter.node, in: replica.configuration, core.presence)

@@ -15,9 +15,12 @@ extension PeerSocket {
         let milliseconds = Int(limits.receiptMax.milliseconds)
         try set(Int32(TCP_USER_TIMEOUT), milliseconds)
         try options.setOption(.socketOption(.so_keepalive), value: 1)
-        try set(TCP_KEEPIDLE, max(1, milliseconds / 1000))
+        try set(TCP_KEEPIDLE, max(1, Int(idleTime(limits).milliseconds) / 1000))
         try set(TCP_KEEPINTVL, 1)
     }
+
+    /// When keepalive probes begin. Well above `receiptMax`, so that the time of a timeout tells lost data from a lost probe.
+    static func idleTime(_ limits: PeerLimits) -> Duration { limits.receiptMax * 2 }
 
     static func buffers(_ limits: PeerLimits) -> PooledChannel.Buffers {
         PooledChannel.Buffers(readBytesMin: 4096, unsentBytesMax: max(1, limits.socketBytesMax))

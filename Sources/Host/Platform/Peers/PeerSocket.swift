@@ -53,6 +53,7 @@ final class PeerSocket: ChannelInboundHandler {
     private var splitter = FrameSplitter()
     private var context: ChannelHandlerContext?
     private var patience: Scheduled<Void>?
+    private var lastSent = Instant.origin
 
     init(id: Int, dialled: Dialled?, hub: PeerHub) {
         self.id = id
@@ -68,6 +69,9 @@ final class PeerSocket: ChannelInboundHandler {
 
     /// The remote address, for log messages.
     var remote: String { dialled.map { "\($0.address)" } ?? context?.remoteAddress?.ipAddress ?? "unknown" }
+
+    /// Whether only keepalive probes have been sent lately.
+    var isIdle: Bool { hub.clock.now - lastSent >= Self.idleTime(hub.limits) }
 
     var isWritable: Bool { context?.channel.isWritable ?? false }
     var channel: (any Channel)? { context?.channel }
@@ -102,7 +106,10 @@ final class PeerSocket: ChannelInboundHandler {
         }
     }
 
-    func flush() { context?.flush() }
+    func flush() {
+        lastSent = hub.clock.now
+        context?.flush()
+    }
 
     /// Closes the connection, and ignores any further input.
     func close() {

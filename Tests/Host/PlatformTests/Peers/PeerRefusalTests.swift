@@ -66,7 +66,8 @@ import Testing
         let gone = try await TestPeer(1)
         let address = gone.address
         try await gone.stop()
-        let second = try await TestPeer(2)
+        let second = try await TestPeer(2, peers: [address])
+        try await second.wait(for: "the first refusal") { $0.refusals[NodeID(1)] == true }
         let port = second.mesh.port
         try await BlockingClient.onThread {
             var clients: [BlockingClient] = []
@@ -79,7 +80,6 @@ import Testing
                 if reset.contains(lane) { client.resetOnClose() }
                 clients.append(client)
             }
-            second.mesh.connect(to: address)
             #expect(BlockingClient.wait { second.now { $0.connected.count } == 1 })
             // In the order in which a process closes them.
             clients.removeFirst()

@@ -41,7 +41,7 @@ struct InitProducerIdHandler: RequestHandler {
             switch result {
             case .success(let id): Self.respond(request, ProducerIdentity(id: id, epoch: 0))
             // A client would retry on the same connection.
-            case .failure where cluster.isCutOff(from: [cluster.metadata.shards?.replicas ?? []]): request.turnAway()
+            case .failure where cluster.isCutOffFromController: request.turnAway()
             case .failure(let error): Self.fail(request, error)
             }
         }
