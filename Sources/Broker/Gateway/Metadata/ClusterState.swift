@@ -91,6 +91,15 @@ package final class ClusterState {
         return presence.lacksMajority(metadata.nodes.keys) && replicas.contains(where: presence.mayBeLedElsewhere)
     }
 
+    /// Whether the cluster may have a controller that this node cannot reach.
+    var isCutOffFromController: Bool {
+        guard let voters = metadata.shards?.replicas else { return false }
+        return isCutOff(from: [voters]) && presence.lacksMajority(voters)
+    }
+
+    /// Whether any other node would serve a new client better.
+    var isOfNoUse: Bool { isCutOffFromController && !liveCluster.servesAnyGroup }
+
     /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }
 
