@@ -27,13 +27,7 @@ package struct PageDecoder: Sendable {
 
     /// Nil if there is nothing to decode.
     func field(of record: RecordView, isKey: Bool) throws -> EncodedField? {
-        guard let bytes = isKey ? record.key : record.value else { return nil }
-        var header: [UInt8]?
-        if record.headerCount > 0 {
-            let wanted = EncodedField.schemaHeader(isKey: isKey).utf8
-            try record.forEachHeader { name, value in if name.elementsEqual(wanted) { header = value.map { Array($0) } } }
-        }
-        return EncodedField(bytes, as: isKey ? keyFormat : valueFormat, isKey: isKey, header: header)
+        try record.encodedField(isKey: isKey, as: isKey ? keyFormat : valueFormat)
     }
 
     mutating func decode(_ field: EncodedField) -> Result<DecodedField, FormatError> {

@@ -1,5 +1,4 @@
-import KafkaRecords
-package import RecordFormats
+import RecordFormats
 
 /// Selects records. A record must meet all conditions that are set. Keys and values match as they are stored, or as they are decoded.
 package struct RecordFilter: Sendable {
@@ -10,22 +9,36 @@ package struct RecordFilter: Sendable {
     }
 
     /// Text that the key, the value or a header contains.
-    package var needle: Needle?
+    private var needle: Needle?
     /// The whole key.
-    package var key: String?
+    private var key: String?
     /// `NAME`, or `NAME=VALUE` with the whole value.
-    package var header: String?
+    private var header: String?
     /// A condition on the value, which must be JSON or have a schema.
-    package var field: FieldCondition?
+    private var field: FieldCondition?
+    /// What to tell the user if no record matches: the filter is valid, but looks mistyped.
+    package private(set) var hint: String?
 
-    package init() {}
+    /// Matches every record.
+    init() {}
 
-    func verdict(on record: RecordView, _ decoder: inout PageDecoder) throws -> Verdict {
+    /// - Throws: a `FormatError` if `field` is not a valid condition.
+    package init(contains text: String?, key: String?, header: String?, field: String?) throws {
+        if let field { try FilterTypos.checkOperators(in: field) }
+        needle = text.map { Needle($0) }
+        self.key = key
+        self.header = header
+        self.field = try field.map(FieldCondition.init)
+        hint = field.flatMap(FilterTypos.hint(forCondition:)) ?? header.flatMap(FilterTypos.hint(forHeader:))
+    }
+
+    /// - Parameter decode: returns the decoded key or value; nil if there is nothing to decode.
+    func verdict(on record: some RecordFields, decode: (_ isKey: Bool) throws -> Result<DecodedField, FormatError>?) throws -> Verdict {
         if let header, try !Self.has(header: header, record) { return .mismatch }
         var failure: FormatError?
         func decoded(isKey: Bool) throws -> DecodedField? {
-            guard let encoded = try decoder.field(of: record, isKey: isKey) else { return nil }
-            switch decoder.decode(encoded) {
+            guard let result = try decode(isKey) else { return nil }
+            switch result {
             case .success(let field): return field
             case .failure(let error):
                 failure = error
@@ -50,7 +63,7 @@ package struct RecordFilter: Sendable {
         return mismatch
     }
 
-    private static func has(header: String, _ record: RecordView) throws -> Bool {
+    private static func has(header: String, _ record: some RecordFields) throws -> Bool {
         let wanted = header.utf8.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
         var isFound = false
         try record.forEachHeader { name, value in
@@ -59,7 +72,7 @@ package struct RecordFilter: Sendable {
         return isFound
     }
 
-    private static func contains(_ needle: Needle, _ record: RecordView) throws -> Bool {
+    private static func contains(_ needle: Needle, _ record: some RecordFields) throws -> Bool {
         var isFound = false
         func look(_ field: UnsafeRawBufferPointer?) { if !isFound, let field { isFound = needle.isIn(bytes: field) } }
         look(record.key)

@@ -91,6 +91,7 @@ package struct RecordSearch: Sendable {
         page.undecodedReason = effort.tally.undecodedReason
         await effort.decoder.decode(&page.records, bytesMax: shownBytesMax)
         await markTransactions(&page)
+        if page.records.isEmpty, let hint = filter.hint { page.notes.append(hint) }
         return page
     }
 
@@ -217,7 +218,11 @@ package struct RecordSearch: Sendable {
             guard offsets.contains(record.offset) else { return }
             effort.tally.searched += 1
             guard isBackwards || found.count <= count else { return }
-            switch try filter.verdict(on: record, &effort.decoder) {
+            let verdict = try filter.verdict(on: record) { isKey in
+                guard let field = try effort.decoder.field(of: record, isKey: isKey) else { return nil }
+                return effort.decoder.decode(field)
+            }
+            switch verdict {
             case .mismatch: break
             case .undecoded(let error):
                 effort.tally.undecoded += 1

@@ -8,7 +8,7 @@
 #if !(__has_include("index.html") && __has_include("console.css") && __has_include("icon.svg") && __has_include("main.js") && \
       __has_include("api.js") && __has_include("dom.js") && __has_include("format.js") && __has_include("widgets.js") && \
       __has_include("activity.js") && __has_include("deletion.js") && __has_include("acls.js") && __has_include("quotas.js") && \
-      __has_include("schemas.js") && __has_include("subject.js") && \
+      __has_include("schemas.js") && __has_include("subject.js") && __has_include("register.js") && __has_include("produce.js") && \
       __has_include("history.js") && __has_include("login.js") && __has_include("cluster.js") && __has_include("settings.js") && \
       __has_include("topics.js") && __has_include("topic.js") && __has_include("records.js") && __has_include("groups.js") && \
       __has_include("group.js") && __has_include("picture.js") && __has_include("reset.js") && __has_include("transactions.js") && \
@@ -25,7 +25,7 @@ __asm__(".pushsection .rodata\nmartlet_console_files:\n"
         ENTRY("index.html") ENTRY("console.css") ENTRY("icon.svg") ENTRY("main.js")
         ENTRY("api.js") ENTRY("dom.js") ENTRY("format.js") ENTRY("widgets.js")
         ENTRY("activity.js") ENTRY("deletion.js") ENTRY("acls.js") ENTRY("quotas.js")
-        ENTRY("schemas.js") ENTRY("subject.js") ENTRY("mirrors.js")
+        ENTRY("schemas.js") ENTRY("subject.js") ENTRY("register.js") ENTRY("produce.js") ENTRY("mirrors.js")
         ENTRY("history.js") ENTRY("login.js") ENTRY("cluster.js") ENTRY("settings.js")
         ENTRY("topics.js") ENTRY("topic.js") ENTRY("records.js") ENTRY("groups.js")
         ENTRY("record.js") ENTRY("record-text.js") ENTRY("record-export.js")

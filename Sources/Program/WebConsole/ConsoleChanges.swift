@@ -1,20 +1,22 @@
 import ClusterTools
 import Foundation
 import KafkaClient
-import KafkaRecords
-import NIOCore
 import NodeConfig
 
 /// A change to the cluster, decoded from the JSON body of a console request.
-protocol ConsoleChange: Decodable, Sendable {
+protocol ConsoleAction: Decodable, Sendable {
+    /// - Parameter client: connects with the guest's credentials.
     /// - Returns: a description of what was done, for the user and for the log.
+    func make(_ client: KafkaClient, as guest: WebConsole.Guest) async throws -> String
+}
+
+/// An action that needs no schema registry.
+protocol ConsoleChange: ConsoleAction {
     func make(_ client: KafkaClient) async throws -> String
-    /// Runs before ``make(_:)``, and throws if the change would write records that do not fit their topic's schema.
-    func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws
 }
 
 extension ConsoleChange {
-    func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws {}
+    func make(_ client: KafkaClient, as guest: WebConsole.Guest) async throws -> String { try await make(client) }
 }
 
 /// A change that was made only in part. The part that was made is logged, and the request fails.
@@ -26,8 +28,8 @@ struct PartialChange: Error, CustomStringConvertible {
 }
 
 enum ConsoleChanges {
-    static func read(_ name: String, _ body: Data) throws -> any ConsoleChange {
-        let kind: any ConsoleChange.Type =
+    static func read(_ name: String, _ body: Data) throws -> any ConsoleAction {
+        let kind: any ConsoleAction.Type =
             switch name {
             case "create-topic": CreateTopic.self
             case "delete-topic": DeleteTopic.self
@@ -35,6 +37,7 @@ enum ConsoleChanges {
             case "configure-topic": ConfigureTopic.self
             case "produce": ProduceRecord.self
             case "resend": ResendRecord.self
+            case "register-schema": SchemaChange.self
             case "reset-offsets": CommitPlan.self
             case "rewind-offsets": RewindChange.self
             case "redrive": RedriveChange.self
@@ -53,7 +56,7 @@ enum ConsoleChanges {
         return try JSONDecoder().decode(kind, from: body)
     }
 
-    private struct Pair: Decodable {
+    struct Pair: Decodable {
         var name: String
         var value: String
     }
@@ -99,34 +102,6 @@ enum ConsoleChanges {
             let plain = try value.map { try ValueWithUnit.plain($0, of: name) }
             try await client.alterTopicConfigs(topic, [ConfigChange(key: name, value: plain)])
             return "set \(name) of topic \(topic) to \(value ?? "its default")"
-        }
-    }
-
-    private struct ProduceRecord: ConsoleChange {
-        var topic: String
-        var partition: Int32?
-        var key: String?
-        var value: String?
-        var headers: [Pair]?
-        /// Write the text even if the topic has a schema.
-        var ignoreSchema: Bool?
-
-        func checkSchemas(_ client: KafkaClient, registry: SchemaCache?) async throws {
-            guard ignoreSchema != true else { return }
-            try await PlainTextCheck(topic: client.topic(topic), client: client, registry: registry).run(
-                hasKey: key != nil, hasValue: value != nil)
-        }
-
-        func make(_ client: KafkaClient) async throws -> String {
-            let found = try await client.topic(topic)
-            let byKey = key.map { Partitioner.partition(of: $0.utf8, count: Int32(max(1, found.partitions.count))) }
-            let partition = partition ?? byKey ?? found.keylessPartitions.randomElement() ?? 0
-            var batch = RecordBatchBuilder()
-            try batch.append(
-                key: key.map { ByteBuffer(string: $0) }, value: value.map { ByteBuffer(string: $0) },
-                timestamp: Int64(Date().timeIntervalSince1970 * 1000), headers: (headers ?? []).map { RecordHeader($0.name, $0.value) })
-            let place = try await client.produce(try batch.finish(), to: topic, partition: partition, timeout: .seconds(10))
-            return "wrote a record to \(topic)-\(partition) at offset \(place.baseOffset)"
         }
     }
 

@@ -1,6 +1,6 @@
 import Browsing
+import ClusterTools
 import KafkaClient
-import KafkaMessages
 import KafkaProtocol
 
 // Topics, their partitions and their records.
@@ -108,13 +108,7 @@ extension ConsolePages {
     func topic() async throws -> TopicPage {
         let topic = try await client.topic(query.text("name"))
         let contents = await TopicContents(of: [topic], client)
-        let may = try await allowed {
-            var request = MetadataRequest()
-            request.topics = [.with { $0.name = topic.name }]
-            request.allowAutoTopicCreation = false
-            request.includeTopicAuthorizedOperations = true
-            return try await client.send(request, to: .any).topics.first?.topicAuthorizedOperations
-        }
+        let may = try await allowed { try await TopicPermissions(of: topic.name, client).bits }
         var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
         switch try query.choice("tab", of: "records", "partitions", "groups", "schemas", "settings") {
         case "partitions":

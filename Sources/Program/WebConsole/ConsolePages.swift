@@ -29,6 +29,8 @@ struct ConsolePages: Sendable {
         case "mirrors": try await MirrorsPage(query, client)
         case "schemas": try await SchemaPages(self).list()
         case "subject": try await SchemaPages(self).subject()
+        case "schema-draft": try await SchemaPages(self).draft()
+        case "topic-subjects": try await SchemaPages(self).subjectsForProducing()
         case "access": try await AccessLists(pages: self).page()
         default: throw ConsoleProblem(.notFound, "the console has no page \(name)")
         }

@@ -58,16 +58,11 @@ struct RecordPages {
     }
 
     private func filter() throws -> RecordFilter {
-        var filter = RecordFilter()
-        filter.needle = query["search"].map { Needle($0) }
-        filter.key = query["key"]
-        filter.header = query["header"]
         do {
-            filter.field = try query["field"].map(FieldCondition.init)
+            return try RecordFilter(contains: query["search"], key: query["key"], header: query["header"], field: query["field"])
         } catch {
             throw ConsoleProblem(.badRequest, "the JSON field filter is not valid: \(error)")
         }
-        return filter
     }
 
     private func format(_ key: String) throws -> FieldFormat {

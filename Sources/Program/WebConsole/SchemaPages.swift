@@ -43,6 +43,19 @@ struct SchemaPages {
         var notes: [String]
     }
 
+    /// A version as the text from which the next one is edited.
+    struct Draft: Encodable {
+        var type: String
+        var schema: String
+        var references: [String]
+    }
+
+    /// The subjects with which a record of a topic can be encoded.
+    struct TopicSubjects: Encodable {
+        var hasRegistry: Bool
+        var subjects: [String]
+    }
+
     private static let linesMax = 5000
 
     private let pages: ConsolePages
@@ -86,10 +99,32 @@ struct SchemaPages {
             notes: isCut ? ["only the first \(Self.linesMax) lines are shown; `martlet schemas diff` compares all"] : [])
     }
 
+    func draft() async throws -> Draft {
+        guard pages.guest.hasBuiltInRegistry else { throw ConsoleProblem(.notFound, "the built-in schema registry is off") }
+        let version = try await registry.version(query.index("version").map(Int.init), of: query.text("name"))
+        return Draft(
+            type: version.type, schema: version.schemaLines.joined(separator: "\n"),
+            references: version.references.map { "\($0.name)=\($0.subject):\($0.version)" })
+    }
+
+    func subjectsForProducing() async throws -> TopicSubjects {
+        let topic = try await pages.client.topic(query.text("name")).name
+        if let outside = pages.guest.registry {
+            var subjects: [String] = []
+            for part in RecordPart.allCases where try await outside.hasSubject(for: part, of: topic) {
+                subjects.append(SchemaKey.subject(of: topic, isKey: part == .key))
+            }
+            return TopicSubjects(hasRegistry: true, subjects: subjects)
+        }
+        guard pages.guest.hasBuiltInRegistry else { return TopicSubjects(hasRegistry: false, subjects: []) }
+        return TopicSubjects(
+            hasRegistry: true, subjects: try await registry.subjects().filter { Self.topic(of: $0, among: [topic]) != nil })
+    }
+
     private func topicNames() async throws -> Set<String> { Set(try await pages.client.cluster(topics: nil).topics.map(\.name)) }
 
     /// Serializers name a subject `TOPIC-key`, `TOPIC-value` or `TOPIC-RECORD`, and a record's name has no hyphen.
-    private static func topic(of subject: String, among topics: Set<String>) -> String? {
+    static func topic(of subject: String, among topics: Set<String>) -> String? {
         let name = subject.trimmingPrefix(RecordSchema.context(of: subject))
         return name.lastIndex(of: "-").map { String(name[..<$0]) }.flatMap { topics.contains($0) ? $0 : nil }
     }

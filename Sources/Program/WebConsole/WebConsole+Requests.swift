@@ -80,13 +80,15 @@ extension WebConsole: ConsoleBackend {
         default:
             let guest = try await admit(request)
             if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
+            if request.name == "schema-preview" {
+                // It changes nothing, but a schema does not fit into a URL.
+                let change = try JSONDecoder().decode(SchemaChange.self, from: body)
+                return try Self.json(await guest.viewer.change { try await change.preview($0, as: guest) })
+            }
             let change = try ConsoleChanges.read(request.name, body)
             let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
             do {
-                let done = try await guest.viewer.change { client in
-                    try await change.checkSchemas(client, registry: guest.schemas(client))
-                    return try await change.make(client)
-                }
+                let done = try await guest.viewer.change { try await change.make($0, as: guest) }
                 logger.info("console: \(author) \(done.plain())")
                 return try Self.json(done)
             } catch let partial as PartialChange {

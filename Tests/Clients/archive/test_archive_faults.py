@@ -110,6 +110,26 @@ def test_consume_keeps_its_timeout_while_downloads_fail_slowly(store: FaultyStor
     assert done.returncode == 1 and "t-0" in done.stderr and not done.stdout, done.stderr
 
 
+@pytest.mark.parametrize("outage", ["rejects", "hangs"])
+def test_consume_fails_for_a_share_group_whose_backlog_is_in_a_store_that_is_down(store: FaultyStore, start: Start, outage: str) -> None:
+    node = start()
+    fill(node, "jobs")
+    node.martlet("groups", "configure", "workers", "--config", "share.auto.offset.reset=earliest")
+    command = ("consume", "jobs", "--share-group", "workers", "--format", r"offset=%o\n")
+    if outage == "rejects":
+        store.refusal = "ServiceUnavailable"
+    else:
+        store.awake.clear()
+    try:
+        said = node.martlet(*command, status=1)
+    finally:
+        store.refusal = None
+        store.awake.set()
+    assert "jobs-0" in said and "offset=0" not in said, said
+    said += node.martlet(*command)
+    assert sorted(line for line in said.splitlines() if line.startswith("offset=")) == ["offset=0", "offset=1", "offset=2"]
+
+
 def test_a_new_topic_is_listed_at_once(start: Start) -> None:
     node = start()
     node.martlet("topics", "create", "local")

@@ -203,6 +203,25 @@ def test_the_console_writes_text_into_a_topic_with_a_schema_only_on_request(shop
     assert shop.api.post("produce", topic=shop.topic(), key="k", value="{}").endswith("offset 0")
 
 
+def test_produce_warns_by_an_outside_registry_or_by_the_records_alone(shop: Shop) -> None:
+    filled, empty = shop.customers(1), shop.topic()
+    assert shop.producer.flush(DEADLINE) == 0
+    shop.client.register_schema(f"{empty}-value", Schema('"string"', "AVRO"))
+    assert "have a schema" in shop.node.martlet("produce", filled, "--value", "{}")
+    assert "have a schema" in shop.node.martlet("produce", empty, "--value", "{}", "--schema-registry", shop.registry.url)
+    assert "has no schema id" in shop.consume(empty, "--schema-registry", shop.registry.url).stderr
+
+
+def test_the_console_encodes_with_an_outside_registry_but_never_changes_it(shop: Shop) -> None:
+    topic, other = shop.topic(), shop.customers(1)
+    shop.client.register_schema(f"{topic}-value", Schema('"string"', "AVRO"))
+    assert shop.api.get("topic-subjects", name=topic) == {"hasRegistry": True, "subjects": [f"{topic}-value"]}
+    shop.api.post("produce", topic=topic, value='"tea"', valueSchema={"subject": f"{topic}-value"})
+    shop.check(topic, ["tea"], "Avro")
+    assert "named after it" in shop.api.call("produce", {"topic": topic, "value": "{}", "valueSchema": {"subject": f"{other}-value"}}, status=403)
+    assert "registry is off" in shop.api.call("register-schema", {"subject": "s", "type": "AVRO", "schema": '"int"'}, status=404)
+
+
 def test_json_schema(shop: Shop) -> None:
     topic, value = shop.topic(), {"id": 2**63 - 1, "tags": ["ü", None]}
     shop.write(topic, value, JSONSerializer(json.dumps({"title": "Thing", "type": "object"}), shop.client))
@@ -231,6 +250,8 @@ def test_a_record_that_cannot_be_decoded_is_hex_with_the_reason(shop: Shop) -> N
     assert problems[1].endswith("the data ends too early") and problems[2] == "schema 32767: the registry does not have it"
     assert (problems[0], problems[4], shop.registry.requests.count("/api/schemas/ids/32767")) == (None, None, 1)
     assert shop.page(topic, field="id")["undecoded"] == 4
+    done = shop.consume(topic, "--schema-registry", shop.registry.url, "--field", "id", status=1)
+    assert len(done.stdout.splitlines()) == 1 and "first offset 1 of" in done.stderr and "the filter skipped 4 records" in done.stderr
     done = shop.consume(topic, "--schema-registry", shop.registry.url, status=1)
     assert done.stdout.splitlines()[1:] == [damaged.hex(), "0000007fff78", "0000007fff79", "text", ""]
     assert "the data ends too early" in done.stderr and "3 keys or values could not be decoded" in done.stderr
@@ -282,6 +303,8 @@ def test_filters_see_decoded_keys_and_values(shop: Shop) -> None:
         for start, step in (("oldest", 1), ("newest", -1)):
             page = shop.page(topic, **query, **{"from": start})
             assert ([record["offset"] for record in page["records"]], page["searched"], page["undecoded"]) == (offsets[::step], 121, 0), query
+        words = [word for name, text in query.items() for word in ("--contains" if name == "search" else f"--{name}", text)]
+        assert shop.consume(topic, "--schema-registry", shop.registry.url, "--format", r"%o\n", *words).stdout.split() == list(map(str, offsets)), query
     assert "expected a field" in shop.api.call(f"records?name={topic}&field=%3D1", status=400)
 
 

@@ -151,6 +151,18 @@ def test_consume_releases_each_record_only_once(martlet: Node) -> None:
     assert partition["lag"] == 6 and {row["deliveryCount"] for row in partition["unfinished"]} == {1}
 
 
+def test_consume_succeeds_while_an_open_transaction_holds_records_back(martlet: Node) -> None:
+    queue = Queue(martlet, "share.isolation.level=read_committed")
+    producer = Producer({"bootstrap.servers": martlet.address, "transactional.id": queue.name, "transaction.timeout.ms": 600_000})
+    producer.init_transactions(DEADLINE)
+    producer.begin_transaction()
+    producer.produce(queue.name, "v6")
+    assert producer.flush(DEADLINE) == 0
+    said = martlet.martlet("consume", queue.name, "--share-group", queue.name)
+    assert "v5" in said and "v6" not in said and "lag is still 1" in said
+    producer.abort_transaction(DEADLINE)
+
+
 def test_start_offsets_are_exported_imported_and_copied(martlet: Node) -> None:
     queue, imported, plain = Queue(martlet), fresh("imported"), fresh("plain")
     queue.consume("--max", "2")

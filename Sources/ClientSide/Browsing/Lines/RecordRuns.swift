@@ -3,7 +3,7 @@ import RecordFormats
 package import KafkaClient
 package import NIOCore
 
-/// The loops that `martlet consume` runs for every record. They are here because the commands are not optimised.
+/// The loops that `martlet consume` and `produce` run for every record. They are here because the commands are not optimised.
 package enum RecordRuns {
     /// The first records, up to one of another partition.
     package static func firstRun(of records: ArraySlice<ConsumerRecord>) -> ArraySlice<ConsumerRecord> {
@@ -28,6 +28,24 @@ package enum RecordRuns {
             lines.writeInteger(UInt8(ascii: "\n"))
         }
         return lines
+    }
+
+    /// Whether that part of any record is not null, and has no schema id.
+    package static func hasPlain(_ part: RecordPart, in records: [ProducerRecord]) throws -> Bool {
+        try records.contains { try BufferedFields.with(key: $0.key, value: $0.value, headers: $0.headers) { try $0.isPlain(part) } }
+    }
+
+    /// The records in which that part is not null, and has no schema id.
+    package static func countPlain(_ part: RecordPart, in records: ArraySlice<ConsumerRecord>) throws -> (count: Int, firstOffset: Int64?) {
+        var count = 0
+        var firstOffset: Int64?
+        for record in records {
+            guard try BufferedFields.with(key: record.key, value: record.value, headers: record.headers, { try $0.isPlain(part) })
+            else { continue }
+            count += 1
+            firstOffset = firstOffset ?? record.offset
+        }
+        return (count, firstOffset)
     }
 
     /// Whether any value may have a schema id: in its first bytes, or in a header.

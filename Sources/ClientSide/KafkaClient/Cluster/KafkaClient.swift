@@ -60,7 +60,7 @@ public actor KafkaClient {
     }
 
     /// A client of the same cluster with its own connections. A node responds in order, so a waiting request blocks later ones.
-    nonisolated func sibling(retryTimeout: Duration, requestTimeout: Duration? = nil) -> KafkaClient {
+    package nonisolated func sibling(retryTimeout: Duration, requestTimeout: Duration? = nil) -> KafkaClient {
         var options = options
         options.retryTimeout = retryTimeout
         options.requestTimeout = requestTimeout ?? options.requestTimeout

@@ -49,7 +49,7 @@ export async function get(name, query = {}, signal) {
   return (await send(name + search(query), { signal })).json();
 }
 
-/** @param {string} name @param {object} body @returns {Promise<string>} */
+/** @template [Answer=string] @param {string} name @param {object} body @returns {Promise<Answer>} */
 export async function post(name, body) {
   return (await send(name, { method: "POST", body: JSON.stringify(body), headers: { "Content-Type": "application/json" } })).json();
 }

@@ -30,8 +30,8 @@ function update(element, shape) {
     const value = shape.attributes[name];
     if (value === before[name] || name === "key") continue;
     if (name.startsWith("on")) Reflect.set(element, name, value ?? null);
-    else if (name === "value" && element.matches("input, select")) {
-      if (!element.matches("input:focus")) Reflect.set(element, name, value ?? "");
+    else if (name === "value" && element.matches("input, select, textarea")) {
+      if (!element.matches("input:focus, textarea:focus")) Reflect.set(element, name, value ?? "");
     } else if (value === undefined || value === false) element.removeAttribute(name);
     else element.setAttribute(name, value === true ? "" : String(value));
   }

@@ -37,7 +37,7 @@ export const preview = (plan) => table("Preview", plan, (row) => `${row.topic} $
 
 /** A dialog whose button first loads a plan, and then carries it out. Any change of the form takes the plan away.
  * @template Plan @param {string} title @param {Previewed<Plan>} steps */
-export function askWithPreview(title, { fields, load, describe, verb, apply }) {
+export function askWithPreview(title, { fields, load, describe, isAllowed = () => true, verb, apply }) {
   let edits = 0;
 
   function oninput() {
@@ -48,8 +48,9 @@ export function askWithPreview(title, { fields, load, describe, verb, apply }) {
   /** @param {Plan} [plan] */
   function show(plan) {
     const content = [h("div.stack", { oninput }, fields()), h("div.stack", { role: "status" }, plan !== undefined && describe(plan))];
-    ask(title, content, plan === undefined ? "Preview" : verb(plan), async (values) => {
-      if (plan !== undefined) return apply(plan, values);
+    const isReady = plan !== undefined && isAllowed(plan);
+    ask(title, content, isReady ? verb(plan) : "Preview", async (values) => {
+      if (isReady) return apply(plan, values);
       const before = edits;
       const loaded = await load(values);
       return edits === before ? show(loaded) : undefined;

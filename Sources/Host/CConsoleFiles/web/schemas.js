@@ -2,10 +2,11 @@
 
 import { h } from "./dom.js";
 import { count, counted } from "./format.js";
-import { filter, heading, link, list, muted } from "./widgets.js";
+import { languages, registerSubject } from "./register.js";
+import { button, changes, filter, heading, link, list, muted } from "./widgets.js";
 
 /** @param {SubjectRow} subject */
-export const language = ({ type }) => (type === "AVRO" ? "Avro" : type === "PROTOBUF" ? "Protobuf" : type === "JSON" ? "JSON Schema" : "–");
+export const language = ({ type }) => languages[type ?? ""] ?? "–";
 
 /** @param {SchemasPage} page @param {string} empty */
 export const subjectsTable = ({ isServed, subjects, paging }, empty) => list("Subjects", subjects, paging, (row) => row.name, [
@@ -17,9 +18,10 @@ export const subjectsTable = ({ isServed, subjects, paging }, empty) => list("Su
   { head: "Topic", cell: ({ topic }) => (topic ? link("topic", topic) : muted("none")) },
 ], isServed ? empty : "The built-in schema registry is off. Set schema-registry.listen on the nodes to turn it on.");
 
-/** @param {SchemasPage} page @param {Fields} query */
-export const view = (page, query) => [
-  heading("Schemas", counted(page.paging.total, "subject")),
+/** @param {SchemasPage} page @param {Fields} query @param {Welcome} welcome */
+export const view = (page, query, welcome) => [
+  heading("Schemas", counted(page.paging.total, "subject"),
+    page.isServed && changes(welcome, button("Register a schema", registerSubject, { class: "primary" }))),
   h("div.card", {},
     page.isServed && h("div.filters", {}, filter("Find a subject")),
     subjectsTable(page, query.search ? "No subject matches." : "There are no subjects that you are authorized to see.")),

@@ -3,8 +3,9 @@
 import { address, varied } from "./api.js";
 import { h } from "./dom.js";
 import { count, visible } from "./format.js";
+import { registerVersion } from "./register.js";
 import { language } from "./schemas.js";
-import { badge, card, figures, heading, link, named, select, table, valueOf } from "./widgets.js";
+import { badge, button, card, changes, figures, heading, link, named, select, table, valueOf } from "./widgets.js";
 
 /** @param {string | undefined} text @param {string} tag */
 const line = (text, tag) => (text === undefined ? h("span") : h(tag, {}, visible(text.replace(/\t/g, "  "))));
@@ -17,15 +18,16 @@ function comparison({ shown, other, lines }) {
   return h(other ? "div.schema.compared" : "div.schema", {}, titles, body);
 }
 
-/** @param {SubjectPage} page */
-export function view(page) {
+/** @param {SubjectPage} page @param {Fields} _query @param {Welcome} welcome */
+export function view(page, _query, welcome) {
   const { subject, shown, other } = page;
   const numbers = [...subject.versions, shown.number, other?.number ?? shown.number];
   const versions = Object.fromEntries(numbers.map((number) => [number, `Version ${number}${subject.versions.includes(number) ? "" : " (deleted)"}`]));
   /** @param {string} label @param {string} key @param {number} value @param {Fields} options */
   const pick = (label, key, value, options) => select(label, { value, onchange: (event) => location.replace(varied({ [key]: valueOf(event) })) }, options);
   return [
-    heading(named(subject.name), [badge("plain", subject.compatibility), subject.topic && [" Topic ", link("topic", subject.topic)]]),
+    heading(named(subject.name), [badge("plain", subject.compatibility), subject.topic && [" Topic ", link("topic", subject.topic)]],
+      changes(welcome, button("Register a new version", () => registerVersion(subject.name, shown.number), { class: "primary" }))),
     figures({ Type: language(subject), Versions: count(subject.versions.length), "Latest id": subject.id ?? "–" }),
     h("div.card", {},
       h("div.pair", {}, pick("Compare with", "with", other?.number ?? 0, { 0: "Nothing", ...versions }), pick("Show", "version", shown.number, versions)),

@@ -6,27 +6,12 @@ import { h } from "./dom.js";
 import { count, counted, size } from "./format.js";
 import { groupsTable, note as noteGroups } from "./groups.js";
 import { record } from "./history.js";
+import { produce } from "./produce.js";
 import { recordsTab } from "./records.js";
 import { subjectsTable } from "./schemas.js";
 import { settingsTable } from "./settings.js";
-import { health, optionalNumber, pairs, rate } from "./topics.js";
-import { ask, badge, button, changes, field, figures, heading, list, named, notice, replicas, select, tabs } from "./widgets.js";
-
-/** @param {TopicRow} topic */
-function produce({ name, partitions }) {
-  const fields = [
-    field("Key", { name: "key", placeholder: "none" }),
-    field("Value", { name: "value", rows: 6 }, "textarea"),
-    select("If left empty", { name: "empty" }, { "": "Write an empty string", none: "Write null (a tombstone)" }),
-    field("Headers, one per line", { name: "headers", placeholder: "name=text" }, "textarea"),
-    field("Partition", { name: "partition", type: "number", min: 0, max: partitions - 1, placeholder: "chosen by key" }),
-    select("If the topic has a schema", { name: "schema" }, { "": "Write nothing", ignore: "Write plain text anyway" }),
-  ];
-  ask("Produce a record", fields, "Produce", ({ key, value, empty, headers, partition, schema }) => post("produce", {
-    topic: name, key: key || undefined, value: value || (empty ? undefined : ""), headers: pairs(headers), partition: optionalNumber(partition),
-    ignoreSchema: !!schema,
-  }));
-}
+import { health, rate } from "./topics.js";
+import { ask, badge, button, changes, field, figures, heading, list, named, notice, replicas, tabs } from "./widgets.js";
 
 /** @param {TopicRow} topic */
 function grow({ name, partitions }) {

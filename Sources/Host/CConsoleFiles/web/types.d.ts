@@ -22,6 +22,8 @@ interface Sample { at: number; value: number; isJoined?: boolean }
 /** The steps of a change that is previewed. `verb` is the label of the button that confirms it. */
 interface Previewed<Plan> {
   fields(): Content; load(fields: Fields): Promise<Plan>; describe(plan: Plan): Content; verb(plan: Plan): string;
+  /** False for a plan that is shown, but cannot be carried out. */
+  isAllowed?(plan: Plan): boolean;
   apply(plan: Plan, fields: Fields): Promise<string>;
 }
 
@@ -72,6 +74,9 @@ interface SubjectRow { name: string; versions: number[]; compatibility?: string;
 interface SchemasPage { isServed: boolean; subjects: SubjectRow[]; paging: Paging }
 interface SchemaVersion { number: number; id: number; references: { name: string; subject: string; version: number }[] }
 interface SubjectPage { subject: SubjectRow; shown: SchemaVersion; other?: SchemaVersion; lines: { old?: string; new?: string }[] }
+interface SchemaDraft { type: string; schema: string; references: string[] }
+interface SchemaPreview { verdict: { subject: string; compatible: boolean; compatibility?: string; messages: string[] }; latest?: number; existing?: number }
+interface TopicSubjects { hasRegistry: boolean; subjects: string[] }
 interface Bytes {
   size: number; base64: string; decoded?: { json: string; isTruncated: boolean; format: string; schema?: string; hash?: string }; problem?: string;
 }

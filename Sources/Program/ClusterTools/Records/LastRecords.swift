@@ -1,3 +1,4 @@
+package import Browsing
 package import KafkaClient
 
 /// Finds the newest records of several partitions. Offsets alone cannot tell, because compaction and transactions leave gaps.
@@ -10,9 +11,12 @@ package struct LastRecords {
     let count: Int
     let client: KafkaClient
     let options: ConsumerOptions
+    let selector: RecordSelector?
 
-    package init(count: Int, client: KafkaClient, options: ConsumerOptions) {
+    /// - Parameter selector: if present, only the records that it selects count.
+    package init(count: Int, matching selector: RecordSelector?, client: KafkaClient, options: ConsumerOptions) {
         self.count = count
+        self.selector = selector
         self.client = client
         self.options = options
     }
@@ -28,6 +32,8 @@ package struct LastRecords {
                 candidates.append((time, place, mark.offset))
             }
         }
+        // Any record that the filter cannot decode might have filled the gap, so the reader must see and report them all.
+        if selector != nil, candidates.count < count { return ranges }
         var narrowed = ranges.mapValues { ReadRange(start: max($0.start, $0.end), end: $0.end, logEnd: $0.logEnd) }
         for candidate in candidates.sorted(by: >).prefix(count) { narrowed[candidate.place]?.start = candidate.offset }
         return narrowed
@@ -51,6 +57,7 @@ package struct LastRecords {
         var tails: [TopicPartition: [Mark]] = [:]
         var unread = ranges
         var width = Int64(count)
+        var selector = selector
         while true {
             unread = unread.filter { $0.value.start < $0.value.end && tails[$0.key]?.count ?? 0 < count }
             if unread.isEmpty { return tails }
@@ -58,7 +65,8 @@ package struct LastRecords {
             var earlier: [TopicPartition: [Mark]] = [:]
             let stalled = try await RangeReader(client, step, options: options).read(following: nil) { runs in
                 for run in runs {
-                    let marks: [Mark] = run.records.suffix(count).map { ($0.offset, $0.timestamp) }
+                    let records = try await selector?.matches(in: run.records) ?? run.records
+                    let marks: [Mark] = records.suffix(count).map { ($0.offset, $0.timestamp) }
                     earlier[run.place] = Array(((earlier[run.place] ?? []) + marks).suffix(count))
                 }
                 return true

@@ -44,7 +44,7 @@ package struct RegistryClient: Sendable {
                 let response = try await request.send()
                 return RegistryReply(status: response.status, body: Array(buffer: response.body))
             } catch {
-                throw FormatError("the registry at \(options.url) cannot be reached: \(error)")
+                throw FormatError("the registry at \(options.url) cannot be reached: \(error)", isOfRegistry: true)
             }
         }
     }

@@ -1,3 +1,4 @@
+package import Browsing
 import Foundation
 import HTTPFetch
 package import KafkaClient
@@ -7,7 +8,7 @@ package import RecordFormats
 
 /// A client of a schema registry with Confluent's REST API. It only reads schemas, and caches them.
 package actor SchemaCache: SchemaSource {
-    private enum Source {
+    private enum Source: Sendable {
         case outside(RegistryOptions)
         case builtIn(BuiltInRegistry)
     }
@@ -41,6 +42,9 @@ package actor SchemaCache: SchemaSource {
     /// The cache holds what the client's user may read, so no other user may share it.
     package init(builtInto client: KafkaClient) { source = .builtIn(BuiltInRegistry(client)) }
 
+    /// Nil for the built-in registry.
+    package nonisolated var outside: RegistryOptions? { if case .outside(let options) = source { options } else { nil } }
+
     package func schema(_ key: SchemaKey) async -> Result<RecordSchema, FormatError> {
         if let entry = cache[key], entry.expiry > .now { return entry.result }
         if let task = loading[key] { return await task.value }
@@ -59,9 +63,15 @@ package actor SchemaCache: SchemaSource {
     }
 
     /// Whether a schema is registered for the keys or the values of an existing topic, under the default subject. It is not cached.
-    package func hasSchema(for topic: ClusterView.Topic, isKey: Bool) async throws -> Bool {
+    package func hasSubject(for part: RecordPart, of topic: String) async throws -> Bool {
+        let subject = SchemaKey.subject(of: topic, isKey: part == .key)
+        let deadline = ContinuousClock.now + Self.patience
         do {
-            _ = try await get("/subjects/\(SchemaKey.subject(of: topic.name, isKey: isKey))/versions/latest", until: .now + Self.patience)
+            guard outside != nil else {
+                // A list omits what the user may not describe. Asking for the subject itself would make the node log a denial.
+                return try await get("/subjects?subjectPrefix=\(subject)", until: deadline).items?.contains(.string(subject)) == true
+            }
+            _ = try await get("/subjects/\(subject)/versions/latest", until: deadline)
             return true
         } catch let error as FormatError where !error.isOfRegistry {
             return false

@@ -38,17 +38,16 @@ package struct SubjectEncoder {
     }
 
     /// A null stays null.
-    /// - Parameter position: of the record in the input, for the error.
-    package func encode(_ record: inout ProducerRecord, position: Int) throws {
+    /// - Parameter position: of the record in the input, for the error; nil for a single record.
+    package func encode(_ record: inout ProducerRecord, position: Int?) throws {
         guard let json = isKey ? record.key : record.value else { return }
         var encoded = ByteBuffer(integer: UInt8(0))
         encoded.writeInteger(UInt32(clamping: version.id))
         do {
             encoded.writeBytes(try schema.encode(json: Array(buffer: json)[...], message: message))
         } catch {
-            throw FormatError(
-                "the \(isKey ? "key" : "value") of record \(position) does not match \(version.subject), version \(version.number): \(error)"
-            )
+            let part = (isKey ? "key" : "value") + (position.map { " of record \($0)" } ?? "")
+            throw FormatError("the \(part) does not match \(version.subject), version \(version.number): \(error)")
         }
         if isKey { record.key = encoded } else { record.value = encoded }
         // Deserializers would prefer the id in a header that came with the input.

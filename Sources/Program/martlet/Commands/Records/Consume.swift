@@ -1,4 +1,5 @@
 import ArgumentParser
+import Browsing
 import ClusterTools
 import DisplayText
 import Environment
@@ -17,12 +18,16 @@ struct Consume: AsyncParsableCommand {
             --format replaces %t with the topic, %p the partition, %o the offset, %k the key, %v or %s the value, %K and %V their \
             lengths, %h the headers, and %d or %T the timestamp. %k{hex}, %v{base64} and %d{iso} choose another form.
 
+            A record must match all filters, as it is stored or as it is decoded. --max and --last count the matches, and --group also \
+            commits the records between them.
+
             EXAMPLES
               martlet consume orders
               martlet consume orders --last 10 --follow --output text
               martlet consume orders --from 42 --partition 0 --max 10 --output json
               martlet consume orders payments --from -1h --until -30m --format '%t %d{iso} %k %v\\n'
               martlet consume orders --schema-registry http://localhost:8081 --output text
+              martlet consume orders --field 'total>=100' --header source=web --last 5
               martlet consume --regex 'orders-.*' --group audit --isolation read_committed
               martlet consume mail --share-group mailers --follow
             """)
@@ -107,6 +112,8 @@ struct Consume: AsyncParsableCommand {
     @Option(name: [.customShort("D", allowingJoined: true), .long], help: "What to print after each value. Default: a newline.")
     var delimiter: String?
 
+    @OptionGroup(title: "Filters") var filters: FilterOptions
+
     @OptionGroup(title: "Decoding") var decoding: DecodingOptions
 
     // The spellings of kcat, rpk and kafka-console-consumer.
@@ -152,6 +159,7 @@ struct Consume: AsyncParsableCommand {
         if groupID != nil || last != nil || regex || choice.namesPartitions || window.until != nil {
             throw ValidationError("--share-group excludes --group, --last, --regex, --partition and --until")
         }
+        if !filters.isEmpty { throw ValidationError("--share-group excludes filters: it would acknowledge records without printing them") }
         if acknowledge == .release, follow || (max ?? count) == nil {
             throw ValidationError(
                 "--acknowledge release needs --max and excludes --follow, because each release counts towards the record's delivery "
@@ -168,9 +176,12 @@ struct Consume: AsyncParsableCommand {
         let window = try window()
         let choice = try choice()
         let layout = try layout()
-        let printer = RecordPrinter(layout, max: max ?? count, decoding: try RecordDecoding(decoding, for: layout))
+        let printer = RecordPrinter(
+            layout, max: max ?? count, selector: try filters.selector(decoding), decoding: RecordDecoding(decoding, for: layout))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
+        // Without an end, there is no empty result to explain.
+        if follows, let hint = printer.selector?.filter.hint { Console.note(hint) }
         try await cluster.withClient(failingOver: true) { client in
             var options = ConsumerOptions()
             options.readsCommitted = isolation == .committed || readCommitted
@@ -182,7 +193,7 @@ struct Consume: AsyncParsableCommand {
             options.batchBytesMax = ConnectionLimits().requestDecompressedBytesMax
             options.toleratesOutages = true
             let places = try await choice.places(client)
-            try await printer.decoding.findRegistry(client)
+            try await printer.findRegistry(client)
             if let shareGroup {
                 return try await ShareReader(client, group: shareGroup, outcome: acknowledge ?? .accept).read(
                     places.map(\.topic), follows: follows, isLimited: max ?? count != nil, into: printer)
@@ -200,7 +211,9 @@ struct Consume: AsyncParsableCommand {
             } else {
                 let later = window.postponed(skippingOld: last != nil)
                 var ranges = try await window.ranges(in: places, &lookup, committedOnly: options.readsCommitted)
-                if let last { ranges = try await LastRecords(count: last, client: client, options: options).narrow(ranges) }
+                if let last {
+                    ranges = try await LastRecords(count: last, matching: printer.selector, client: client, options: options).narrow(ranges)
+                }
                 for (place, range) in ranges.sorted(by: { $0.key < $1.key }) where !follows && range.start > range.logEnd {
                     Console.note("partition \(place) ends at \(range.logEnd), before \(range.start): nothing to read; --follow waits")
                 }
@@ -214,7 +227,7 @@ struct Consume: AsyncParsableCommand {
             let outage = stalled.isEmpty ? PartitionOutage(of: lookup) : PartitionOutage(stalled + lookup.unavailable.keys)
             if let outage, !follows, printer.left > 0 || last != nil { throw KafkaClientError.invalid("records may be missing: \(outage)") }
         }
-        try printer.decoding.finish()
+        try printer.finish()
     }
 
     /// Sets the unavailable partitions aside. While all are unavailable there is nothing to print, so it waits until the timeout.

@@ -16,6 +16,8 @@ struct Produce: AsyncParsableCommand {
             without a key that are read together go to one partition, which is chosen at random, and the next lines go to the next \
             partition that has a leader.
 
+            Plain text that goes to a topic with a schema is sent, with a warning on standard error.
+
             Separators may contain the escapes \\t, \\n, \\r, \\0, \\\\ and \\xNN.
 
             EXAMPLES
@@ -126,7 +128,8 @@ struct Produce: AsyncParsableCommand {
             try cluster.choice().target().requirePasswordFromElsewhere()
         }
         try await cluster.withClient(failingOver: true) { client in
-            let sender = RecordSender(client, codec: compression.codec, acks: acks, printsOffsets: output == .json)
+            let sender = RecordSender(
+                client, codec: compression.codec, acks: acks, printsOffsets: output == .json, outside: schemas.outside)
             sender.encoders = try await schemas.encoders(client, patience: .seconds(cluster.timeout))
             do {
                 if let target { try await sender.prepare(target, partition: partition) }

@@ -8,6 +8,14 @@ import RecordFormats
 struct SchemaFileOptions: ParsableArguments {
     enum Language: String, ExpressibleByArgument, CaseIterable {
         case avro, protobuf, json
+
+        var type: SchemaType {
+            switch self {
+            case .avro: .avro
+            case .protobuf: .protobuf
+            case .json: .json
+            }
+        }
     }
 
     @Argument(help: "The subject. Serializers use TOPIC-value and TOPIC-key.", transform: SchemaCommandOptions.subject) var subject: String
@@ -25,8 +33,6 @@ struct SchemaFileOptions: ParsableArguments {
 
     @Flag(help: "Normalize the schema, so that order and spelling make no new version.") var normalize = false
 
-    var path: String { RegistryClient.path("subjects", subject) }
-
     func validate() throws { _ = try (language(), references.map(Self.reference)) }
 
     private func language() throws -> Language {
@@ -37,22 +43,12 @@ struct SchemaFileOptions: ParsableArguments {
         return language
     }
 
-    private static func reference(_ text: String) throws -> JSONValue {
-        let parts = text.split(separator: "=", maxSplits: 1)
-        guard parts.count == 2 else { throw ValidationError("--reference \(text): expected NAME=SUBJECT or NAME=SUBJECT:VERSION") }
-        var subject = parts[1]
-        var version = -1
-        if let colon = subject.lastIndex(of: ":"), let number = Int(subject[colon...].dropFirst()) {
-            subject = subject[..<colon]
-            version = number
-        }
-        return JSONValue(members: [
-            "name": .string(String(parts[0])), "subject": .string(String(subject)), "version": .literal(String(version)),
-        ])
+    private static func reference(_ text: String) throws -> SchemaProposal.Reference {
+        do { return try SchemaProposal.Reference(text) } catch { throw ValidationError("--reference \(error)") }
     }
 
     /// Reads the file.
-    func body(_ options: SchemaCommandOptions) throws -> JSONValue {
+    func proposal(_ options: SchemaCommandOptions) throws -> SchemaProposal {
         if file == "-", options.outside.schemaRegistry == nil { try options.cluster.choice().target().requirePasswordFromElsewhere() }
         let bytes = LineSplitter.convertingUTF16(Array(buffer: try InputStreamFile.contents(of: file)))
         guard let text = String(validating: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self) else {
@@ -65,19 +61,8 @@ struct SchemaFileOptions: ParsableArguments {
         {
             language = .avro
         }
-        return JSONValue(members: [
-            "schemaType": .string(language.rawValue.uppercased()), "schema": .string(text),
-            "references": .array(try references.map(Self.reference)),
-        ])
-    }
-
-    /// The live version that has this schema; nil if there is none.
-    func lookUp(_ body: JSONValue, in registry: RegistryClient) async throws -> Int? {
-        do {
-            return try await registry.send("POST", "\(path)?normalize=\(normalize)", body)["version"]?.integer
-        } catch let error as RegistryClient.Rejection where error.status == 404 {
-            return nil
-        }
+        return SchemaProposal(
+            subject: subject, type: language.type, text: text, references: try references.map(Self.reference), normalize: normalize)
     }
 }
 
@@ -103,20 +88,15 @@ struct RegisterSchema: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let body = try schema.body(options)
+        let proposal = try schema.proposal(options)
         try await options.withRegistry { registry in
-            let response: JSONValue
+            let number: Int
+            let id: Int
             do {
-                response = try await registry.send("POST", "\(schema.path)/versions?normalize=\(schema.normalize)", body)
+                (number, id) = try await proposal.register(in: registry)
             } catch let error as RegistryClient.Rejection where error.status == 409 {
                 Console.note("Error: \(error)")
                 throw CheckSchema.incompatible
-            }
-            // Older registries return only the id.
-            var number = response["version"]?.integer
-            if number == nil { number = try await schema.lookUp(body, in: registry) }
-            guard let number, let id = response["id"]?.integer else {
-                throw FormatError("the registry did not return the id and the version")
             }
             guard options.output == .table else { return try Console.json(Line(subject: schema.subject, version: number, id: id)) }
             Console.line("\(schema.subject): version \(number), id \(id)")
@@ -144,28 +124,10 @@ struct CheckSchema: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("Compare with only this version.", valueName: "number")) var against: Int?
 
-    private struct Verdict: Encodable {
-        var subject: String
-        var compatible: Bool
-        var compatibility: String?
-        var messages: [String]
-    }
-
     func run() async throws {
-        let body = try schema.body(options)
-        let verdict = try await options.withRegistry { registry in
-            let isNew = try await registry.versions(of: schema.subject).isEmpty
-            if isNew { Console.note("\(schema.subject) has no version yet, so every valid schema is compatible") }
-            let version = against.map { "/\($0)" } ?? (isNew ? "/latest" : "")
-            let path = "/compatibility\(schema.path)/versions\(version)?normalize=\(schema.normalize)"
-            let response = try await registry.send("POST", "\(path)&verbose=true", body)
-            guard let isCompatible = response["is_compatible"]?.boolean else { throw FormatError("the registry did not return a verdict") }
-            // A verbose check calls an invalid schema incompatible. A plain one fails, which gives the other exit status.
-            if !isCompatible { try await registry.send("POST", path, body) }
-            return Verdict(
-                subject: schema.subject, compatible: isCompatible, compatibility: try await registry.compatibility(of: schema.subject),
-                messages: response["messages"]?.items?.compactMap(\.string) ?? [])
-        }
+        let proposal = try schema.proposal(options)
+        let (verdict, latest) = try await options.withRegistry { try await proposal.check(against: against, in: $0) }
+        if latest == nil { Console.note("\(schema.subject) has no version yet, so every valid schema is compatible") }
         if options.output == .json {
             try Console.json(verdict)
         } else {

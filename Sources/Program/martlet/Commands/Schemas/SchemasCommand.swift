@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import KafkaClient
 import NodeConfig
 
 struct SchemasCommand: ParsableCommand {
@@ -45,6 +46,12 @@ struct OutsideRegistryOptions: ParsableArguments {
         } catch {
             throw ValidationError("\(error)")
         }
+    }
+
+    /// The named registry, or else the cluster's built-in one; nil if there is neither.
+    func cache(_ client: KafkaClient) async throws -> SchemaCache? {
+        if let options = try registry() { return SchemaCache(options) }
+        return try await BuiltInRegistry(client).request("GET", "/") == nil ? nil : SchemaCache(builtInto: client)
     }
 }
 

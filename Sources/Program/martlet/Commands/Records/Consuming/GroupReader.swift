@@ -43,8 +43,7 @@ final class GroupReader: Sendable {
         do {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 let polled = try await consumer.poll(wait: .milliseconds(200))
-                let unprinted = polled.dropFirst(printer.left)
-                try await printer.print(polled)
+                let unprinted = try await printer.print(polled)
                 var offsets = await consumer.positions
                 for record in unprinted.reversed() { offsets[record.partition] = record.offset }
                 // A partition has no position for a moment after its offset was out of range.

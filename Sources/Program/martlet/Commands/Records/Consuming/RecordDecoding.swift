@@ -28,7 +28,10 @@ struct RecordDecoding {
     /// Nil: decode what has a schema in the built-in registry, and leave everything else as it is.
     private let keyFormat: FieldFormat?
     private let valueFormat: FieldFormat?
-    private var registry: SchemaCache?
+    private let outside: OutsideRegistryOptions
+    private(set) var registry: SchemaCache?
+    /// Nil without a registry.
+    private var plainNotes: PlainRecordNotes?
     /// The schemas that the built-in registry has not returned. Each is reported once.
     private var unknown: Set<SchemaID> = []
     private var known: Set<SchemaID> = []
@@ -37,8 +40,8 @@ struct RecordDecoding {
     private var rawCount = 0
 
     /// - Parameter layout: what it does not print is not decoded.
-    init(_ options: DecodingOptions, for layout: RecordPrinter.Layout = .json) throws {
-        registry = try options.outside.registry().map(SchemaCache.init)
+    init(_ options: DecodingOptions, for layout: RecordPrinter.Layout = .json) {
+        outside = options.outside
         let standard: FieldFormat? = options.outside.schemaRegistry == nil ? nil : .auto
         keyFormat = layout.prints(.key) ? options.keyFormat ?? standard : .raw
         valueFormat = layout.prints(.value) ? options.valueFormat ?? standard : .raw
@@ -50,9 +53,12 @@ struct RecordDecoding {
     private func format(isKey: Bool) -> FieldFormat { (isKey ? keyFormat : valueFormat) ?? (registry == nil ? .raw : .auto) }
 
     /// Uses the cluster's built-in registry, if it has one and no other was named.
-    mutating func findRegistry(_ client: KafkaClient) async throws {
-        guard registry == nil, keyFormat ?? .auto == .auto || valueFormat ?? .auto == .auto else { return }
-        if try await BuiltInRegistry(client).request("GET", "/") != nil { registry = SchemaCache(builtInto: client) }
+    /// - Parameter isFiltering: a filter also decodes what is not printed.
+    mutating func findRegistry(_ client: KafkaClient, isFiltering: Bool) async throws {
+        let parts = RecordPart.allCases.filter { ($0 == .key ? keyFormat : valueFormat) ?? .auto == .auto }
+        guard isFiltering || !parts.isEmpty else { return }
+        registry = try await outside.cache(client)
+        if registry != nil { plainNotes = PlainRecordNotes(client, outside: outside, parts: parts) }
     }
 
     /// Whether the records can be printed as they are, which is much faster.
@@ -64,8 +70,12 @@ struct RecordDecoding {
         if format(isKey: false) != .raw { try await decode(&printed, isKey: false) }
     }
 
+    /// Warns if any of these records should have had a schema id.
+    mutating func notePrinted(_ records: ArraySlice<ConsumerRecord>) async throws { try await plainNotes?.notePrinted(records) }
+
     /// - Throws: if any key or value could not be decoded.
     func finish() throws {
+        plainNotes?.finish()
         guard failures > 0 else { return }
         throw FormatError("\(failures == 1 ? "a key or value" : "\(failures) keys or values") could not be decoded")
     }
@@ -109,6 +119,7 @@ struct RecordDecoding {
         case .failure(let error) where !isAskedFor && !error.isOfRegistry: return noteRaw(name, of: record, error)
         case .success(let decoded):
             text = decoded.text
+            if decoded.schemaID != nil { plainNotes?.noteDecoded(isKey ? .key : .value, of: record.partition.topic) }
             guard addsJSON else { break }
             printed.addedJSON += ",\"\(name)Decoded\":\(decoded.json)" + (decoded.schemaID.map { ",\"\(name)SchemaId\":\"\($0)\"" } ?? "")
             if let hash = decoded.contentHash { printed.addedJSON += ",\"\(name)DecodedHash\":\"\(hash)\"" }

@@ -5,6 +5,7 @@ import Foundation
 import KafkaClient
 import KafkaRecords
 import NIOCore
+import RecordFormats
 
 /// A record on its way to the output.
 struct PrintedRecord {
@@ -64,23 +65,63 @@ final class RecordPrinter {
 
     /// How many more records may be printed.
     private(set) var left: Int
-    var decoding: RecordDecoding
+    /// Nil without a filter.
+    private(set) var selector: RecordSelector?
+    private var decoding: RecordDecoding
     private let layout: Layout
     private let valueTemplate = RecordTemplate(keySeparator: nil, delimiter: nil)
     /// A terminal would obey the control characters in a record. A pipe or a file gets the bytes unchanged.
     private let isTerminal = isatty(STDOUT_FILENO) == 1
 
-    init(_ layout: Layout, max: Int?, decoding: RecordDecoding) {
+    init(_ layout: Layout, max: Int?, selector: RecordSelector?, decoding: RecordDecoding) {
         self.layout = layout
+        self.selector = selector
         self.decoding = decoding
         left = max ?? .max
     }
 
-    /// Prints the first ``left`` records. They have been written when this returns.
+    func findRegistry(_ client: KafkaClient) async throws {
+        try await decoding.findRegistry(client, isFiltering: selector != nil)
+        selector?.registry = decoding.registry
+    }
+
+    /// Prints the first ``left`` records that the filter selects. They have been written when this returns.
     ///
+    /// - Returns: the records after the last one that may be printed.
     /// - Throws: ``Console/Failure`` if standard output cannot be written. After any other error, the records before it have been written.
-    func print(_ records: [ConsumerRecord]) async throws {
-        let records = records.prefix(left)
+    @discardableResult func print(_ records: [ConsumerRecord]) async throws -> ArraySlice<ConsumerRecord> {
+        guard selector != nil else {
+            let rest = records.dropFirst(left)
+            try await printAll(records.prefix(left))
+            return rest
+        }
+        var rest = records[...]
+        var selected: [ConsumerRecord] = []
+        let hadUndecoded = selector?.firstUndecoded != nil
+        do {
+            while selected.count < left, !rest.isEmpty {
+                let index = try await selector?.firstMatch(in: rest)
+                if let index { selected.append(records[index]) }
+                rest = index.map { records[($0 + 1)...] } ?? []
+            }
+        } catch {
+            try await printAll(selected[...])
+            throw error
+        }
+        try await printAll(selected[...])
+        if !hadUndecoded, let first = selector?.firstUndecoded { Console.note("the filter skips what it cannot decode, first \(first)") }
+        return rest
+    }
+
+    /// - Throws: if any record could not be decoded, for printing or for the filter.
+    func finish() throws {
+        if let selector, !selector.hasMatched, let hint = selector.filter.hint { Console.note("no record matches. \(hint)") }
+        try decoding.finish()
+        guard let count = selector?.undecoded, count > 0 else { return }
+        throw FormatError("the filter skipped \(count == 1 ? "a record" : "\(count) records") that it could not decode")
+    }
+
+    private func printAll(_ records: ArraySlice<ConsumerRecord>) async throws {
         var output = OutputBuffer(endsOnFailure: false)
         do {
             if case .values = layout, !isTerminal, decoding.leavesValues(of: records) {
@@ -94,6 +135,7 @@ final class RecordPrinter {
         }
         try output.finish()
         left -= records.count
+        try await decoding.notePrinted(records)
     }
 
     private func write(_ printed: PrintedRecord, to output: inout OutputBuffer) throws {

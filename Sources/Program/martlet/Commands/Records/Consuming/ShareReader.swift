@@ -11,7 +11,8 @@ final class ShareReader: Sendable {
     }
 
     /// How long to wait for unfinished records that may be deliverable, such as those held back by an open transaction or a blocked key.
-    private static let patience: Duration = .seconds(5)
+    /// It is longer than the 5 s for which a node skips tiered storage after a failed read.
+    private static let patience: Duration = .seconds(6)
 
     private let client: KafkaClient
     private let group: String
@@ -44,6 +45,7 @@ final class ShareReader: Sendable {
         let consumer = try KafkaShareConsumer(client, group: group, topics: topics, options: options)
         var isDone = false
         var lastRecord = ContinuousClock.now
+        var readableSince: ContinuousClock.Instant?
         let wanted = printer.left
         // These are released at the end. Otherwise they would come back at once, and fail at the delivery limit.
         var held: [ShareRecord] = []
@@ -51,13 +53,15 @@ final class ShareReader: Sendable {
             while !isDone, !isInterrupted.load(ordering: .relaxed) {
                 let records = try await consumer.poll(wait: .milliseconds(200), limit: isLimited ? printer.left : nil)
                 if records.isEmpty {
-                    if !follows { isDone = try await isDrained(await consumer.assignment, of: topics, idle: .now - lastRecord) }
+                    if follows { continue }
+                    isDone = try await isDrained(await consumer.assignment, of: topics, idle: .now - lastRecord, &readableSince)
                     continue
                 }
                 try await printer.print(records.map(\.record))
                 if outcome == .release { held += records } else { await consumer.acknowledge(records, as: outcome) }
                 isDone = printer.left == 0
                 lastRecord = .now
+                readableSince = nil
                 do throws(KafkaClientError) { try await consumer.commit() } catch {
                     let problem = "some printed records may be delivered again: \(error)"
                     if isDone { throw KafkaClientError.invalid(problem) }
@@ -80,13 +84,32 @@ final class ShareReader: Sendable {
     }
 
     /// Whether this member can expect no more records for now. It says what remains.
-    private func isDrained(_ assigned: [TopicPartition], of topics: [String], idle: Duration) async throws -> Bool {
+    ///
+    /// - Parameter readableSince: since when the undelivered records are known to be readable.
+    /// - Throws: if records have been out of reach for the whole timeout.
+    private func isDrained(
+        _ assigned: [TopicPartition], of topics: [String], idle: Duration, _ readableSince: inout ContinuousClock.Instant?
+    )
+        async throws -> Bool
+    {
         let all = try await ShareGroupAdmin(client, group: group).partitions().filter { topics.contains($0.topic) }
         if assigned.isEmpty || all.outage != nil {
             guard idle > client.options.retryTimeout else { return false }
             throw KafkaClientError.invalid("records may be missing: \(all.outage ?? "group \(group) has assigned no partitions")")
         }
-        guard idle > Self.patience || all.allSatisfy({ $0.lag ?? .max <= $0.acquired + $0.waiting + $0.archiving }) else { return false }
+        if all.contains(where: \.mayHaveUndelivered) {
+            // Probe when the wait begins, and again when it ends.
+            guard readableSince.map({ .now - $0 > Self.patience }) ?? (idle > .seconds(1)) else { return false }
+            if let obstacle = try await BacklogProbe(client: client, group: group).obstacle(in: assigned) {
+                readableSince = nil
+                guard idle > client.options.retryTimeout else { return false }
+                throw KafkaClientError.invalid("records are missing: \(obstacle)")
+            }
+            guard readableSince != nil else {
+                readableSince = .now
+                return false
+            }
+        }
         // A fetch of this member may have acquired them a moment ago.
         if all.contains(where: { $0.acquired > 0 }), idle < .seconds(1) { return false }
         if let lag = all.lag, lag > 0, outcome != .release {

@@ -29,9 +29,6 @@ struct EncodingOptions: ParsableArguments {
         for part in parts where part.subject == nil && (part.version != nil || part.message != nil) {
             throw ValidationError("--\(part.name)-version and --\(part.name)-message need --\(part.name)-subject")
         }
-        if outside.schemaRegistry != nil, encodedParts.isEmpty {
-            throw ValidationError("--schema-registry needs --value-subject or --key-subject")
-        }
     }
 
     func encoders(_ client: KafkaClient, patience: Duration) async throws -> [SubjectEncoder] {

@@ -32,13 +32,15 @@ final class RecordSender {
     private let client: KafkaClient
     private let writer: BatchWriter
     private let printsOffsets: Bool
+    private var warner: PlainTextWarner
     private var targets: [String: Target] = [:]
     private var hasNotedRefusal = false
 
-    init(_ client: KafkaClient, codec: CompressionCodec, acks: Acks, printsOffsets: Bool) {
+    init(_ client: KafkaClient, codec: CompressionCodec, acks: Acks, printsOffsets: Bool, outside: OutsideRegistryOptions) {
         self.client = client
         self.printsOffsets = printsOffsets
         writer = BatchWriter(client, codec: codec, acks: acks.number)
+        warner = PlainTextWarner(client, outside: outside)
     }
 
     /// How many records each topic has accepted.
@@ -70,6 +72,7 @@ final class RecordSender {
 
     func send(_ records: [ProducerRecord], to topic: String) async throws {
         if records.isEmpty { return }
+        try await warner.check(records, for: topic)
         let target = try await target(topic)
         targets[topic]?.turn += 1
         let keyless = target.available[target.turn % target.available.count]

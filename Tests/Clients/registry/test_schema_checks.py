@@ -1,0 +1,249 @@
+"""The commands and the console agree on plain text in a topic with a schema, and on filters. The console also encodes and registers."""
+
+import json
+import subprocess
+import time
+import urllib.parse
+from collections.abc import Callable, Iterator
+
+import pytest
+from axe_playwright_python.sync_playwright import Axe
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroDeserializer
+from confluent_kafka.serialization import MessageField, SerializationContext
+from playwright.sync_api import Page, expect
+
+from harness.acls import CONFIG, acls, add_users
+from harness.browser import address, chromium, log_in, photograph, press
+from harness.console import TOKEN, Api
+from harness.node import Node, binary
+from harness.records import fresh
+from harness.restore import committed, values
+from harness.schemas import REGISTRY, call, framed, record, register, url
+from harness.waiting import DEADLINE
+
+pytestmark = pytest.mark.computes
+
+HOSTILE = "<img src=x onerror=alert(1)>\"'&amp; ?#/+%41"
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    config = {**REGISTRY, "admin.token": TOKEN, "console.listener": "plaintext", "group.initial.rebalance.delay.ms": 0}
+    started = Node(tmp_path_factory.mktemp("checks"), config)
+    started.start()
+    try:
+        yield started
+    finally:
+        started.stop()
+
+
+@pytest.fixture
+def page(node: Node) -> Iterator[Page]:
+    """Logged in. No script may fail in it."""
+    faults: list[str] = []
+    with chromium() as browser:
+        page = browser.new_page(viewport={"width": 1280, "height": 900})
+        page.set_default_timeout(DEADLINE * 1000)
+        page.on("pageerror", lambda error: faults.append(str(error)))
+        page.goto(address(node, "schemas"))
+        log_in(page, {"Admin token": TOKEN})
+        expect(page.get_by_role("button", name="Register a schema")).to_be_visible()
+        yield page
+    assert faults == []
+
+
+def run(node: Node, *words: str, stdin: str = "", status: int = 0) -> subprocess.CompletedProcess[str]:
+    done = subprocess.run([binary(), *words, "--bootstrap", node.address], input=stdin, capture_output=True, text=True, timeout=DEADLINE)
+    assert done.returncode == status, done.stderr
+    return done
+
+
+def new_topic(node: Node, schema: str | None = None, partitions: int = 1) -> str:
+    topic = fresh("orders")
+    Api(node, token=TOKEN).post("create-topic", topic=topic, partitions=partitions)
+    if schema:
+        register(node, f"{topic}-value", schema)
+    return topic
+
+
+def check_layout(page: Page, name: str) -> None:
+    for width in (375, 1280):
+        page.set_viewport_size({"width": width, "height": 900})
+        assert page.locator("dialog").evaluate("(box) => box.scrollWidth <= box.clientWidth")
+        photograph(page, f"{name}-{width}")
+    results = Axe().run(page, options={"preload": False, "resultTypes": ["violations"]})
+    assert results.violations_count == 0, results.generate_report()
+
+
+def test_plain_text_in_a_topic_with_a_schema_is_reported_on_standard_error_only(node: Node) -> None:
+    topic = new_topic(node, record("id"))
+    warning = f"the values of {topic} have a schema, so its consumers cannot read plain text"
+    # First the topic is empty, and then it has only plain text.
+    for number in (1, 2):
+        done = run(node, "produce", topic, "--key", "k", stdin=f'{{"id":{number}}}\n')
+        assert (done.stdout, done.stderr.count("warning"), warning in done.stderr, "--value-subject" in done.stderr) == ("", 1, True, True)
+        assert warning in Api(node, token=TOKEN).call("produce", {"topic": topic, "value": "{}"}, status=400)
+    for words in (["--value-subject", f"{topic}-value", "--value", '{"id":3}'], ["--key", "k", "--tombstone"]):
+        assert run(node, "produce", topic, *words).stderr == f"1 record sent to {topic}\n"
+
+    done = run(node, "consume", topic)
+    assert done.stdout == '{"id":1}\n{"id":2}\n{"id":3}\n\n'
+    assert f"offset 0 of {topic}-0 has no schema id" in done.stderr and f"2 values of {topic} had no schema id" in done.stderr
+    assert warning in run(node, "consume", topic, "--max", "1").stderr
+    for words in (["--from", "2"], ["--value-format", "raw"], ["--format", r"%k\n"]):
+        assert run(node, "consume", topic, *words).stderr == ""
+    encoded = run(node, "consume", topic, "--from", "2", "--output", "json").stdout
+    assert "warning" not in run(node, "produce", topic, "--input", "json", stdin=encoded).stderr
+
+
+def test_records_show_a_schema_whose_subject_has_another_name(node: Node) -> None:
+    topic, subject = new_topic(node), fresh("shop.Key")
+    register(node, subject, '"long"')
+    assert "warning" not in run(node, "produce", topic, "--key", "1", "--value", "a").stderr
+    assert run(node, "consume", topic, "-K:").stderr == ""
+    run(node, "produce", topic, "--key", "2", "--key-subject", subject, "--value", "b")
+    done = run(node, "consume", topic, "-K:")
+    assert done.stdout == "1:a\n2:b\n" and f"the key at offset 0 of {topic}-0 has no schema id" in done.stderr
+    said = run(node, "produce", topic, "--key", "3", "--value", "c").stderr
+    assert f"the keys of {topic} have a schema" in said and "values" not in said
+
+
+def test_max_last_and_a_group_count_what_the_filter_selects(node: Node) -> None:
+    topic, group = new_topic(node, record("id"), partitions=2), fresh("filtered")
+    began = int(time.time() * 1000)
+    lines = [json.dumps({"partition": number // 20, "timestamp": began + number, "key": f"k{number}", "value": f'{{"id":{number}}}'}) for number in range(40)]
+    run(node, "produce", topic, "--input", "json", "--value-subject", f"{topic}-value", stdin="\n".join(lines))
+
+    def keys(*words: str, condition: str = "id=3 || id=5 || id=8 || id=21") -> list[str]:
+        return run(node, "consume", *words, "--field", condition, "--format", r"%k\n").stdout.split()
+
+    assert keys(topic, "--max", "2") == ["k3", "k5"]
+    assert keys(topic, "--last", "2") == ["k8", "k21"]
+    assert keys(topic, "--last", "9") == ["k3", "k5", "k8", "k21"]
+    assert keys(topic, "--group", group, "--max", "2", condition="id=3 || id=5 || id=8") == ["k3", "k5"]
+    assert committed(node, group, topic) == 6
+    assert keys(topic, "--group", group, condition="id=3 || id=5 || id=8") == ["k8"]
+    assert committed(node, group, topic) == 20
+    assert "without printing them" in run(node, "consume", topic, "--share-group", fresh("queue"), "--key", "k1", status=64).stderr
+    assert "more than once" in run(node, "consume", topic, "--header", "a", "--header", "b", status=64).stderr
+
+
+def test_a_mistyped_operator_gets_the_same_hint_in_both(node: Node) -> None:
+    topic, api = new_topic(node), Api(node, token=TOKEN)
+    value = '{"id":5,"tag":"<b>","ns:id":1}'
+    run(node, "produce", topic, "--value", value, "--header", "source=web")
+    for typed, meant in (("id=>5", ">="), ("id =< 5", "<="), ("id<>5", "!="), ("id!==5", "!="), ("id===5", "="), ("id> =5", ">="), ("id && tag=~b", "=, !=")):
+        said = api.call(f"records?name={topic}&field={urllib.parse.quote(typed)}", status=400).strip().partition("not valid: ")[2]
+        assert f"is not an operator: use {meant}" in said
+        assert said in run(node, "consume", topic, "--field", typed, status=64).stderr
+    for name, typed in (("field", "id:5"), ("field", "id gt 4"), ("field", "tag~=b"), ("header", "source:web"), ("header", "source==web"), ("header", "source!=a")):
+        [hint] = api.get("records", name=topic, **{name: typed})["notes"]
+        done = run(node, "consume", topic, f"--{name}", typed)
+        assert "was read as" in hint and (done.stdout, done.stderr) == ("", f"no record matches. {hint}\n")
+    for typed, matches in (("tag='<b>'", True), ("ns:id", True), ("id >= -5 && tag != 'a && b=>c'", True), ("id=6", False), ("coupon", False)):
+        done = run(node, "consume", topic, "--field", typed)
+        assert (done.stdout, done.stderr) == (f"{value}\n" * matches, "") and api.get("records", name=topic, field=typed)["notes"] == []
+
+
+def test_the_console_encodes_and_registers_with_the_viewers_permissions(new_node: Callable[..., Node]) -> None:
+    node = new_node({**REGISTRY, **CONFIG})
+    add_users(node)
+    node.martlet("topics", "create", "orders", "--partitions", "1")
+    acls(node, "add", "alice", "--allow", "Read,Write", "--subject", "orders", "--topic", "orders", "--prefixed")
+    acls(node, "add", "mallory", "--allow", "Write", "--topic", "orders")
+    alice, mallory = (Api(node, user=user, password="secret") for user in ("alice", "mallory"))
+    proposal = {"subject": "orders-value", "type": "AVRO", "schema": record("salary")}
+    assert alice.post("register-schema", **proposal) == "registered version 1 of subject orders-value with id 1"
+    assert node.says("console: alice registered version 1")
+
+    said = node.martlet("produce", "orders", "--value", "text", bootstrap=f"127.0.0.1:{node.login_port}", MARTLET_USER="mallory", MARTLET_PASSWORD="secret")
+    assert said == "1 record sent to orders\n" and "no ACL allows" not in node.log.read_text(), "the check asks for nothing that is denied"
+
+    encoded = {"topic": "orders", "value": '{"salary":1}', "valueSchema": {"subject": "orders-value"}}
+    second = {**proposal, "schema": record("salary", "bonus"), "latest": 1}
+    for path, body in (("produce", encoded), ("schema-preview", second), ("register-schema", second), ("schema-draft?name=orders-value", None)):
+        assert "salary" not in mallory.call(path, body, status=403)
+        alice.call(path, body, {"Sec-Fetch-Site": "cross-site"}, status=403)
+        if body:
+            alice.call(path, body, {"Content-Type": "text/plain"}, status=415)
+        alice.call(path, body)
+    assert [viewer.get("topic-subjects", name="orders")["subjects"] for viewer in (alice, mallory)] == [["orders-value"], []]
+    assert values(node, "orders") == [b"text", framed(1, b"\2")]
+
+
+def test_a_version_is_not_registered_read_only_unchecked_or_incompatible(node: Node) -> None:
+    api, subject = Api(node, token=TOKEN), fresh("guarded")
+    register(node, subject, '"int"')
+    proposal = {"subject": subject, "type": "AVRO", "schema": '"long"', "latest": 1}
+    for path in ("schema-preview", "register-schema"):
+        assert "log in" in Api(node).call(path, proposal, {"Authorization": f"Bearer {TOKEN}"}, status=403)
+        for change, cause in (({"subject": ""}, "empty"), ({"type": "XML"}, "expected one of"), ({"references": ["a"]}, "NAME=SUBJECT"), ({"schema": "{"}, "422")):
+            assert cause in api.call(path, proposal | change, status=400)
+    assert "preview again" in api.call("register-schema", proposal | {"latest": None}, status=400)
+    assert "409" in api.call("register-schema", proposal | {"schema": '"string"'}, status=400)
+    assert call(node, "GET", f"/subjects/{subject}/versions") == [1]
+
+
+def test_a_browser_produces_what_confluents_deserializer_reads(node: Node, page: Page) -> None:
+    topic, dialog = new_topic(node, record("id")), page.get_by_role("dialog")
+    register(node, f"{topic}-value", record("id", "total"))
+    page.goto(address(node, "topic", name=topic))
+    press(page, "Produce a record")
+    expect(dialog.get_by_label("Value subject")).to_have_value(f"{topic}-value")
+    dialog.get_by_label("Value", exact=True).fill('{"id":"seven"}')
+    press(page, "Produce")
+    expect(dialog.get_by_role("alert")).to_contain_text(f"the value does not match {topic}-value, version 2: field id")
+    dialog.get_by_text("Choose a version").click()
+    check_layout(page, "produce")
+    dialog.get_by_label("Value", exact=True).fill('{"id":7}')
+    dialog.get_by_label("Value subject").fill("")
+    press(page, "Produce")
+    expect(dialog.get_by_role("alert")).to_contain_text("cannot read plain text")
+    dialog.get_by_label("Value subject").fill(f"{topic}-value")
+    dialog.get_by_label("Value version").fill("1")
+    press(page, "Produce")
+    expect(page.locator(".record-value")).to_contain_text('"id":7')
+    [stored] = values(node, topic)
+    assert AvroDeserializer(SchemaRegistryClient({"url": url(node)}))(stored, SerializationContext(topic, MessageField.VALUE)) == {"id": 7}
+
+    page.get_by_text("Filter by key, header or JSON field").click()
+    for typed, hint in (("id=>7", "=> is not an operator: use >="), ("id:7", "'id:7' was read as the name of a field")):
+        page.get_by_label("JSON field").fill(typed)
+        expect(page.get_by_text(hint)).to_be_visible()
+    photograph(page, "filter-hint")
+
+
+def test_a_browser_registers_a_version_after_showing_its_compatibility(node: Node, page: Page) -> None:
+    dialog, schema = page.get_by_role("dialog"), page.get_by_role("dialog").get_by_label("Schema", exact=True)
+    verdict, registering = dialog.get_by_role("status"), dialog.get_by_role("button", name="Register", exact=True)
+    press(page, "Register a schema")
+    dialog.get_by_label("Subject").fill(HOSTILE)
+    schema.fill(record("total"))
+    press(page, "Preview")
+    expect(verdict).to_contain_text(f"the first version of {HOSTILE}")
+    registering.click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(HOSTILE)
+
+    press(page, "Register a new version")
+    assert json.loads(schema.input_value()) == json.loads(record("total"))
+    press(page, "Preview")
+    expect(verdict).to_contain_text("Version 1 already has this schema")
+    schema.fill(schema.input_value().replace('"int"', '"boolean"').replace(": 0", ": true"))
+    press(page, "Preview")
+    expect(verdict).to_contain_text(f"Incompatible with {HOSTILE} (BACKWARD)")
+    expect(verdict.get_by_role("listitem").first).to_contain_text("total")
+    expect(registering).to_have_count(0)
+    check_layout(page, "incompatible")
+
+    schema.fill(record("total", "tax"))
+    press(page, "Preview")
+    expect(verdict).to_contain_text("Compatible with")
+    schema.fill(record("total", "discount"))
+    expect(registering).to_have_count(0)
+    press(page, "Preview")
+    registering.click()
+    expect(page.locator("ins", has_text="discount")).to_be_visible()
+    expect(page.locator("img[src=x]")).to_have_count(0)
+    photograph(page, "registered")
+    assert SchemaRegistryClient({"url": url(node)}).get_latest_version(HOSTILE).schema.schema_str == record("total", "discount")
