@@ -137,7 +137,8 @@ def test_a_mistyped_operator_gets_the_same_hint_in_both(node: Node) -> None:
         said = api.call(f"records?name={topic}&field={urllib.parse.quote(typed)}", status=400).strip().partition("not valid: ")[2]
         assert f"is not an operator: use {meant}" in said
         assert said in run(node, "consume", topic, "--field", typed, status=64).stderr
-    for name, typed in (("field", "id:5"), ("field", "id gt 4"), ("field", "tag~=b"), ("header", "source:web"), ("header", "source==web"), ("header", "source!=a")):
+    valid = {"id:5": "field", "id gt 4": "field", "tag~=b": "field", "source:web": "header", "source==web": "header", "source!=a": "header"}
+    for typed, name in valid.items():
         [hint] = api.get("records", name=topic, **{name: typed})["notes"]
         done = run(node, "consume", topic, f"--{name}", typed)
         assert "was read as" in hint and (done.stdout, done.stderr) == ("", f"no record matches. {hint}\n")
@@ -178,8 +179,8 @@ def test_a_version_is_not_registered_read_only_unchecked_or_incompatible(node: N
     proposal = {"subject": subject, "type": "AVRO", "schema": '"long"', "latest": 1}
     for path in ("schema-preview", "register-schema"):
         assert "log in" in Api(node).call(path, proposal, {"Authorization": f"Bearer {TOKEN}"}, status=403)
-        for change, cause in (({"subject": ""}, "empty"), ({"type": "XML"}, "expected one of"), ({"references": ["a"]}, "NAME=SUBJECT"), ({"schema": "{"}, "422")):
-            assert cause in api.call(path, proposal | change, status=400)
+        for name, given, cause in (("subject", "", "empty"), ("type", "XML", "expected one of"), ("references", ["a"], "NAME=SUBJECT"), ("schema", "{", "422")):
+            assert cause in api.call(path, proposal | {name: given}, status=400)
     assert "preview again" in api.call("register-schema", proposal | {"latest": None}, status=400)
     assert "409" in api.call("register-schema", proposal | {"schema": '"string"'}, status=400)
     assert call(node, "GET", f"/subjects/{subject}/versions") == [1]
