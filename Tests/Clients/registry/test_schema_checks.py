@@ -129,6 +129,15 @@ def test_max_last_and_a_group_count_what_the_filter_selects(node: Node) -> None:
     assert "more than once" in run(node, "consume", topic, "--header", "a", "--header", "b", status=64).stderr
 
 
+def test_a_group_commits_no_record_that_its_filter_could_not_judge(node: Node) -> None:
+    topic, group = new_topic(node, record("id")), fresh("filtered")
+    run(node, "produce", topic, "--value-subject", f"{topic}-value", stdin='{"id":1}\n{"id":2}\n')
+    command = ("consume", topic, "--group", group, "--field")
+    assert f"cannot decode offset 0 of {topic}-0" in run(node, *command, "id=2", "--value-format", "raw", status=1).stderr
+    assert "'id:2' was read as" in run(node, *command, "id:2", status=64).stderr
+    assert run(node, *command, "id=2").stdout == '{"id":2}\n'
+
+
 def test_a_mistyped_operator_gets_the_same_hint_in_both(node: Node) -> None:
     topic, api = new_topic(node), Api(node, token=TOKEN)
     value = '{"id":5,"tag":"<b>","ns:id":1}'

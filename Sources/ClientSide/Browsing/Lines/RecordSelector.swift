@@ -14,18 +14,21 @@ package struct RecordSelector {
     package private(set) var firstUndecoded: String?
     private let keyFormat: FieldFormat
     private let valueFormat: FieldFormat
+    private let skipsUndecoded: Bool
     private var schemas: [SchemaKey: Result<RecordSchema, FormatError>] = [:]
     private var unknownCount = 0
 
-    package init(_ filter: RecordFilter, keyFormat: FieldFormat, valueFormat: FieldFormat) {
+    /// - Parameter skipsUndecoded: false for a group, which must not commit records that might have matched.
+    package init(_ filter: RecordFilter, keyFormat: FieldFormat, valueFormat: FieldFormat, skipsUndecoded: Bool) {
         self.filter = filter
         self.keyFormat = keyFormat
         self.valueFormat = valueFormat
+        self.skipsUndecoded = skipsUndecoded
     }
 
     /// The index of the first record that matches; nil if none does.
     ///
-    /// - Throws: if the registry fails, so that a group does not commit records that might have matched.
+    /// - Throws: if the registry fails, or at a record that cannot be decoded and may not be skipped.
     package mutating func firstMatch(in records: ArraySlice<ConsumerRecord>) async throws -> Int? {
         var index = records.startIndex
         while index < records.endIndex {
@@ -42,8 +45,10 @@ package struct RecordSelector {
                 return index
             case .mismatch: break
             case .undecoded(let error):
+                let problem = "offset \(record.offset) of \(record.partition): \(error)"
+                guard skipsUndecoded else { throw FormatError("the group stops, because the filter cannot decode \(problem)") }
                 undecoded += 1
-                firstUndecoded = firstUndecoded ?? "offset \(record.offset) of \(record.partition): \(error)"
+                firstUndecoded = firstUndecoded ?? problem
             }
             index += 1
         }

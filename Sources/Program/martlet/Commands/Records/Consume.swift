@@ -148,6 +148,9 @@ struct Consume: AsyncParsableCommand {
         if groupID == nil, offsets.contains("stored") { throw ValidationError("--offset stored needs --group") }
         guard groupID != nil else { return }
         if choice.namesPartitions { throw ValidationError("--group excludes --partition: the group assigns the partitions") }
+        if let hint = try filters.selector(decoding, commits: true)?.filter.hint {
+            throw ValidationError("--group would commit every record that this filter skips, and it looks mistyped. \(hint)")
+        }
         _ = try window.groupStart()
     }
 
@@ -176,8 +179,8 @@ struct Consume: AsyncParsableCommand {
         let window = try window()
         let choice = try choice()
         let layout = try layout()
-        let printer = RecordPrinter(
-            layout, max: max ?? count, selector: try filters.selector(decoding), decoding: RecordDecoding(decoding, for: layout))
+        let selector = try filters.selector(decoding, commits: groupID != nil)
+        let printer = RecordPrinter(layout, max: max ?? count, selector: selector, decoding: RecordDecoding(decoding, for: layout))
         // With kcat and rpk, `-o end` waits for new records.
         let follows = follow || (!offsets.isEmpty && window.from == .point(.latest) && window.until == nil && !stopsAtEnd)
         // Without an end, there is no empty result to explain.

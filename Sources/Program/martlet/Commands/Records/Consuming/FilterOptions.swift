@@ -26,8 +26,10 @@ struct FilterOptions: ParsableArguments {
     var isEmpty: Bool { contains.isEmpty && key.isEmpty && header.isEmpty && field.isEmpty }
 
     /// Nil without a filter.
-    func selector(_ decoding: DecodingOptions) throws -> RecordSelector? {
-        isEmpty ? nil : RecordSelector(try filter(), keyFormat: decoding.keyFormat ?? .auto, valueFormat: decoding.valueFormat ?? .auto)
+    func selector(_ decoding: DecodingOptions, commits: Bool) throws -> RecordSelector? {
+        if isEmpty { return nil }
+        return RecordSelector(
+            try filter(), keyFormat: decoding.keyFormat ?? .auto, valueFormat: decoding.valueFormat ?? .auto, skipsUndecoded: !commits)
     }
 
     private func filter() throws -> RecordFilter {
