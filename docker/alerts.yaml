@@ -83,6 +83,14 @@ groups:
           summary: "Replicas are offline or lagging."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletReplicaFallingBehind
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="replica_falling_behind"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replicas on node {{ $labels.affected_node }} fall further behind instead of catching up."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletTooFewVoters
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="too_few_voters"}) > 0
         for: 15m
@@ -240,6 +248,7 @@ groups:
             kind!~"listener_waiting",
             kind!~"slow_disk",
             kind!~"out_of_files|writes_stalled|replica_stalled|transaction_stalled",
+            kind!~"replica_falling_behind",
             kind!~"damaged_data",
             kind!~"lost_history|second_cluster",
             kind!~"archive_incomplete",

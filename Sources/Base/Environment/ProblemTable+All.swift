@@ -35,6 +35,7 @@ extension NodeProblem.Kind {
         Self("out_of_files", .degraded, mayStop: .affectedNode),
         Self("writes_stalled", .unavailable, mayStop: .affectedNode),
         Self("replica_stalled", .degraded, mayStop: .affectedNode),
+        Self("replica_falling_behind", .degraded, mayStop: .affectedNode),
         Self("transaction_stalled", .degraded, mayStop: .anyNode),
         Self("damaged_data", .degraded, mayStop: .affectedNode),
         Self("lost_history", .degraded, mayStop: .affectedNode),

@@ -99,6 +99,9 @@ extension NodeProblem.Kind {
     package static let writesStalled = Self("writes_stalled", .unavailable, mayStop: .affectedNode)
     /// A follower has been unable to apply committed records for 10 s. Remedy: Check the node's log and its disk. Alert: MartletStalled.
     package static let replicaStalled = Self("replica_stalled", .degraded, mayStop: .affectedNode)
+    /// A replica that is catching up has fallen further behind for 30 s. Remedy: Raise or delete the replication throttles. Otherwise check
+    /// the node's disk and network, or slow down the producers. Alert: MartletReplicaFallingBehind.
+    package static let replicaFallingBehind = Self("replica_falling_behind", .degraded, mayStop: .affectedNode)
     /// A transaction is still open 30 s after it should have ended, so `read_committed` consumers wait. Remedy: Fix unavailable partitions
     /// and coordinators, or run `martlet transactions abort`. Alert: MartletStalled.
     package static let transactionStalled = Self("transaction_stalled", .degraded, mayStop: .anyNode)

@@ -37,8 +37,7 @@ package final class Node: Sendable {
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
     let elections: ElectionLog
-    /// What all cores have transferred under Kafka's replication throttles.
-    let throttled = (sent: ByteDebt(), fetched: ByteDebt())
+    let shares: NodeShares
     package let features: [any NodeFeature]
     let router: Router
     /// The node's current health problems.
@@ -91,6 +90,7 @@ package final class Node: Sendable {
             throw .disk(error)
         }
         let cores = environment.cores.coreCount
+        shares = NodeShares(configuration.limits, cores: cores)
         let replicationInboxes = (0..<cores).map { Inbox<ReplicationCore>(host: environment.cores, core: $0) }
         self.replicationInboxes = replicationInboxes
         inboxes = (0..<cores).map { Inbox<NodeCore>(host: environment.cores, core: $0) }
@@ -114,7 +114,9 @@ package final class Node: Sendable {
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
         router = Router(features: features)
-        budget = NodeBudget(bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
+        budget = NodeBudget(
+            bytesMax: configuration.limits.connections.nodeRequestBytesInFlightMax,
+            responseBytesMax: configuration.limits.connections.nodeAnswerBytesMax, cores: environment.cores)
         let history = try NodeHistory(identity.voter, configuration, environment: environment, hasPeers: !(peers is NoPeers))
         self.history = history
         gate = PeerGate(history.ledger.current)

@@ -73,7 +73,7 @@ package final class NodeCore: CoreBody {
             isHome ? PeerAddressUpdater(node) : nil,
             isHome ? SecurityLog(node) : nil,
             LeaderRankUpdater(context),
-            ThrottleUpdater(context, throttled: node.throttled),
+            ThrottleUpdater(context, throttled: node.shares.throttled),
             partitions,
             isHome ? MetadataCheckpointer(context.replication) : nil,
             isHome ? JournalEraser(node, at: now) : nil,
@@ -116,6 +116,7 @@ package final class NodeCore: CoreBody {
                     secondCluster,
                     HealthWatch(context, health: node.gateway.health.cores),
                     StallReporter(context),
+                    CatchUpReporter(context),
                     fullDisk,
                 ]),
         ])

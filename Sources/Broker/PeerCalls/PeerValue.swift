@@ -31,6 +31,7 @@ extension Int16: PeerValue {}
 extension Int32: PeerValue {}
 extension Int64: PeerValue {}
 extension UInt16: PeerValue {}
+extension UInt32: PeerValue {}
 extension UInt64: PeerValue {}
 
 extension Bool: PeerValue {

@@ -4,19 +4,19 @@ import Raft
 
 /// Accounts for the in-memory Raft logs of one core against the core's share of `MemoryLimits.entries`.
 public struct EntryMemory {
-    let bytesMax: Int
-    public private(set) var bytes = 0
+    private var share: SharedLimit.Share
     /// Groups that have applied entries in memory. They free memory in round-robin order.
     private var keepers: Deque<RaftGroupID> = []
 
-    init(bytesMax: Int) { self.bytesMax = max(1, bytesMax) }
+    init(_ limit: SharedLimit) { share = SharedLimit.Share(of: limit) }
 
-    var isFull: Bool { bytes > bytesMax }
+    public var bytes: Int { share.used }
+    var isFull: Bool { share.isExceeded }
 
     /// Updates a group's byte count. Call it whenever the group's log may have changed.
     mutating func count(_ replica: Replica) {
         let now = replica.raft.logBytes
-        bytes += now - replica.countedLogBytes
+        share.used += now - replica.countedLogBytes
         replica.countedLogBytes = now
         guard !replica.isKeeper, replica.raft.keepsApplied else { return }
         replica.isKeeper = true
@@ -25,7 +25,7 @@ public struct EntryMemory {
 
     /// Subtracts a group that was removed from this core.
     mutating func forget(_ replica: Replica) {
-        bytes -= replica.countedLogBytes
+        share.used -= replica.countedLogBytes
         replica.countedLogBytes = 0
     }
 

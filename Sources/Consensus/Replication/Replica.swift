@@ -59,6 +59,9 @@ public final class Replica {
     /// Whether the replica is in ``EntryMemory``'s queue of groups that can free memory.
     var isKeeper = false
 
+    /// The payload bytes that this replica has proposed since it was opened.
+    public private(set) var proposedBytes = 0
+
     private var isRemoved = false
     private var reads: [UInt64: (Bool) -> Void] = [:]
     private var nextRead: UInt64 = 1
@@ -123,6 +126,7 @@ public final class Replica {
         guard onFullMemory || core.hasMemory(for: self) else { throw .raft(.uncommittedBytesLimit) }
         do throws(ProposeError) {
             let index = try raft.propose(payload, isAdmitted: isAdmitted)
+            proposedBytes &+= payload.readableBytes
             if timed == nil { timed = (index, core.environment.clock.now) }
             core.markDirty(self)
             return index

@@ -83,9 +83,13 @@ public final class ReplicationCore {
     /// Notified of what the groups do. Nil outside tests.
     public weak var observer: (any ReplicationObserver)?
 
+    /// - Parameters:
+    ///   - fetched: what all cores of the node have fetched in snapshots.
+    ///   - entries: the memory for entries that all cores share; nil for a node with one core.
     public init(
         index: Int, voter: VoterID, environment: any NodeEnvironment, inbox: Inbox<ReplicationCore>, journal: Journal,
-        peers: any PeerLinks, leaders: LeaderTable, nodes: PeerTable = PeerTable(), limits: Limits, mutant: Mutant? = nil
+        peers: any PeerLinks, leaders: LeaderTable, nodes: PeerTable = PeerTable(), limits: Limits, mutant: Mutant? = nil,
+        fetched: ByteDebt = ByteDebt(), entries: SharedLimit? = nil
     ) {
         self.index = index
         self.voter = voter
@@ -103,9 +107,9 @@ public final class ReplicationCore {
         self.submissions = JournalSubmissions(core: index)
         self.checkpointer = Checkpointer(limits.disk)
         self.ticker = Ticker(limits.raft)
-        self.throttle = CatchUpThrottle(limits.snapshots, cores: environment.cores.coreCount)
+        self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched)
         self.heads = SnapshotHeads(limits.snapshots)
-        self.entryMemory = EntryMemory(bytesMax: limits.memory.entries / environment.cores.coreCount)
+        self.entryMemory = EntryMemory(entries ?? SharedLimit(limits.memory.entries, cores: 1))
     }
 
     // MARK: - Groups

@@ -52,6 +52,7 @@ package struct Simulation: Sendable {
             // Tests rely on what the first hundred seeds do.
             if seed > 100, seed % 10 == 3, mutant == nil, profile.traffic.carrying == .never { profile.registrars = 3 }
             if seed > 100, seed.isMultiple(of: 2), mutant == nil { profile.traffic.groups.hasRejoiningMembers = true }
+            if seed > 100, mutant == nil { profile.addCores(seed: seed) }
             if let nodes { profile.resize(to: nodes) }
             if hasSingleAddress || seed % 13 == 8 && mutant == nil { profile.useSingleAddress(seed: seed) }
             if [1, 2, 4].contains(seed % 9), mutant == nil { HistoryFaults.adjust(&profile) }

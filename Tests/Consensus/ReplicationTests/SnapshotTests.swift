@@ -214,6 +214,25 @@ import Testing
         #expect(new.machine.numbers.count == 100)
     }
 
+    @Test func piecesThatTakeLongerThanTheTimeoutAreStillReceived() throws {
+        let limits = Self.limits(pieceBytes: 256 << 10)
+        let (leader, new) = try pair(10, limits: limits)
+        leader.machine.hasRecords = true
+        new.machine.needsRecords = true
+        var delayed: [(arrival: Instant, frame: PeerFrame)] = []
+        func delay(_ frame: PeerFrame) -> Int {
+            guard frame.snapshots.contains(where: { if case .answer(.records) = $0.content { true } else { false } }) else { return 1 }
+            delayed.append((new.world.now + limits.snapshots.answerMax * 3, frame))
+            return 0
+        }
+        // Fifteen seconds, in which ten pieces could arrive.
+        for _ in 0..<1500 {
+            run([leader, new], turns: 1, filter: delay)
+            while let first = delayed.first, first.arrival <= new.world.now { new.core?.receive(delayed.removeFirst().frame) }
+        }
+        #expect(Int(new.machine.recordBytes) / limits.snapshots.pieceBytesMax >= 6)
+    }
+
     /// Whoever gives records serves clients beside it.
     @Test func recordsComeAtABoundedRate() throws {
         var limits = Self.limits()

@@ -6,8 +6,8 @@ public struct SnapshotLimits: Sendable {
     public var fetchesMax = 4
     /// Pieces that one core reads from its disk for others at a time. Beyond it a request is dropped; it is asked again.
     public var readsMax = 8
-    /// Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the sending node,
-    /// which also serves clients. Setting: operational.
+    /// Bytes per second of snapshot data that a node fetches from other nodes, in addition to what is written to those partitions
+    /// meanwhile. The limit protects the sending node, which also serves clients. Setting: operational.
     public var bytesPerSecond = 100_000_000
     /// Images and manifests that one core keeps while others fetch them. At the limit one that nobody is fetching any more goes; if all are
     /// being fetched, who asks for another is told to ask again later.

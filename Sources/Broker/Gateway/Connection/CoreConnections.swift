@@ -24,8 +24,11 @@ package final class CoreConnections {
     let environment: any NodeEnvironment
 
     /// Memory held by unsent responses: those that wait for earlier ones, and large ones that were written to sockets.
-    package var answerBytes = 0
-    private let answerBytesMax: Int
+    package var answerBytes: Int {
+        get { responseMemory.used }
+        set { responseMemory.used = newValue }
+    }
+    private var responseMemory: SharedLimit.Share
 
     private var byID: [ConnectionID: Connection] = [:]
     /// All connections, in a deterministic order.
@@ -73,12 +76,12 @@ package final class CoreConnections {
         self.limits = limits
         self.budget = budget
         self.server = server
-        answerBytesMax = limits.nodeAnswerBytesMax / environment.cores.coreCount
+        responseMemory = SharedLimit.Share(of: budget.responses)
         writer.shortensStrings = true
     }
 
     /// Whether unsent responses fill their memory, so that further responses must send their records from disk.
-    package var responsesAreFull: Bool { answerBytes > answerBytesMax }
+    package var responsesAreFull: Bool { responseMemory.isExceeded }
 
     package var connectionCount: Int { all.count }
     /// Without the channels of entry nodes.

@@ -13,6 +13,8 @@ package final class NodeBudget: Sendable {
     }
 
     package let bytesMax: Int
+    /// The memory for unsent responses.
+    let responses: SharedLimit
     let offenders = OffenderLog()
     /// Bytes of complete requests.
     private let used = Atomic<Int>(0)
@@ -28,8 +30,9 @@ package final class NodeBudget: Sendable {
 
     ///
     /// - Parameter cores: woken when waiting connections may resume.
-    package init(bytesMax: Int, cores: any CoreHost) {
+    package init(bytesMax: Int, responseBytesMax: Int = ConnectionLimits().nodeAnswerBytesMax, cores: any CoreHost) {
         self.bytesMax = max(1, bytesMax)
+        responses = SharedLimit(responseBytesMax, cores: cores.coreCount)
         self.cores = cores
         partialFrames = Mutex(PartialFrames(bytesMax: bytesMax / 2))
     }

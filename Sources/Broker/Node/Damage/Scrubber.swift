@@ -5,7 +5,21 @@ import Gateway
 import GroupCoordinator
 import Replication
 import Storage
+import Synchronization
 import TransactionCoordinator
+
+/// Lets the scrubbers of a node's cores take turns, so that those with work share the whole rate. Any thread.
+final class ScrubPace: Sendable {
+    private let reservedUntil = Mutex(Instant.origin)
+
+    /// - Returns: when the reserved time ends.
+    func reserve(_ time: Duration, at now: Instant) -> Instant {
+        reservedUntil.withLock { end in
+            end = max(end, now) + time
+            return end
+        }
+    }
+}
 
 /// Verifies the files of all Raft groups of one core, at a bounded rate, so that damage is found while healthy copies still exist.
 final class Scrubber {
@@ -103,9 +117,8 @@ final class Scrubber {
     }
 
     private func rest(after bytes: Int64) {
-        let environment = context.environment
-        let rate = max(1, limits.bytesPerSecond / environment.cores.coreCount)
-        due = environment.clock.now + .seconds(Double(max(bytes, Self.stepBytesMin)) / Double(rate))
+        let time = Duration.seconds(Double(max(bytes, Self.stepBytesMin)) / Double(max(1, limits.bytesPerSecond)))
+        due = context.shares.scrubbing.reserve(time, at: context.environment.clock.now)
         context.wake()
     }
 

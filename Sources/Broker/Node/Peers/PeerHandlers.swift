@@ -110,6 +110,12 @@ struct PeerHandlers: Sendable {
     private func noteLaggingReplicas(_ report: LaggingReplicasReport, from peer: NodeID) {
         let lacking = SyncTable.Lacking(report.groups.map { ($0.group, $0.nodes) }, uniquingKeysWith: { first, _ in first })
         sync.note(lacking, from: peer, core: Int(report.core))
+        for writes in report.writes {
+            replicationCores[owner(of: writes.group)].post { core in
+                let reception = core.snapshotProgress(of: writes.group)
+                core.throttle.ledger.noteWritten(writes.bytes, to: writes.group, reception, at: core.environment.clock.now)
+            }
+        }
     }
 
     // MARK: - Storage

@@ -1,13 +1,16 @@
 import Environment
 import PeerCalls
+import Raft
 import Replication
 
 /// Reports a core's lagging replicas to the other nodes. It sends a change at once, and repeats the report periodically, because frames can
-/// be lost.
+/// be lost. A node that fetches snapshots also learns how much has been written to their partitions, for its ``CatchUpLedger``.
 struct LaggingReplicaAnnouncer {
     private let sync: SyncTable
     private var lacking: SyncTable.Lacking = [:]
     private var reported: [NodeID: Instant] = [:]
+    /// ``Replica/proposedBytes`` at the last call, for the partitions in which a replica was fetching snapshots.
+    private var proposedBytes: [RaftGroupID: Int] = [:]
 
     private static let repeatInterval: Duration = .seconds(10)
 
@@ -16,9 +19,33 @@ struct LaggingReplicaAnnouncer {
     /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
     mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
         sync.note(lacking, from: context.nodeID, core: context.index)
-        for other in listeners(for: lacking, among: context.liveCluster.living, at: now) {
-            context.peerClient.notify(other, of: LaggingReplicasReport(lacking, core: context.index))
+        let living = context.liveCluster.living
+        let due = listeners(for: lacking, among: living, at: now)
+        let writes = takeWrites(to: lacking, among: living, context.replication)
+        for other in living where due.contains(other) || writes[other] != nil {
+            var report = LaggingReplicasReport(lacking, core: context.index)
+            report.writes = (writes[other] ?? []).sorted { $0.group < $1.group }
+            context.peerClient.notify(other, of: report)
         }
+    }
+
+    /// - Returns: for each node, the writes since the last call to the partitions in which its replica cannot follow the Raft log.
+    private mutating func takeWrites(
+        to lacking: SyncTable.Lacking, among living: [NodeID], _ replication: ReplicationCore
+    ) -> [NodeID: [PartitionWrites]] {
+        let before = proposedBytes
+        proposedBytes = [:]
+        var writes: [NodeID: [PartitionWrites]] = [:]
+        for (group, nodes) in lacking where group.isPartition && nodes.contains(where: living.contains) {
+            guard let replica = replication.replica(group), replica.proposedBytes > 0 else { continue }
+            for member in replica.members where member.state != .replicate && nodes.contains(member.id.node) {
+                proposedBytes[group] = replica.proposedBytes
+                guard let previous = before[group], previous < replica.proposedBytes else { continue }
+                let bytes = UInt32(clamping: replica.proposedBytes - previous)
+                writes[member.id.node, default: []].append(PartitionWrites(group: group, bytes: bytes))
+            }
+        }
+        return writes
     }
 
     /// - Returns: the nodes whose report is due.

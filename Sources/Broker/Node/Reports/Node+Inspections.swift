@@ -37,11 +37,10 @@ extension Node {
 
     /// Lists up to `count` client connections. `done` also gets their total number.
     package func connections(atMost count: Int, _ done: @escaping @Sendable ([ConnectionReport], _ all: Int) -> Void) {
-        let share = (count + inboxes.count - 1) / inboxes.count
         ask({ core in
             let connections = core.gateway.connections
             return (
-                connections?.report(atMost: share, at: core.context.environment.clock.now) ?? [], connections?.connectionCount ?? 0
+                connections?.report(atMost: count, at: core.context.environment.clock.now) ?? [], connections?.connectionCount ?? 0
             )
         }) { (answers: [([ConnectionReport], Int)]) in
             done(Array(answers.flatMap(\.0).prefix(count)), answers.reduce(0) { $0 + $1.1 })

@@ -62,7 +62,7 @@ package struct CoreContext {
         replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
-            mutant: node.configuration.mutant)
+            mutant: node.configuration.mutant, fetched: node.shares.fetched, entries: node.shares.entries)
         gateway = GatewayCore(
             index: index, shared: node.gateway, engine: engine, budget: node.budget, router: node.router, features: node.features)
     }
@@ -74,6 +74,7 @@ package struct CoreContext {
     package var limits: Limits { node.configuration.limits }
     package var liveCluster: LiveCluster { node.gateway.liveCluster }
     package var peerClient: any PeerClient { node.peerClient }
+    var shares: NodeShares { node.shares }
     /// Each service sets only its own keys.
     package var problems: NodeProblems { node.problems }
     /// Takes jobs for this core from any thread.

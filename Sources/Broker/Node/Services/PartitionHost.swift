@@ -32,6 +32,9 @@ final class PartitionHost: CoreService {
     private var staleFiles: [RaftGroupID: StaleFiles] = [:]
     /// The bytes of the newest records that each partition may keep in memory.
     private var tailShare: Int?
+    private var partitionCount: NodeTotal.Part
+    /// The node's number of partitions when `tailShare` was computed.
+    private var tailSharers = 0
 
     init(
         _ context: CoreContext, history: NodeHistory, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair,
@@ -49,10 +52,18 @@ final class PartitionHost: CoreService {
             peerClient.notify(leader, of: FutureEpochReport(group: group, epoch: epoch))
         }
         sections = context.features.compactMap { type(of: $0).partitionSection }
-        openSegments = OpenSegments(context.limits.recordLog, sharedBy: context.environment.cores.coreCount)
+        openSegments = OpenSegments(context.shares.files)
+        partitionCount = NodeTotal.Part(of: context.shares.partitions)
     }
 
     static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
+
+    /// Follows what the other cores have opened and closed.
+    func turn(at now: Instant) -> Instant? {
+        if partitionCount.total != tailSharers { shareTail() }
+        openSegments.returnBorrowed()
+        return nil
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         for group in delta.removed where context.owns(group) { drop(group) }
@@ -157,10 +168,12 @@ final class PartitionHost: CoreService {
         context.replication.remove(group, at: context.environment.clock.now)
     }
 
-    /// Divides the node's memory for the newest records among this core's partitions.
+    /// Divides the node's memory for the newest records among the partitions of all cores.
     private func shareTail() {
         let limits = context.limits.recordLog
-        let exact = min(limits.tailBytesMax, limits.nodeTailBytesMax / context.environment.cores.coreCount / max(1, context.engine.count))
+        partitionCount.set(context.engine.count)
+        tailSharers = partitionCount.total
+        let exact = min(limits.tailBytesMax, limits.nodeTailBytesMax / max(1, tailSharers))
         // Rounded down to four significant bits, so that not every new topic changes the share of all partitions.
         let dropped = max(0, Int.bitWidth - exact.leadingZeroBitCount - 4)
         let share = exact == limits.tailBytesMax ? exact : (exact >> dropped) << dropped

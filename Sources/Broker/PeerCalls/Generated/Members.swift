@@ -102,21 +102,48 @@ package struct LaggingReplicasReport: PeerNotification, Equatable {
 
     package var core: UInt16
     package var groups: [LaggingReplicas]
+    /// The partitions in which the receiver's replica is fetching snapshots. Releases that ignore the field limit those to a fixed rate.
+    package var writes: [PartitionWrites]
 
-    package init(core: UInt16, groups: [LaggingReplicas]) {
+    package init(core: UInt16, groups: [LaggingReplicas], writes: [PartitionWrites] = []) {
         self.core = core
         self.groups = groups
+        self.writes = writes
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let core = try UInt16(from: &reader)
         let groups = try [LaggingReplicas](from: &reader)
-        self.init(core: core, groups: groups)
+        let writes = try reader.isAtEnd ? [] : [PartitionWrites](from: &reader)
+        self.init(core: core, groups: groups, writes: writes)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.core.write(to: &writer)
         self.groups.write(to: &writer)
+        if self.writes != [] { self.writes.write(to: &writer) }
+    }
+}
+
+/// The bytes that a leader has written to a partition since its previous report.
+package struct PartitionWrites: PeerValue, Equatable {
+    package var group: RaftGroupID
+    package var bytes: UInt32
+
+    package init(group: RaftGroupID, bytes: UInt32) {
+        self.group = group
+        self.bytes = bytes
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let bytes = try UInt32(from: &reader)
+        self.init(group: group, bytes: bytes)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.bytes.write(to: &writer)
     }
 }
 

@@ -4,8 +4,9 @@ import Synchronization
 
 /// Limits the rate of the records that the replicas of one core fetch and serve in snapshots. Confined to its core.
 ///
-/// The node's own limit applies to all that it fetches. Kafka's replication throttle (KIP-73) applies to the listed replicas until they
-/// vote. Kafka also throttles an old replica that is out of sync, but it can commit without that one. Here the majority may need it.
+/// The node's own limit applies to what all its cores fetch beyond the leaders' new writes (``CatchUpLedger``). Kafka's replication
+/// throttle (KIP-73) applies to the listed replicas until they vote. Kafka also throttles an old replica that is out of sync, but it can
+/// commit without that one. Here the majority may need it.
 public final class CatchUpThrottle {
     /// One direction of Kafka's throttle.
     public struct Quota: Sendable {
@@ -29,21 +30,23 @@ public final class CatchUpThrottle {
     public var throttledGroups: Set<RaftGroupID> = []
     /// See ``SnapshotLimits/bytesPerSecond``.
     public var bytesPerSecond: Int64
+    public let ledger: CatchUpLedger
 
     private let limits: SnapshotLimits
-    private let cores: Int64
-    private let debt = ByteDebt()
+    private let debt: ByteDebt
     /// The newest request of each member that waits for the leader's quota.
     private var held: [(request: SnapshotMessage, at: Instant)] = []
     private(set) var nextRelease: Instant?
 
-    init(_ limits: SnapshotLimits, cores: Int) {
+    /// - Parameter debt: shared by all cores of the node.
+    init(_ limits: SnapshotLimits, debt: ByteDebt) {
         self.limits = limits
-        self.cores = Int64(cores)
+        self.debt = debt
+        ledger = CatchUpLedger(pieceBytes: limits.pieceBytesMax)
         bytesPerSecond = Int64(limits.bytesPerSecond)
     }
 
-    private var coreRate: Int64 { max(1, bytesPerSecond / cores) }
+    private var rate: Int64 { max(1, bytesPerSecond) }
 
     // MARK: - Fetching
 
@@ -62,11 +65,11 @@ public final class CatchUpThrottle {
     /// - Returns: when to check again; nil if the replica may request records now.
     func nextRequest(of replica: Replica, at now: Instant) -> Instant? {
         if let quota = followerQuota(of: replica), let due = quota.debt.nextCheck(rate: quota.rate, at: now) { return due }
-        return debt.nextCheck(rate: coreRate, at: now)
+        return ledger.hasCredit(for: replica.group) ? nil : debt.nextCheck(rate: rate, at: now)
     }
 
     func noteFetched(_ bytes: Int, of replica: Replica, at now: Instant) {
-        debt.add(bytes, rate: coreRate, at: now)
+        debt.add(ledger.noteFetched(bytes, of: replica.group), rate: rate, at: now)
         if let quota = followerQuota(of: replica) { quota.debt.add(bytes, rate: quota.rate, at: now) }
     }
 

@@ -152,7 +152,7 @@ extension ReplicationCore {
             replica.fetch?.due = due
             return
         }
-        replica.fetch?.due = now + limits.snapshots.answerMax
+        replica.fetch?.due = now + limits.snapshots.answerMax * fetch.timeoutFactor
         nextRequestNumber += 1
         replica.fetch?.asked = nextRequestNumber
         sendSnapshotMessage(.ask(fetch.request), number: nextRequestNumber, of: replica.group, to: source)
@@ -170,8 +170,7 @@ extension ReplicationCore {
     // MARK: - Responses
 
     func receive(_ response: SnapshotMessage.Answer, _ message: SnapshotMessage, for replica: Replica, at now: Instant) {
-        guard let fetch = replica.fetch, fetch.asked == message.number, fetch.source == message.from else { return }
-        replica.fetch?.asked = nil
+        guard replica.fetch?.accept(response, message) == true, let fetch = replica.fetch else { return }
         switch (response, fetch.phase) {
         case (.head(let mark, let from, let total, let bytes), .head(let head)):
             takeHead(mark, from: from, total: total, bytes, after: head, for: replica, at: now)

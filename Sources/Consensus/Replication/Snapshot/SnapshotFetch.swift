@@ -37,6 +37,10 @@ struct SnapshotFetch {
     var isActive = false
     /// The number of the outstanding request, if any.
     var asked: UInt64?
+    /// The number of the last request whose response arrived in time.
+    private var answered: UInt64 = 0
+    /// The multiple of ``SnapshotLimits/answerMax`` that a request waits for its response.
+    private(set) var timeoutFactor = 1
     /// When to retry or continue if no response arrives.
     var due: Instant?
     /// Consecutive requests without a useful response.
@@ -51,6 +55,27 @@ struct SnapshotFetch {
     var seeksSpace = false
     /// Whether a leader has offered a snapshot. If not, the log may still bring the replica up to date.
     var isOffered = false
+
+    private static let timeoutFactorMax = 16
+    /// A smaller piece is not late for lack of bandwidth.
+    private static let largePieceBytes = 256 << 10
+
+    /// Whether the response is for the outstanding request, which it then ends.
+    ///
+    /// A large piece that arrives after its timeout doubles the timeout. The fetches of all cores share the network, and if each piece took
+    /// longer than a fixed timeout, none would ever be accepted.
+    mutating func accept(_ response: SnapshotMessage.Answer, _ message: SnapshotMessage) -> Bool {
+        guard source == message.from else { return false }
+        if asked == message.number {
+            asked = nil
+            answered = message.number
+            return true
+        }
+        if case .records(_, let bytes) = response, bytes.readableBytes >= Self.largePieceBytes, message.number > max(answered, serial) {
+            timeoutFactor = min(2 * timeoutFactor, Self.timeoutFactorMax)
+        }
+        return false
+    }
 
     var intake: (any SnapshotIntake)? {
         switch phase {

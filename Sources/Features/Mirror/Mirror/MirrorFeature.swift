@@ -13,8 +13,9 @@ package struct MirrorFeature: NodeFeature, ImportingFeature {
     package static var importer: any ImportServer.Type { ImportSource.self }
 
     private let rates = MirrorRates()
+    private let memory: MirrorMemory
 
-    package init(_ localNode: LocalNode) {}
+    package init(_ localNode: LocalNode) { memory = MirrorMemory(localNode.limits.memory, cores: localNode.coreCount) }
 
     package static func configure(
         _ partition: inout PartitionSettings, of topic: TopicRecord, _ settings: TopicSettings, in image: MetadataImage
@@ -25,7 +26,7 @@ package struct MirrorFeature: NodeFeature, ImportingFeature {
         partition.features[.mirroring] = PartitionLink(mirroredSince: isMirror ? mirror.mirroredSince : 0)
     }
 
-    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates)] }
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [MirrorStarter(context, rates: rates, memory: memory)] }
 }
 
 private struct PartitionLink: FeatureSettings {
@@ -44,11 +45,13 @@ extension PartitionSettings {
 private final class MirrorStarter: FeatureObserver {
     private let context: CoreContext
     private let rates: MirrorRates
+    private let memory: MirrorMemory
     private(set) var host: MirrorHost?
 
-    init(_ context: CoreContext, rates: MirrorRates) {
+    init(_ context: CoreContext, rates: MirrorRates, memory: MirrorMemory) {
         self.context = context
         self.rates = rates
+        self.memory = memory
         context.engine.observeRoles(for: MirrorSection.slot) { [unowned self] in start().roleChanged($0) }
     }
 
@@ -66,7 +69,7 @@ private final class MirrorStarter: FeatureObserver {
         if let host { return host }
         let started = MirrorHost(
             node: context.nodeID, gateway: context.gateway, engine: context.engine, connector: context.configuration.sourceConnector,
-            rates: rates, limits: context.limits)
+            rates: rates, memory: memory, limits: context.limits)
         host = started
         return started
     }

@@ -10,6 +10,9 @@ package struct PublishingFeature: NodeFeature {
     package static var partitionSection: (any FeatureSection.Type)? { PublishingProgress.self }
     package static var metrics: (any FeatureMetrics.Type)? { PublishingMetrics.self }
 
+    /// The open streams of all cores.
+    private let streamCount = NodeTotal()
+
     package init(_ localNode: LocalNode) {}
 
     package static func configure(
@@ -27,7 +30,7 @@ package struct PublishingFeature: NodeFeature {
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         [
-            TopicPublisher(context, features: context.partitionFeatures),
+            TopicPublisher(context, features: context.partitionFeatures, streamCount: streamCount),
             context.configuration.publisher.map { CommitPublisher(context, publisher: $0) },
         ]
     }

@@ -21,7 +21,10 @@ final class TopicPublisher: FeatureObserver {
     private let layouts: RowLayouts
     private var permissions: PublishingPermissions
     private var partitions: [Partition] = []
-    private var streams: [RaftGroupID: PublishedStream] = [:]
+    private var streams: [RaftGroupID: PublishedStream] = [:] {
+        didSet { streamCount.set(streams.count) }
+    }
+    private var streamCount: NodeTotal.Part
     /// When this node began to lead each partition.
     private var ledSince: [RaftGroupID: Instant] = [:]
     /// The backoff of each partition whose last stream failed.
@@ -30,9 +33,10 @@ final class TopicPublisher: FeatureObserver {
     private var nextRound = Instant.origin
     private var nextNumber = 0
 
-    init(_ context: CoreContext, features: PartitionFeatures) {
+    init(_ context: CoreContext, features: PartitionFeatures, streamCount: NodeTotal) {
         self.context = context
         self.features = features
+        self.streamCount = NodeTotal.Part(of: streamCount)
         layouts = RowLayouts(context: context)
         permissions = PublishingPermissions(context: context)
     }
@@ -126,8 +130,7 @@ final class TopicPublisher: FeatureObserver {
         guard stream.log?.isReading == false, !stream.isDraining else { return }
         stream.log?.skip(to: partition.logStart)
         // All partitions that wait for a slow target together hold at most a sixteenth of the memory for records.
-        let share = max(
-            1, context.limits.memory.bytesMax / 16 / context.environment.cores.coreCount / max(1, streams.count))
+        let share = max(1, context.limits.memory.bytesMax / 16 / max(1, streamCount.total))
         guard let next = stream.log?.next, next < partition.lastStableOffset, stream.log?.hasRoom(within: share) == true else { return }
         stream.log?.isReading = true
         var request = ReadRequest(offset: next, bytesMax: min(share, Self.pieceBytesMax), atLeastOneBatch: true)

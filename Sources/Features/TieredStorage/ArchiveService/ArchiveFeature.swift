@@ -17,8 +17,14 @@ package struct ArchiveFeature: NodeFeature {
     ]
 
     package let exportsOffsets: Bool
+    private let cacheSpace: SharedLimit
+    private let uploadMemory: SharedLimit
 
-    package init(_ localNode: LocalNode) { exportsOffsets = localNode.environment.archive != nil }
+    package init(_ localNode: LocalNode) {
+        exportsOffsets = localNode.environment.archive != nil
+        cacheSpace = SharedLimit(Int(localNode.limits.archive.copiesBytesMax), cores: localNode.coreCount)
+        uploadMemory = SharedLimit(localNode.limits.memory.bytesMax / 2, cores: localNode.coreCount)
+    }
 
     package func makeSharedPart(_ localNode: LocalNode, metadata: MetadataCell, refusals: Refusals) -> (any SharedPart)? {
         ArchiveStanding(localNode.environment, limits: localNode.limits.archive)
@@ -59,9 +65,10 @@ package struct ArchiveFeature: NodeFeature {
 
     package func makeServices(_ context: CoreContext) -> [(any CoreService)?] {
         let status = context.gateway.shared.archive
-        context.engine.register(ArchivedLog(store: status.store, context.limits, sharedBy: context.environment.cores.coreCount))
+        let log = ArchivedLog(store: status.store, context.limits, cacheSpace: cacheSpace)
+        context.engine.register(log)
         let homeStore = context.isHome ? status.store : nil
-        let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures)
+        let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures, memory: uploadMemory)
         return [
             homeStore.map { ArchiveOwnerWatch(context, status: status, health: context.gateway.shared.health, store: $0) },
             homeStore.map { ArchiveMarker(context, status: status, store: $0) },
@@ -69,7 +76,7 @@ package struct ArchiveFeature: NodeFeature {
             context.isHome ? RestoreWatch(context) : nil,
             homeStore.map { ClusterArchiver(context, status: status, store: $0) },
             uploader,
-            ArchiveHousekeeping(store: status.store, features: context.partitionFeatures),
+            ArchiveHousekeeping(log: log, store: status.store, features: context.partitionFeatures),
             status.store.map { OffsetExporter(context, status: status, store: $0) },
         ]
     }

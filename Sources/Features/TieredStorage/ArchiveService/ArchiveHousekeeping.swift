@@ -4,14 +4,21 @@ import Node
 import Storage
 import TieredStorage
 
-/// Takes part in a core's rounds of retention and compaction.
+/// Takes part in a core's rounds of retention and compaction, and keeps its cache within its share of the disk space.
 final class ArchiveHousekeeping: FeatureObserver {
+    private let log: ArchivedLog
     private let store: OwnedArchive?
     private let features: PartitionFeatures
 
-    init(store: OwnedArchive?, features: PartitionFeatures) {
+    init(log: ArchivedLog, store: OwnedArchive?, features: PartitionFeatures) {
+        self.log = log
         self.store = store
         self.features = features
+    }
+
+    func turn(at now: Instant) -> Instant? {
+        log.returnBorrowedSpace()
+        return nil
     }
 
     var canFreeSpace: Bool { features.usesExternalLog }

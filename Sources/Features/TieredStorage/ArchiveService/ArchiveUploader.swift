@@ -18,17 +18,20 @@ final class ArchiveUploader: FeatureObserver {
     private var flushing = (serial: 0, next: Instant.origin)
     /// The partitions that may have a job. Each round sorts it anew.
     private var queue = Deque<RaftGroupID>()
-    private var running = (jobs: 0, bytes: Int64(0))
+    private var runningJobs = 0
+    /// The bytes of the running jobs.
+    private var memory: SharedLimit.Share
     private let prerequisites: [UploadPrerequisite]
     /// Their partitions, if they may have a job. They ignore the limits, because the uploads that wait for them may use those up.
     private var awaited: Set<RaftGroupID> = []
     private let sweeper: SweeperWithoutManifest
 
-    init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
+    init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures, memory: SharedLimit) {
         self.context = context
         self.status = status
         sweeper = SweeperWithoutManifest(context)
         self.features = features
+        self.memory = SharedLimit.Share(of: memory)
         prerequisites = ReplicatedState.allCases.compactMap(\.topicName).map { UploadPrerequisite(topic: $0, context) }
         participant = status.flushes.addParticipant()
     }
@@ -39,7 +42,7 @@ final class ArchiveUploader: FeatureObserver {
         guard features.usesExternalLog || !sweeper.isIdle else { return nil }
         if now >= nextRound { beginRound(at: now) }
         if !awaited.isEmpty { startAwaitedJobs(at: now) }
-        if !queue.isEmpty, running.jobs < context.limits.archive.uploadsMax { startJobs(at: now) }
+        if !queue.isEmpty, runningJobs < context.limits.archive.uploadsMax { startJobs(at: now) }
         return nextRound
     }
 
@@ -83,11 +86,9 @@ final class ArchiveUploader: FeatureObserver {
 
     private func startJobs(at now: Instant) {
         guard let access else { return }
-        let limits = context.limits
-        let bytesMax = Int64(limits.memory.bytesMax / 2 / context.environment.cores.coreCount)
-        while running.jobs < limits.archive.uploadsMax, let group = queue.popFirst() {
+        while runningJobs < context.limits.archive.uploadsMax, let group = queue.popFirst() {
             guard let archiver = context.engine.partition(group)?.archiver, let job = archiver.nextJob(at: now, access) else { continue }
-            guard running.jobs == 0 || running.bytes + job.bytes <= bytesMax else { return queue.prepend(group) }
+            guard runningJobs == 0 || memory.used + Int(job.bytes) <= memory.allowance else { return queue.prepend(group) }
             queue.append(group)
             start(job, of: group, by: archiver, access)
         }
@@ -104,7 +105,8 @@ final class ArchiveUploader: FeatureObserver {
     }
 
     private func start(_ job: PartitionArchiver.Job, of group: RaftGroupID, by archiver: PartitionArchiver, _ access: ArchiveAccess) {
-        running = (running.jobs + 1, running.bytes + job.bytes)
+        runningJobs += 1
+        memory.used += Int(job.bytes)
         let names = ReplicatedState(topic: context.engine.partition(group)?.settings.topicName ?? "").prerequisiteTopics
         archiver.run(job, access) { [weak self] done in
             self?.wait(for: names[...], done)
@@ -112,7 +114,8 @@ final class ArchiveUploader: FeatureObserver {
             self?.lookAgain(at: group)
         } done: { [weak self] in
             guard let self else { return }
-            running = (running.jobs - 1, running.bytes - job.bytes)
+            runningJobs -= 1
+            memory.used -= Int(job.bytes)
             lookAgain(at: group)
         }
     }

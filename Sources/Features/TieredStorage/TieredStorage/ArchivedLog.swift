@@ -9,10 +9,13 @@ package final class ArchivedLog: ExternalLog {
     let store: OwnedArchive?
     private let cold: ColdSegments
 
-    package init(store: OwnedArchive?, _ limits: Limits, sharedBy cores: Int) {
+    package init(store: OwnedArchive?, _ limits: Limits, cacheSpace: SharedLimit) {
         self.store = store
-        cold = ColdSegments(limits, sharedBy: cores)
+        cold = ColdSegments(limits, space: cacheSpace)
     }
+
+    /// Evicts the cached records whose disk space this core has borrowed and another core now needs.
+    package func returnBorrowedSpace() { cold.returnBorrowedSpace() }
 
     package func isUsed(by partition: PartitionState) -> Bool { partition.hasArchive }
 

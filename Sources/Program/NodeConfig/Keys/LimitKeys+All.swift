@@ -96,6 +96,6 @@ extension LimitKeys {
         "limits.record-log.tail-bytes-max": LimitKey(place: .bytes(\.recordLog.tailBytesMax), isTuning: true, meaning: "Bytes of the newest batches of a partition kept in memory for consumers at the tail. Older ones are read from the segment files."),
         "limits.scrub.bytes-per-second": LimitKey(place: .bytes(\.scrub.bytesPerSecond), isTuning: false, meaning: "Bytes per second that the scrubber reads to verify the checksums of stored data, on all cores together."),
         "limits.scrub.interval-ms": LimitKey(place: .duration(\.scrub.interval), isTuning: false, meaning: "Time between the starts of two passes of the scrubber over all stored data. The first pass starts a minute after the node, or after this time if that is shorter."),
-        "limits.snapshots.bytes-per-second": LimitKey(place: .bytes(\.snapshots.bytesPerSecond), isTuning: false, meaning: "Bytes per second of snapshot data that a node fetches from other nodes, on all cores together. The limit protects the sending node, which also serves clients."),
+        "limits.snapshots.bytes-per-second": LimitKey(place: .bytes(\.snapshots.bytesPerSecond), isTuning: false, meaning: "Bytes per second of snapshot data that a node fetches from other nodes, in addition to what is written to those partitions meanwhile. The limit protects the sending node, which also serves clients."),
     ]
 }

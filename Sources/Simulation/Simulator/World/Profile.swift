@@ -93,6 +93,11 @@ struct Profile: Sendable {
         limits.metadata.inlinePartitionsMax = 1
     }
 
+    /// Gives the nodes of one seed in seven 4 to 8 cores, in place of the few that were drawn.
+    mutating func addCores(seed: UInt64) {
+        if seed % 7 == 4 { cores = 4 + Int(seed / 7 % 5) }
+    }
+
     /// Sends all clients that speak the Kafka protocol through a single-address listener.
     mutating func useSingleAddress(seed: UInt64) {
         hasSingleAddress = true

@@ -191,7 +191,7 @@ extension BrokerConfigs {
         "Bytes per second that a node's follower.replication.throttled.replicas fetch while they are catching up.")
     package static let catchUpRate = key(
         "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isListedOnlyWhenSet: true,
-        "Bytes per second that a node fetches for all its replicas that are catching up. Each core gets an equal share.")
+        "Bytes per second that a node fetches for all its replicas that are catching up, in addition to their write rate.")
 
     // MARK: Topic defaults
 

@@ -1,5 +1,20 @@
 package import Environment
 
+/// The limits on segment files that the cores of a node share.
+package struct SegmentFileLimits: Sendable {
+    let open: SharedLimit
+    let searches: SharedLimit
+    let leases: FileLeases
+    let descriptorsMax: Int
+
+    package init(_ limits: RecordLogLimits, cores: Int) {
+        open = SharedLimit(limits.openFilesMax, cores: cores)
+        searches = SharedLimit(limits.descriptorsMax / 16, cores: cores)
+        leases = FileLeases(countMax: limits.descriptorsMax / 8)
+        descriptorsMax = limits.descriptorsMax
+    }
+}
+
 /// Bounds the segment files that the logs of one core keep open. Confined to that core.
 ///
 /// It only drops a segment's own reference to its file. A reader or a checkpoint that holds the file keeps it open until it is done, even
@@ -11,17 +26,28 @@ package final class OpenSegments {
 
     /// Bounds the files that reads hold besides.
     package let readers: ReaderFiles
-    private let filesMax: Int
+    /// Counts the slots of the ring.
+    private var share: SharedLimit.Share
     private let descriptorsMax: Int
     private var ring: [Slot] = []
     /// The slot whose turn is next.
     private var hand = 0
 
-    /// - Parameter cores: how many cores share the limits.
-    package init(_ limits: RecordLogLimits, sharedBy cores: Int) {
-        filesMax = max(1, limits.openFilesMax / cores)
+    package init(_ limits: SegmentFileLimits) {
+        share = SharedLimit.Share(of: limits.open)
         descriptorsMax = limits.descriptorsMax
-        readers = ReaderFiles(descriptors: limits.descriptorsMax / cores)
+        readers = ReaderFiles(limits)
+    }
+
+    /// Closes the files that this core has borrowed and another core now needs.
+    package func returnBorrowed() {
+        while share.mustYield, ring.count > 1 {
+            vacateSlot()
+            ring.swapAt(hand, ring.count - 1)
+            ring.removeLast()
+            hand %= ring.count
+            share.used = ring.count
+        }
     }
 
     /// Closes some files, because another could not be opened.
@@ -33,15 +59,24 @@ package final class OpenSegments {
         if let number = segment.file?.descriptor, number >= descriptorsMax { yieldDescriptors(sparing: segment) }
         guard !segment.isInRing else { return }
         segment.isInRing = true
-        guard ring.count >= filesMax else { return ring.append(Slot(segment: segment)) }
+        if ring.count < max(1, share.allowance) {
+            ring.append(Slot(segment: segment))
+            share.used = ring.count
+        } else {
+            vacateSlot()
+            ring[hand].segment = segment
+            advance()
+        }
+    }
+
+    /// Moves the hand to a segment that has not been written recently, and closes its file.
+    private func vacateSlot() {
         while let other = ring[hand].segment, other.file != nil, other.wasWritten {
             other.wasWritten = false
             advance()
         }
         ring[hand].segment?.evict()
         ring[hand].segment?.isInRing = false
-        ring[hand].segment = segment
-        advance()
     }
 
     /// Closes two files for the one that was opened, so that the files recede when connections have taken the other descriptors.

@@ -5,34 +5,41 @@ import Synchronization
 /// that core.
 package final class ReaderFiles {
     package let leases: FileLeases
-    private let searchesMax: Int
-    private var running = 0
+    private var searches: SharedLimit.Share
+    /// Whether a new search has to wait. Other cores do not change it between a caller's check and ``beginSearch(_:)``.
+    package private(set) var isBusy = false
     /// A queue of two stacks: the next search is the last of `next`.
     private var arrived: [() -> Void] = []
     private var next: [() -> Void] = []
 
-    /// - Parameter descriptors: the core's share of the process's limit.
-    init(descriptors: Int) {
-        leases = FileLeases(countMax: descriptors / 8)
-        searchesMax = max(1, descriptors / 16)
+    init(_ limits: SegmentFileLimits) {
+        leases = limits.leases
+        searches = SharedLimit.Share(of: limits.searches)
     }
-
-    /// Whether a new search has to wait.
-    package var isBusy: Bool { running >= searchesMax }
 
     /// Calls `start` now, or when enough earlier searches have ended. ``endSearch()`` must follow.
     package func beginSearch(_ start: @escaping () -> Void) {
         guard !isBusy else { return arrived.append(start) }
-        running += 1
+        countSearches(1)
         start()
     }
 
     package func endSearch() {
+        countSearches(-1)
+        while !isBusy, let start = takeWaiting() { beginSearch(start) }
+    }
+
+    private func takeWaiting() -> (() -> Void)? {
         if next.isEmpty {
             next = arrived.reversed()
             arrived = []
         }
-        if let start = next.popLast() { start() } else { running -= 1 }
+        return next.popLast()
+    }
+
+    private func countSearches(_ change: Int) {
+        searches.used += change
+        isBusy = searches.used >= max(1, searches.allowance)
     }
 }
 

@@ -99,6 +99,16 @@ import Testing
         #expect(secondOutput.isReading)
     }
 
+    @Test func responsesUseTheMemoryThatTheOtherCoreLeaves() {
+        let fixture = ConnectionsFixture()
+        let other = CoreConnections(
+            core: 1, environment: fixture.environment, limits: fixture.limits, budget: fixture.budget, server: fixture.server)
+        fixture.connections.answerBytes = fixture.limits.nodeAnswerBytesMax / 4 * 3
+        #expect(!fixture.connections.responsesAreFull)
+        other.answerBytes = fixture.limits.nodeAnswerBytesMax / 4
+        #expect(fixture.connections.responsesAreFull && !other.responsesAreFull)
+    }
+
     @Test func reliefOnOneCoreWakesTheOtherThatWaits() {
         let fixture = ConnectionsFixture(limits { $0.nodeRequestBytesInFlightMax = 1000 })
         let other = CoreConnections(

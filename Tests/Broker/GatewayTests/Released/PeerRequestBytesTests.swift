@@ -184,8 +184,11 @@ import TransactionCoordinator
     }
 
     @Test func whichReplicasLackSomething() throws {
-        let report = LaggingReplicasReport([RaftGroupID(4): [NodeID(3)]], core: 1)
+        var report = LaggingReplicasReport([RaftGroupID(4): [NodeID(3)]], core: 1)
         try expectRequest(report, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003")
+        report.writes = [PartitionWrites(group: RaftGroupID(4), bytes: 9)]
+        try expectRequest(
+            report, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003", "00000001", "0000000000000004", "00000009")
     }
 
     @Test func highestTermCallsKeepTheirEncoding() throws {

@@ -43,7 +43,7 @@ final class ScriptedCluster {
 
     func node(_ id: Int) -> Node? { world.nodes[id - 1].alive?.node }
 
-    /// Each node has one core.
+    /// The first core. With 1, 2, 4 or 8 cores it has both the metadata and ``partition``.
     func core(_ id: Int) -> NodeCore? { world.nodes[id - 1].alive?.cores.first }
 
     func metadata(on id: Int) -> MetadataImage? { core(id)?.gateway.controller?.image }

@@ -11,8 +11,14 @@ import Testing
 @Suite struct ThrottleTests {
     private static let rates = ["leader.replication.throttled.rate", "follower.replication.throttled.rate", BrokerConfigs.catchUpRate.name]
 
-    private func beginMove(_ rate: String, _ value: String, leaders: String = "0:1", followers: String = "*") throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 2) { $0.limits.snapshots.pieceBytesMax = 2000 }
+    private func beginMove(
+        _ rate: String, _ value: String, leaders: String = "0:1", followers: String = "*", cores: Int = 1
+    ) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 2) {
+            $0.cores = cores
+            $0.limits.snapshots.pieceBytesMax = 2000
+            $0.limits.raft.appliedEntriesKept = 1
+        }
         let lists = ["leader.replication.throttled.replicas": leaders, "follower.replication.throttled.replicas": followers]
         try cluster.createPartition(on: [1], configs: lists)
         for _ in 0..<100 { _ = try cluster.append(.record(bytes: 930), on: 1).get() }
@@ -31,8 +37,50 @@ import Testing
         return (cluster.world.queue.now - start) / 1_000_000_000
     }
 
-    @Test(arguments: rates)
-    func aMoveRunsAtTheRate(rate: String) throws { #expect(9...11 ~= (try secondsUntilCopied(beginMove(rate, "10000")))) }
+    /// Writes batches of 1 kB until the condition holds, but for at most `seconds`.
+    /// - Returns: the seconds that have passed.
+    private func write(perSecond count: Int, for seconds: Int, _ cluster: ScriptedCluster, until isDone: () -> Bool) throws -> Int {
+        for second in 0..<seconds {
+            if isDone() { return second }
+            let start = cluster.world.queue.now
+            for batch in 1...count {
+                _ = try cluster.append(.record(bytes: 930), on: 1).get()
+                try cluster.world.run(until: start + Int64(1_000_000_000 * batch / count))
+            }
+        }
+        return seconds
+    }
+
+    private func hasMoved(_ cluster: ScriptedCluster) -> Bool { cluster.metadata(on: 1)?.moves.isEmpty == true }
+
+    private func isFallingBehind(_ cluster: ScriptedCluster) -> Bool {
+        cluster.node(2)?.problems.all.contains { $0.kind == .replicaFallingBehind } == true
+    }
+
+    @Test(arguments: rates, [1, 8])
+    func aMoveRunsAtTheRate(rate: String, cores: Int) throws {
+        #expect(9...11 ~= (try secondsUntilCopied(beginMove(rate, "10000", cores: cores))))
+    }
+
+    @Test(arguments: [1, 8])
+    func aReplicaGainsAtTheNodesRateHoweverMuchIsWritten(cores: Int) throws {
+        let cluster = try beginMove(BrokerConfigs.catchUpRate.name, "10000", cores: cores)
+        let seconds = try write(perSecond: 30, for: 30, cluster) { hasMoved(cluster) }
+        #expect(8...18 ~= seconds)
+    }
+
+    @Test(arguments: rates.prefix(2))
+    func aReplicaThatKeepsFallingBehindIsAProblemUntilItsThrottleIsDeleted(rate: String) throws {
+        let cluster = try beginMove(rate, "2000")
+        #expect(30...35 ~= (try write(perSecond: 4, for: 60, cluster) { isFallingBehind(cluster) }))
+        try set(rate, nil, cluster)
+        #expect(try write(perSecond: 4, for: 60, cluster) { hasMoved(cluster) && !isFallingBehind(cluster) } <= 5)
+    }
+
+    @Test func aReplicaThatGainsSlowlyIsNoProblem() throws {
+        let cluster = try beginMove(Self.rates[1], "3000")
+        #expect(try write(perSecond: 2, for: 45, cluster) { hasMoved(cluster) || isFallingBehind(cluster) } == 45)
+    }
 
     @Test(arguments: rates)
     func aChangedRateAppliesToARunningMove(rate: String) throws {

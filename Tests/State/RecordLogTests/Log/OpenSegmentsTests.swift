@@ -10,8 +10,11 @@ import Testing
     private func logs(_ count: Int, filesMax: Int, segmentBytes: Int64 = 1 << 20) throws -> [LogFixture] {
         var limits = RecordLogLimits()
         limits.openFilesMax = filesMax
-        let open = OpenSegments(limits, sharedBy: 1)
-        return try (0..<count).map { _ in
+        return try logs(count, in: OpenSegments(SegmentFileLimits(limits, cores: 1)), segmentBytes: segmentBytes)
+    }
+
+    private func logs(_ count: Int, in open: OpenSegments, segmentBytes: Int64 = 1 << 20) throws -> [LogFixture] {
+        try (0..<count).map { _ in
             let fixture = try LogFixture(.small(segmentBytes: segmentBytes))
             fixture.log.openSegments = open
             return fixture
@@ -57,6 +60,33 @@ import Testing
         #expect(result.failure?.kind == .syncFailed && !result.isDurable)
         #expect(try victim.reopen(afterPowerLoss: false).applied.index == 2)
         #expect(try victim.log.verify() == 2)
+    }
+
+    @Test func aCoreBorrowsOpenFilesUntilAnotherNeedsThem() throws {
+        var limits = RecordLogLimits()
+        limits.openFilesMax = 16
+        let shared = SegmentFileLimits(limits, cores: 2)
+        let cores = [OpenSegments(shared), OpenSegments(shared)]
+        let fixtures = try cores.map { try logs(16, in: $0) }
+        for fixture in fixtures[0] { try fixture.log.append(TestBatch.row(from: 0, count: 1)) }
+        #expect(openCount(fixtures[0]) == 12)
+        for fixture in fixtures[1] {
+            try fixture.log.append(TestBatch.row(from: 0, count: 1))
+            #expect(openCount(fixtures[0] + fixtures[1]) <= 16)
+            cores[0].returnBorrowed()
+        }
+        #expect(fixtures.map(openCount) == [8, 8])
+    }
+
+    @Test func aCoreRunsTheSearchesThatTheOthersLeaveAndQueuesTheRest() {
+        var limits = RecordLogLimits()
+        limits.descriptorsMax = 16 * 32
+        let readers = OpenSegments(SegmentFileLimits(limits, cores: 8)).readers
+        var started: [Int] = []
+        for number in 0..<30 { readers.beginSearch { started.append(number) } }
+        #expect(started.count == 24 && readers.isBusy)
+        for _ in 0..<30 { readers.endSearch() }
+        #expect(started == Array(0..<30) && !readers.isBusy)
     }
 
     @Test func aReaderKeepsAFileThatIsEvictedAndDeleted() throws {

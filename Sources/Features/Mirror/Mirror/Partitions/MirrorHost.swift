@@ -1,9 +1,9 @@
 package import ClusterMetadata
 import DequeModule
 package import Environment
-package import Gateway
+import Gateway
 import KafkaProtocol
-package import Storage
+import Storage
 
 /// Runs the mirrored partitions that one core leads. Confined to its core.
 ///
@@ -29,14 +29,15 @@ package final class MirrorHost {
     private var pass: (at: Instant, timer: Timers.ID)?
     private var isRoundScheduled = false
     private var refreshAt: Instant
-    /// Records that are fetched or read, and not yet proposed or sent. Responses in flight take as much again.
-    private var bufferedBytes = 0
-    private let bufferedBytesMax: Int
+    private let nodeBytesMax: Int
+    private var buffered: SharedLimit.Share
+    private var activeFetchers: NodeTotal.Part
     /// Keeps a turn short when thousands of partitions wake together.
     private static let leadersPerPass = 1000
 
-    package init(
-        node: NodeID, gateway: GatewayCore, engine: EmbeddedEngine, connector: (any SourceConnector)?, rates: MirrorRates, limits: Limits
+    init(
+        node: NodeID, gateway: GatewayCore, engine: EmbeddedEngine, connector: (any SourceConnector)?, rates: MirrorRates,
+        memory: MirrorMemory, limits: Limits
     ) {
         self.node = node
         self.engine = engine
@@ -47,8 +48,9 @@ package final class MirrorHost {
         runtime = gateway.runtime
         batchBytesMax = limits.connections.frameBytesMax
         freeBytesMin = limits.journal.freeBytesReserve
-        // A mirror takes the place of producers, so it uses a part of their share.
-        bufferedBytesMax = max(1, limits.memory.requests / 4 / gateway.runtime.environment.cores.coreCount)
+        nodeBytesMax = memory.bytesMax
+        buffered = SharedLimit.Share(of: memory.buffered)
+        activeFetchers = NodeTotal.Part(of: memory.fetchers)
         refreshAt = gateway.runtime.now + pacing.metadataInterval
     }
 
@@ -190,6 +192,7 @@ package final class MirrorHost {
                 leader.runRound(refreshesSource: refreshesSources)
             }
         }
+        countFetchers()
         isRoundScheduled = false
         scheduleRound()
         requestPass()
@@ -197,17 +200,20 @@ package final class MirrorHost {
 
     // MARK: - Memory
 
-    var hasMemory: Bool { bufferedBytes < bufferedBytesMax }
+    var hasMemory: Bool { buffered.used < max(1, buffered.allowance) }
 
     /// The size of one response. Its first batch arrives whole, even if it is larger.
-    var fetchBytesMax: Int {
-        let fetchers = links.flatMap(\.brokers).flatMap(\.fetchers).count(where: \.isActive)
-        return max(1, min(pacing.fetchBytesMax, bufferedBytesMax / max(1, fetchers)))
+    func nextFetchBytesMax() -> Int {
+        countFetchers()
+        return max(1, min(pacing.fetchBytesMax, nodeBytesMax / max(1, activeFetchers.total)))
     }
 
+    private func countFetchers() { activeFetchers.set(links.flatMap(\.brokers).flatMap(\.fetchers).count(where: \.isActive)) }
+
     func countBuffered(_ change: Int) {
-        if !hasMemory, change < 0 { requestPass() }
-        bufferedBytes += change
-        invariant(bufferedBytes >= 0, "a mirror's buffered bytes must be released only once")
+        // Above the reserve, a fetcher may be waiting although another core has freed memory since.
+        if buffered.used >= buffered.reserve, change < 0 { requestPass() }
+        buffered.used += change
+        invariant(buffered.used >= 0, "a mirror's buffered bytes must be released only once")
     }
 }

@@ -81,7 +81,7 @@ final class SourceFetcher {
         for (_, copier) in invited.sorted(by: { $0.key < $1.key }) { copier.acceptInvitation(of: self) }
         invited = [:]
         guard !members.isEmpty, host.hasMemory else { return }
-        var bytesMax = host.fetchBytesMax
+        var bytesMax = host.nextFetchBytesMax()
         if let rate {
             // Live partitions may run further into debt, so a backlog gets only what they leave.
             let wait = host.rates.debt(of: link.name, at: host.runtime.now) - .seconds(isLive ? 2 : 0)

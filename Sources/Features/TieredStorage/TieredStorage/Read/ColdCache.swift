@@ -25,7 +25,9 @@ final class ColdCache {
     }
 
     /// This core's share of ``ArchiveLimits/copiesBytesMax``. The newest copy is kept even if it exceeds the limit.
-    let bytesMax: Int64
+    var bytesMax: Int64 { Int64(space.allowance) }
+    /// The bytes of the copies and of the running downloads.
+    private var space: SharedLimit.Share
     private let countMax: Int
     private(set) var byteCount: Int64 = 0
     private(set) var count = 0
@@ -37,10 +39,13 @@ final class ColdCache {
     private static let idleTime: Duration = .seconds(60)
     private static let boundariesPerObject = 16
 
-    init(bytesMax: Int64, countMax: Int) {
-        self.bytesMax = bytesMax
+    init(space: SharedLimit, countMax: Int) {
+        self.space = SharedLimit.Share(of: space)
         self.countMax = countMax
     }
+
+    /// Keeps other cores from counting on the space of a download. A negative size ends that.
+    func countDownload(_ size: Int64) { space.used += Int(size) }
 
     /// The copy that holds an offset.
     /// - Parameter offset: nil for a copy of the whole object.
@@ -92,12 +97,23 @@ final class ColdCache {
         }
         entries[group, default: []].append(Entry(copy, neededUntil: now + Self.idleTime))
         byteCount += copy.size
+        space.used += Int(copy.size)
         count += 1
         if !copy.isWhole {
             // A reader that loses its boundary scans its object once more.
             if boundaries.count >= 2 * countMax { boundaries = [:] }
             let key = Key(group: group, segment: copy.segment)
             boundaries[key] = Array((boundaries[key, default: []] + [copy.start, copy.end]).suffix(Self.boundariesPerObject))
+        }
+        return evicted
+    }
+
+    /// Evicts copies while another core needs space that this one has borrowed.
+    /// - Returns: the evicted copies, whose files the caller removes.
+    func evictBorrowed() -> [ColdCopy] {
+        var evicted: [ColdCopy] = []
+        while count > 1, space.mustYield, byteCount > bytesMax, let (owner, index) = leastNeeded() {
+            evicted.append(remove(at: index, of: owner))
         }
         return evicted
     }
@@ -128,6 +144,7 @@ final class ColdCache {
         guard let copy = entries[group]?.remove(at: index).copy else { violated("only a cached copy is removed") }
         if entries[group]?.isEmpty == true { entries[group] = nil }
         byteCount -= copy.size
+        space.used -= Int(copy.size)
         count -= 1
         return copy
     }

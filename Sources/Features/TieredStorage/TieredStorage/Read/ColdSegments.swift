@@ -48,9 +48,9 @@ package final class ColdSegments {
     /// Relative to the data directory. Its files are useless after a restart.
     package static let directory = "cold"
 
-    init(_ limits: Limits, sharedBy cores: Int) {
+    init(_ limits: Limits, space: SharedLimit) {
         freeBytesMin = 2 * limits.journal.freeBytesReserve
-        cache = ColdCache(bytesMax: limits.archive.copiesBytesMax / Int64(cores), countMax: limits.archive.copiesMax)
+        cache = ColdCache(space: space, countMax: limits.archive.copiesMax)
     }
 
     /// Creates the directory, and removes the files of the previous run.
@@ -134,10 +134,13 @@ package final class ColdSegments {
             let bytes = min(share(at: now), segment.size)
             if bytes < segment.size || known.position > 0 { job.part = (offset, Int(bytes), known) }
         }
-        downloads[key] = Download(size: job.part.map { Int64($0.bytes) } ?? segment.size)
+        let size = job.part.map { Int64($0.bytes) } ?? segment.size
+        downloads[key] = Download(size: size)
+        cache.countDownload(size)
         partition.replica.runOnWorker(on: partition.environment.retrievalLane) { [job] in
             job.run()
         } done: { [self] outcome in
+            cache.countDownload(-size)
             finishDownload(key, of: partition, with: outcome)
         }
         return true
@@ -182,6 +185,8 @@ package final class ColdSegments {
     }
 
     // MARK: - Removing copies
+
+    func returnBorrowedSpace() { removeFiles(of: cache.evictBorrowed()) }
 
     func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
         removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })

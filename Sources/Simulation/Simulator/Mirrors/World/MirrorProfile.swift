@@ -9,8 +9,8 @@ struct MirrorProfile {
     let scenario: MirrorScenario
     /// Where faults strike. A single site is struck at every step, and each of several at half of the steps.
     let sites: [FaultSite]
-    let source: Profile
-    let target: Profile
+    private(set) var source: Profile
+    private(set) var target: Profile
     /// The longest one-way delay between the clusters.
     let linkDelay: Duration
 
@@ -34,6 +34,10 @@ struct MirrorProfile {
         }
         target = Self.cluster(nodes: nodes, isFaulty: sites.contains(.target), using: &random)
         linkDelay = .milliseconds(random.pick(1, 5, 30))
+        // Tests rely on what the first seeds and the drills do.
+        guard (400..<MirrorScenario.firstDrillSeed).contains(seed) else { return }
+        source.addCores(seed: seed)
+        target.addCores(seed: seed)
     }
 
     private static func cluster(nodes: Int?, isFaulty: Bool, using random: inout SeededRandom) -> Profile {
