@@ -22,8 +22,9 @@ from harness.pace import Pace
 from harness.store import Minio, RealStore, Seaweed, make_bucket
 
 
-def pytest_configure() -> None:
-    """A failed assertion in these checks shows its values, as one in a test does."""
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "cores(count): the nodes of `new_node` and `new_cluster` have that many cores, on any machine")
+    # A failed assertion in these checks shows its values, as one in a test does.
     pytest.register_assert_rewrite("harness.compaction", "harness.durability", "harness.health", "harness.majority")
 
 
@@ -98,6 +99,11 @@ def pace() -> Iterator[Pace]:
         yield pace
 
 
+def with_marked_cores(request: pytest.FixtureRequest, config: dict[str, object] | None) -> dict[str, object] | None:
+    mark = request.node.get_closest_marker("cores")
+    return {"cores": mark.args[0], **(config or {})} if mark else config
+
+
 @pytest.fixture
 def new_cluster(request, tmp_path):
     """Makes clusters of a test's own: `new_cluster(3)` starts one. All nodes are ended afterwards."""
@@ -111,7 +117,7 @@ def new_cluster(request, tmp_path):
         links: Links | None = None,
         start: bool = True,
     ) -> Cluster:
-        cluster = Cluster(tmp_path / f"cluster-{len(clusters)}", count, config, certificates, links)
+        cluster = Cluster(tmp_path / f"cluster-{len(clusters)}", count, with_marked_cores(request, config), certificates, links)
         clusters.append(cluster)
         request.node.stash[NODES].extend(cluster.nodes)
         if start:
@@ -135,7 +141,7 @@ def new_node(request, tmp_path):
     request.node.stash[NODES] = nodes
 
     def make(config: dict[str, object] | None = None, start: bool = True, certificates: Certificates | None = None) -> Node:
-        node = Node(tmp_path / f"node-{len(nodes)}", config, certificates)
+        node = Node(tmp_path / f"node-{len(nodes)}", with_marked_cores(request, config), certificates)
         nodes.append(node)
         if start:
             node.start()

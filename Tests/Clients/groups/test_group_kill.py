@@ -12,7 +12,7 @@ from harness.node import Node
 from harness.waiting import DEADLINE
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=40)
+pytestmark = [pytest.mark.computes(seconds=40), pytest.mark.cores(8)]
 
 KILLS = 3
 

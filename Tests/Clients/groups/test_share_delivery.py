@@ -15,7 +15,7 @@ from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from harness.workers import Worker
 
-pytestmark = pytest.mark.sleeps(seconds=15)
+pytestmark = [pytest.mark.sleeps(seconds=15), pytest.mark.cores(8)]
 
 
 def new_queue(node: Node, *settings: str, partitions: int = 1) -> str:

@@ -128,11 +128,18 @@ class Node:
         if self.config:
             command += ["--config", str(self.config)]
         command += self.arguments
+        if (cores := os.environ.get("CLIENT_TEST_CORES")) and not self.has_own_cores():
+            command += ["--cores", cores]
         with open(self.log, "ab") as log:
             log.write(f"--- {' '.join(command)}\n".encode())
             log.flush()
             environment = {**os.environ, **self.environment}
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment)
+
+    def has_own_cores(self) -> bool:
+        """Whether the test has chosen the number of cores."""
+        lines = self.config.read_text().splitlines() if self.config else []
+        return "--cores" in self.arguments or any(line.startswith("cores:") for line in lines)
 
     def wait_ready(self, timeout: float = DEADLINE) -> float:
         """Waits until the process answers Metadata. Returns the seconds taken."""

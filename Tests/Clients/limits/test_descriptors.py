@@ -15,7 +15,7 @@ from harness.records import fresh
 from harness.waiting import until
 from harness.wire import Wire
 
-pytestmark = pytest.mark.sleeps
+pytestmark = [pytest.mark.sleeps, pytest.mark.cores(8)]
 
 
 def test_connections_leave_a_node_what_its_files_need(new_node):

@@ -17,7 +17,7 @@ from harness.workers import Worker
 RECORDS = 100_000
 LEADER_NOT_AVAILABLE = 5
 
-pytestmark = pytest.mark.sleeps
+pytestmark = [pytest.mark.sleeps, pytest.mark.cores(8)]
 
 
 def test_offset_lookups_do_not_take_the_copied_part_for_the_whole(new_node: Callable[..., Node]) -> None:

@@ -14,7 +14,7 @@ from harness.node import Node, binary, free_ports
 from harness.waiting import DEADLINE
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=100)
+pytestmark = [pytest.mark.computes(seconds=100), pytest.mark.cores(8)]
 
 
 def test_every_node_dies_in_turn_and_clients_go_on(new_cluster):

@@ -17,7 +17,7 @@ from harness.faulty_store import FaultyStore
 from harness.node import Node
 from harness.waiting import until
 
-pytestmark = pytest.mark.sleeps(seconds=40)
+pytestmark = [pytest.mark.sleeps(seconds=40), pytest.mark.cores(8)]
 
 VALUES = [b"%07d" % number + b"x" * 1000 for number in range(4000)]
 SEGMENTS = {"segment.bytes": "1048576"}

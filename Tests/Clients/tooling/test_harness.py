@@ -39,6 +39,17 @@ def test_a_stall_of_the_node_is_late_and_a_stall_of_the_machine_is_not(new_node:
         assert not pace.late([stall(pace.server.pid)], STALL / 2, steps=1)
 
 
+@pytest.mark.parametrize("own", [None, 3, pytest.param(None, marks=pytest.mark.cores(4))], ids=["variable", "setting", "mark"])
+def test_a_variable_sets_the_cores_unless_the_test_does(
+    new_node: Callable[..., Node], monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest, own: int | None
+) -> None:
+    monkeypatch.setenv("CLIENT_TEST_CORES", "5")
+    node = new_node({"cores": own} if own else None)
+    # Each core has one thread for validation.
+    threads = [(task / "comm").read_text() for task in Path(f"/proc/{node.pid}/task").iterdir()]
+    assert sum("validate" in name for name in threads) == {"variable": 5, "setting": 3, "mark": 4}[request.node.callspec.id]
+
+
 def test_a_flow_that_ends_early_fails_its_test(martlet: Node) -> None:
     flow = Flow(martlet.address, "x" * 1000, 1)
     flow.thread.join(DEADLINE)

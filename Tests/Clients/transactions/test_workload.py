@@ -16,7 +16,7 @@ from workload.run import NODE_SETTINGS, Workload
 SECONDS = int(os.environ.get("MARTLET_WORKLOAD_SECONDS") or 0)
 SEED = int(os.environ.get("MARTLET_SEED") or 1)
 
-pytestmark = [pytest.mark.computes(seconds=60), pytest.mark.timeout(600 + 2 * SECONDS)]
+pytestmark = [pytest.mark.computes(seconds=60), pytest.mark.cores(8), pytest.mark.timeout(600 + 2 * SECONDS)]
 
 
 @pytest.fixture
