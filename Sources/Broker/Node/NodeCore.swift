@@ -75,7 +75,7 @@ package final class NodeCore: CoreBody {
             isHome ? PeerAddressUpdater(node) : nil,
             isHome ? SecurityLog(node) : nil,
             LeaderRankUpdater(context),
-            ThrottleUpdater(context, throttled: node.throttled),
+            ThrottleUpdater(context, throttled: node.shares.throttled),
             partitions,
             isHome ? MetadataCheckpointer(context.replication) : nil,
             isHome ? JournalEraser(node, at: now) : nil,
@@ -119,6 +119,7 @@ package final class NodeCore: CoreBody {
                     secondCluster,
                     HealthWatch(context, health: node.gateway.health.cores),
                     StallReporter(context),
+                    CatchUpReporter(context),
                     fullDisk,
                 ]),
         ])
