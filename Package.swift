@@ -185,7 +185,7 @@ layers["Host"] = [
     module("NameResolution", [bytes, nioPosix]),
     module("Platform", ["PeerProtocol", "NetworkErrors", "CLinuxFiles", "NameResolution", "CLinuxEvents", logging], exclude: readme),
     module("ClientListeners", ["Gateway", "Platform"]),
-    module("TransportSecurity", ["Environment", "COpenSSL", nioSSL, nioTLS, deque]),
+    module("TransportSecurity", ["Environment", "COpenSSL", nioSSL, nioTLS, nioEmbedded, deque]),
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),
     module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", nioHTTP1, nioSSL, httpClient], exclude: readme),
     module("SeaweedMQ", ["HTTPFetch", nioHTTP2, nioHPACK, protobuf, metrics], exclude: ["Messages/messages.proto", "README.md"]),

@@ -19,12 +19,15 @@ final class CredentialProvider: Sendable {
     /// After a failed renewal, the old credentials serve this long until the next attempt.
     private static let renewalPause: Duration = .seconds(30)
 
+    /// Nil if the source has no file.
+    let file: CredentialFile?
     private let loader: CredentialLoader
     private let clock: any Environment.Clock
     /// Held during a load, so that concurrent requests share one.
     private let state: Mutex<State>
 
     init(_ source: CredentialSource, transport: any StoreTransport, clock: any Environment.Clock) {
+        file = CredentialFile(source)
         loader = CredentialLoader(source: source, transport: transport)
         self.clock = clock
         var initial = State()

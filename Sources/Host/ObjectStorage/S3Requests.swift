@@ -51,7 +51,7 @@ final class S3Requests: Sendable {
         }
     }
 
-    /// Sends a request once, or twice if its credentials were rejected and the source has new ones.
+    /// Sends a request once. If its credentials are rejected, it tries the source's new ones, and then the previous ones of a file.
     /// - Parameter name: the object; nil addresses the bucket.
     func send(
         _ method: HTTPMethod, _ name: String?, _ headers: [RequestSigner.Header] = [], query: String = "", content: ByteBuffer? = nil
@@ -71,11 +71,12 @@ final class S3Requests: Sendable {
             for header in signed + headers.filter({ !isSigned($0) }) { request.headers.add(name: header.name, value: header.value) }
             return try transport.send(request)
         }
-        let credentials = try provider.credentials()
-        let response = try sendSigned(with: credentials)
-        guard response.rejectsCredentials else { return response }
-        let renewed = try provider.credentials(replacing: credentials)
-        return renewed == credentials ? response : try sendSigned(with: renewed)
+        let first = try provider.credentials()
+        var response = try sendSigned(with: first)
+        let credentials = response.rejectsCredentials ? try provider.credentials(replacing: first) : first
+        if credentials != first { response = try sendSigned(with: credentials) }
+        guard let file = provider.file else { return response }
+        return try file.fallBack(after: response, with: credentials, resend: sendSigned)
     }
 
     /// `20261224T165400Z`

@@ -7,6 +7,8 @@ import Synchronization
 /// An S3-compatible object store, such as SeaweedFS, MinIO or Amazon S3. Each call blocks, and retries while the store is unavailable.
 package final class S3Store: ObjectStore {
     package let address: StoreAddress
+    /// Nil if the credentials involve no file.
+    package let credentialFile: CredentialFile?
     private let requests: S3Requests
     private let transports: [any StoreTransport]
     /// The headers of every upload.
@@ -36,6 +38,7 @@ package final class S3Store: ObjectStore {
         address = settings.address
         transports = linkLocal.map { [transport, $0] } ?? [transport]
         let provider = CredentialProvider(settings.credentials, transport: linkLocal ?? transport, clock: clock)
+        credentialFile = provider.file
         requests = S3Requests(settings.address, transport: transport, provider: provider, clock: clock, sleep: sleep)
         var headers: [RequestSigner.Header] = [("content-type", "application/octet-stream")]
         if let encryption = settings.encryption { headers.append(("x-amz-server-side-encryption", encryption.rawValue)) }

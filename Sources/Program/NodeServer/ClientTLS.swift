@@ -13,21 +13,17 @@ struct ClientTLS: ConnectionSecurity {
     private let name: TLSOptions.ClientName
     private let rules: PrincipalRules
 
-    /// Sets up all TLS listeners. Listeners that use the same files share the loaded certificates.
-    /// - Throws: `TLSProblem`, `PrincipalRules.Problem`.
+    /// Sets up all TLS listeners, by name.
+    /// - Throws: `PrincipalRules.Problem`.
     static func make(
-        _ listeners: [ListenerOptions], cores: EventLoopCores, environment: MachineEnvironment, limits: ConnectionLimits
-    ) throws -> (byListener: [String: ClientTLS], watcher: TLSWatcher?) {
-        var policies: [TLSFiles: [TLSPolicy]] = [:]
-        for case .tls(let options) in listeners.map(\.security) { policies[options.files, default: []].append(options.policy) }
-        guard !policies.isEmpty else { return ([:], nil) }
-        let contexts = try policies.map { try TLSContexts($0.key, $0.value) }
+        _ listeners: [ListenerOptions], tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment, limits: ConnectionLimits
+    ) throws -> [String: ClientTLS] {
+        guard listeners.contains(where: { $0.security != .plaintext }) else { return [:] }
         let queues = HandshakeQueues(cores.pool.cores)
         var made: [String: ClientTLS] = [:]
         for listener in listeners {
-            guard case .tls(let options) = listener.security, let own = contexts.first(where: { $0.files == options.files }) else {
-                continue
-            }
+            guard case .tls(let options) = listener.security else { continue }
+            let own = tls[options]
             let make: @Sendable (HandshakeQueues) -> TLSAcceptor = { [name = listener.name, policy = options.policy] in
                 TLSAcceptor(name: name, contexts: own, policy: policy, queues: $0, patience: limits.handshakeMax, environment: environment)
             }
@@ -35,7 +31,7 @@ struct ClientTLS: ConnectionSecurity {
                 acceptor: make(queues), makeAcceptor: make,
                 name: options.clientName, rules: try PrincipalRules(options.clientRules))
         }
-        return (made, TLSWatcher(contexts, environment: environment, lane: ThreadLane(name: "certificates")))
+        return made
     }
 
     /// The same certificates and rules, for connections on other event loops.

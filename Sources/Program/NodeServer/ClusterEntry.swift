@@ -14,16 +14,15 @@ struct ClusterEntry {
     let mesh: PeerMesh?
     let cluster: ClusterIdentity
     private let router: PeerEventRouter?
-    /// Reloads the certificates; nil if the nodes use plaintext.
-    let watcher: TLSWatcher?
 
     /// How often to check whether the other nodes have connected.
     private static let retry: Duration = .milliseconds(20)
 
     /// Returns once this node belongs to a cluster and has stored that on disk. Waits for the other nodes without a timeout.
-    static func make(_ options: ServeOptions, disk: any Disk, loops: LoopPool, environment: any NodeEnvironment, logger: Logger)
-        async throws -> ClusterEntry
-    {
+    /// - Parameter tls: nil if the nodes use plaintext.
+    static func make(
+        _ options: ServeOptions, tls: TLSPeers?, disk: any Disk, loops: LoopPool, environment: any NodeEnvironment, logger: Logger
+    ) async throws -> ClusterEntry {
         var random = environment.random(for: "cluster")
         // From a generator of its own: SCRAM uses the directory id as a secret.
         var secret = environment.random(for: "directory id")
@@ -45,7 +44,7 @@ struct ClusterEntry {
                 )
             }
             if known == nil { try cluster.write(to: disk) }
-            return ClusterEntry(mesh: nil, cluster: cluster, router: nil, watcher: nil)
+            return ClusterEntry(mesh: nil, cluster: cluster, router: nil)
         }
         let peers = options.peers.others(than: options.node.id)
         var configuration = PeerMesh.Configuration(
@@ -53,13 +52,16 @@ struct ClusterEntry {
             peers: peers.map { PeerAddress(node: $0.node, host: $0.address.host, port: Int($0.address.port)) })
         configuration.limits = options.node.limits.peers
         configuration.features = PeerFeatures(known: options.node.features)
-        let watcher = try options.peerTLS.map { try secure(&configuration, $0, environment) }
+        if let tls {
+            configuration.secure = { channel, isServer, _ in try tls.secure(channel, isServer: isServer) }
+            configuration.objection = { node, channel in tls.objection(to: node, on: channel) }
+        }
         let mesh = PeerMesh(configuration, loops: loops, log: { level, message in environment.log(level, message) })
         let router = PeerEventRouter(Founding(own: own, peers: peers.map(\.node), nodeCount: options.expectedNodes))
         try await mesh.start(as: PeerIntroduction(voter: own, cluster: known?.number ?? 0, founders: known?.founders ?? []), events: router)
         if let known {
             if known.founders == [own] { try await confirm(options, peers.map(\.node), router) }
-            return ClusterEntry(mesh: mesh, cluster: known, router: router, watcher: watcher)
+            return ClusterEntry(mesh: mesh, cluster: known, router: router)
         }
         // A node that joined later is not among the peers, but keeps dialling them. It needs this long to reveal its cluster.
         let quiet = options.node.limits.peers.retryMax * 1.25
@@ -68,7 +70,7 @@ struct ClusterEntry {
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
         let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
         logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
-        return ClusterEntry(mesh: mesh, cluster: cluster, router: router, watcher: watcher)
+        return ClusterEntry(mesh: mesh, cluster: cluster, router: router)
     }
 
     /// How long a node that bootstrapped its cluster alone tries to reach the other nodes in its list of peers.
@@ -88,19 +90,6 @@ struct ClusterEntry {
             with an empty data directory to join their cluster, or without \
             --peers to keep its own [wrong_cluster]
             """)
-    }
-
-    private static func secure(
-        _ configuration: inout PeerMesh.Configuration, _ tls: TLSOptions, _ environment: any NodeEnvironment
-    ) throws -> TLSWatcher {
-        let contexts = try TLSContexts(tls.files, [tls.policy])
-        let peers = TLSPeers(contexts, policy: tls.policy, environment: environment)
-        let watcher = TLSWatcher([contexts], environment: environment, lane: ThreadLane(name: "peer-certs"))
-        configuration.secure = { channel, isServer, _ in try peers.secure(channel, isServer: isServer) }
-        configuration.objection = { node, channel in peers.objection(to: node, on: channel) }
-        configuration.started = { loop in watcher.start(on: loop) }
-        Signals.onHangUp { watcher.forceReload() }
-        return watcher
     }
 
     private static func found(_ router: PeerEventRouter, number: UInt64?, after quiet: Duration, _ logger: Logger) async throws

@@ -7,7 +7,6 @@ import Node
 import NodeConfig
 import PeerCalls
 import Platform
-import TransportSecurity
 
 /// A node's client listeners, each with its bind address, advertised address and security.
 final class NodeListeners: CustomStringConvertible {
@@ -21,17 +20,12 @@ final class NodeListeners: CustomStringConvertible {
     private let cores: EventLoopCores
     private let environment: MachineEnvironment
     private let limits: ConnectionLimits
-    /// Reloads the certificates; nil if no listener uses TLS.
-    let watcher: TLSWatcher?
     /// By listener name.
     let tls: [String: ClientTLS]
     private let needLogin: Set<ListenerName>
     private var listening: [ListenerName: ClientListener] = [:]
-    private var isWatching = false
 
-    /// Reads the certificates.
-    /// - Throws: `TLSProblem`.
-    init(_ options: ServeOptions, cores: EventLoopCores, environment: MachineEnvironment) throws {
+    init(_ options: ServeOptions, tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment) throws {
         self.cores = cores
         self.environment = environment
         limits = options.node.limits.connections
@@ -54,15 +48,14 @@ final class NodeListeners: CustomStringConvertible {
         let shared = BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() }
         openAddresses = zip(addresses, options.listeners).filter { $1.login == nil && !shared.contains($1.name) }.map(\.0)
         description = texts.joined(separator: ", ")
-        let securities = try ClientTLS.make(options.listeners, cores: cores, environment: environment, limits: limits)
+        let securities = try ClientTLS.make(options.listeners, tls: tls, cores: cores, environment: environment, limits: limits)
         configurations = options.listeners.map { listener in
             ClientListener.Configuration(
                 name: ListenerName(listener.name), host: listener.address.host, port: Int(listener.address.port),
-                security: securities.byListener[listener.name], trustedProxies: listener.trustedProxies,
+                security: securities[listener.name], trustedProxies: listener.trustedProxies,
                 connectionsMax: listener.connectionsMax)
         }
-        watcher = securities.watcher
-        tls = securities.byListener
+        self.tls = securities
         needLogin = Set(options.listeners.filter { $0.login != nil }.map { ListenerName($0.name) })
     }
 
@@ -75,11 +68,6 @@ final class NodeListeners: CustomStringConvertible {
     func open(_ registry: ConnectionRegistry, withLogins: Bool = true, connections: @escaping @Sendable (_ core: Int) -> CoreConnections)
         async throws
     {
-        if let watcher, !isWatching {
-            isWatching = true
-            watcher.start(on: cores.loop(of: 0))
-            Signals.onHangUp { watcher.forceReload() }
-        }
         for configuration in configurations where listening[configuration.name] == nil {
             guard withLogins || !needLogin.contains(configuration.name) else { continue }
             listening[configuration.name] = try await ClientListener.start(

@@ -1,13 +1,12 @@
 import AdminAPI
-import Environment
 import Foundation
 import NodeConfig
 import Platform
+import TransportSecurity
 
 extension ServeOptions {
     /// The admin server's configuration.
-    func admin(logLevel: LogThreshold, _ reported: MetricRegistry, _ tls: AdminTLS?, _ environment: any NodeEnvironment)
-        -> AdminServer.Configuration
+    func admin(logLevel: LogThreshold, _ reported: MetricRegistry, _ tls: AdminTLS?, _ files: inout NodeFiles) -> AdminServer.Configuration
     {
         var configuration = AdminServer.Configuration(
             host: admin.listen.host, port: Int(admin.listen.port), version: Release.version, logLevel: logLevel, reported: reported)
@@ -17,8 +16,8 @@ extension ServeOptions {
         if let token = admin.token {
             configuration.access.token = { token }
             if let path = admin.tokenFile {
-                let file = AdminTokenFile(path, token: token, environment: environment)
-                configuration.access.token = { file.token }
+                let file = files.addSecret(OwnKey.adminTokenFile.rawValue, "token", path: path) { try AdminToken.read($0) }
+                configuration.access.token = { if case .success(let latest) = file.latest { latest } else { token } }
             }
         }
         if let tls { configuration.secure = { tls.secure($0) } }

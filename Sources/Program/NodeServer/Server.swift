@@ -15,6 +15,7 @@ import ObjectStorage
 import Platform
 import Replication
 import SeaweedMQ
+import TransportSecurity
 import WebConsole
 
 /// Runs a node on this machine, from startup to graceful shutdown.
@@ -72,11 +73,15 @@ package struct Server {
             disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
             checkpointThreads: options.node.limits.disk.checkpointThreads)
         if let store { Self.visit(store, environment) }
-        let adminTLS = try options.admin.tls.map {
-            try AdminTLS($0, patience: options.node.limits.connections.handshakeMax, environment: environment)
+        let tls = try NodeTLS(options)
+        var files = NodeFiles(tls)
+        if let store { files.addCredentials(of: store) }
+        let adminTLS = options.admin.tls.map {
+            AdminTLS(options: $0, contexts: tls[$0], patience: options.node.limits.connections.handshakeMax, environment: environment)
         }
-        var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, environment)
-        let console = options.console.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
+        var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, &files)
+        let consoleOptions = options.console.map { files.addFiles(of: $0, tls: tls) }
+        let console = consoleOptions.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
         adminConfiguration.console = console
         adminConfiguration.recentLog = recentLog
         let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
@@ -100,34 +105,41 @@ package struct Server {
         let unreserved = OpenFiles.unreserved(of: filesMax)
         configuration.limits.recordLog.openFilesMax = min(configuration.limits.recordLog.openFilesMax, unreserved / 2)
         configuration.limits.recordLog.descriptorsMax = unreserved
-        configuration.publisher = try options.queue.map { SeaweedPublisher(try $0.servers(environment), clock: environment.clock) }
+        let seaweedServers = try options.queue?.servers(&files)
+        configuration.publisher = seaweedServers.map { SeaweedPublisher($0, clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
         let dialler = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
-        configuration.sourceConnector = try allFeatures.compactMap { ($0 as? any ImportingFeature.Type)?.importer }.first.map {
-            ImportDialler(try options.queue?.servers(environment), importer: $0, environment: environment, others: dialler)
+        configuration.sourceConnector = allFeatures.compactMap { ($0 as? any ImportingFeature.Type)?.importer }.first.map {
+            ImportDialler(seaweedServers, importer: $0, environment: environment, others: dialler)
         }
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
-        let listeners = try NodeListeners(options, cores: cores, environment: environment)
+        let listeners = try NodeListeners(options, tls: tls, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {
             configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
-        let entry = try await ClusterEntry.make(options, disk: disk, loops: cores.pool, environment: environment, logger: logger)
+        let tokenKeys = try options.listeners.compactMap(\.tokenKeys).compactMap { try TokenKeyUpdates($0, &files, environment) }
+        // A node may be waiting for its peers because of its certificates, so they are reloaded from here on.
+        let watcher = files.watch(environment)
+        let peerTLS = options.peerTLS.map { TLSPeers(tls[$0], policy: $0.policy, environment: environment) }
+        let entry = try await ClusterEntry.make(
+            options, tls: peerTLS, disk: disk, loops: cores.pool, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: entry.mesh ?? NoPeers())
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
-        node.gateway.health.certificates.setExpirySource { [watchers = [listeners.watcher, entry.watcher, adminTLS?.watcher]] in
-            watchers.reduce(into: [:]) { all, watcher in all.merge(watcher?.expiries ?? [:], uniquingKeysWith: min) }
-        }
+        tls.attach(to: node)
+        watcher?.report(to: node.problems)
         entry.open(node)
-        let tokenKeys = options.listeners.compactMap(\.tokenKeys).map { TokenKeyUpdates(options: $0, environment: environment) }
         var updates: [Task<Void, Never>] = []
         // Fetch concurrently, because each unresponsive provider costs a timeout.
-        for (keys, begun) in tokenKeys.map({ keys in (keys, Task { try await keys.begin() }) }) {
-            let areRead = try await begun.value
-            updates.append(Task { await keys.run(areRead: areRead) })
+        for (keys, begun) in tokenKeys.map({ keys in (keys, Task { await keys.begin() }) }) {
+            let areRead = await begun.value
+            updates.append(Task { await keys.run(areRead: areRead, problems: node.problems) })
         }
+        var checks = options.queue?.certificateChecks(seaweedServers) ?? []
+        if let peerTLS { checks.append(CertificateCheck(peerTLS, of: node)) }
+        for check in checks { updates.append(Task { await check.run(on: node) }) }
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
         let connections: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }

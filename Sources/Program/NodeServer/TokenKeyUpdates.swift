@@ -1,32 +1,65 @@
 import Authentication
+import ClusterMetadata
 import Environment
 import HTTPFetch
 import NodeConfig
 import TransportSecurity
 
 /// Keeps the keys that verify OAuth tokens in sync with their provider.
-struct TokenKeyUpdates {
+struct TokenKeyUpdates: Sendable {
     struct Problem: Error, CustomStringConvertible {
         let description: String
+        /// Set if the provider is up, but this node's CA file or bearer token does not fit it.
+        var kind: NodeProblem.Kind?
     }
 
-    let options: TokenKeyOptions
-    let environment: any NodeEnvironment
+    private let options: TokenKeyOptions
+    private let environment: any NodeEnvironment
+    private let server: HostPort
+    private let path: String
+    private let isSecure: Bool
+    /// Nil if the system's CAs are trusted.
+    private let authorities: ReloadingDialler?
+    private let bearerToken: ReloadedFiles<String>?
 
     /// The timeout for a provider's whole response.
     private static let patience: Duration = .seconds(5)
     /// A token with an unknown key id triggers a refresh, but at most this often, because anybody can send such a token.
     private static let askingPause: Duration = .seconds(10)
 
+    /// Nil if the keys are in a file, which is then reloaded like the node's other files.
+    /// - Throws: if that file cannot be used.
+    init?(_ options: TokenKeyOptions, _ files: inout NodeFiles, _ environment: any NodeEnvironment) throws(TLSProblem) {
+        switch options.place {
+        case .file(let path):
+            let keys = ReloadedFiles<Void>(
+                BrokerConfigs.saslOAuthBearerJWKSEndpointURL.name, paths: [path], keeping: "keeping the current keys",
+                load: { _ in try Self.use(Self.text(ofFile: path, options), options) })
+            try files.add(keys).current.get()
+            return nil
+        case .server(let server, let path, let isSecure):
+            self.server = server
+            self.path = path
+            self.isSecure = isSecure
+        }
+        self.options = options
+        self.environment = environment
+        let caFile = isSecure ? options.authorities : nil
+        authorities = caFile.map {
+            files.add(.dialler("TLS for \(options.address)", authorities: $0, password: options.authoritiesPassword))
+        }
+        bearerToken = options.bearerTokenFile.map { file in
+            files.addSecret(BrokerConfigs.saslOAuthBearerJWKSEndpointTokenFile.name, "token", path: file) { try Self.bearerToken(in: $0) }
+        }
+    }
+
     /// Reads the keys once, before the node accepts clients.
     /// - Returns: whether the keys were read. An unresponsive provider may recover later.
-    /// - Throws: if the keys are in a file that cannot be used.
-    func begin() async throws(Problem) -> Bool {
+    func begin() async -> Bool {
         do throws(Problem) {
             try await read()
             return true
         } catch {
-            if case .file = options.place { throw error }
             environment.log(.warning, "\(error); OAUTHBEARER authentication fails until the keys can be read")
             return false
         }
@@ -34,12 +67,15 @@ struct TokenKeyUpdates {
 
     /// Refreshes the keys periodically, until cancelled.
     /// - Parameter areRead: the result of ``begin()``.
-    func run(areRead: Bool) async {
+    func run(areRead: Bool, problems: NodeProblems) async {
         var backoff = RetryPause(options.backoff)
         var wait = backoff.failed()
         var loggedError: String? = areRead ? nil : ""
+        var tried = generation
         while !Task.isCancelled {
-            await pause(loggedError == nil ? refresh : wait, isFailing: loggedError != nil)
+            await pause(loggedError == nil ? options.refresh : wait, isFailing: loggedError != nil, tried: tried)
+            tried = generation
+            var problem: NodeProblem?
             do throws(Problem) {
                 try await read()
                 if loggedError != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
@@ -48,20 +84,24 @@ struct TokenKeyUpdates {
             } catch {
                 if loggedError != error.description { environment.log(.error, "\(error); keeping the current keys") }
                 loggedError = error.description
+                problem = error.kind.map {
+                    NodeProblem(
+                        $0, "the token signing keys cannot be refreshed: \(error)",
+                        remedy: "correct the provider's CA file or bearer token file: the node reloads it at once")
+                }
             }
+            problems.set("token keys of \(options.address)", problem)
             wait = backoff.failed()
         }
     }
 
-    /// A key file is checked as often as certificate files are.
-    private var refresh: Duration {
-        if case .file = options.place { min(options.refresh, .seconds(1)) } else { options.refresh }
-    }
+    /// Changes when the CA file or the bearer token does.
+    private var generation: Int { (authorities?.generation ?? 0) + (bearerToken?.generation ?? 0) }
 
-    /// Ends early if a key is missing.
-    private func pause(_ time: Duration, isFailing: Bool) async {
+    /// Ends early if a key is missing, or to try files that have changed.
+    private func pause(_ time: Duration, isFailing: Bool, tried: Int) async {
         let begin = ContinuousClock.now
-        while !Task.isCancelled, ContinuousClock.now < begin + time {
+        while !Task.isCancelled, ContinuousClock.now < begin + time, generation == tried {
             if !isFailing, options.tokens.missesKey, ContinuousClock.now >= begin + Self.askingPause { return }
             // The task is cancelled when the node stops.
             do { try await Task.sleep(for: min(time, .seconds(1))) } catch { return }
@@ -69,7 +109,27 @@ struct TokenKeyUpdates {
     }
 
     private func read() async throws(Problem) {
-        let text = try await published()
+        let response: HTTPCall.Response
+        do {
+            let tls = isSecure ? try authorities?.latest.get() ?? TLSDialler(authorities: nil) : nil
+            var request = HTTPCall(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
+            if let token = try bearerToken?.latest.get() { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
+            response = try await request.send()
+        } catch {
+            var problem = Problem(description: "\(options.address) cannot be read: \(error)")
+            if authorities != nil, case .tls(.notTrusted)? = error as? HTTPCall.Failure { problem.kind = .certificateRejected }
+            throw problem
+        }
+        guard response.status == 200 else {
+            let rejectsToken = bearerToken != nil && [401, 403].contains(response.status)
+            throw Problem(
+                description: "\(options.address) returned status \(response.status) instead of keys",
+                kind: rejectsToken ? .reloadFailed : nil)
+        }
+        try Self.use(response.text, options)
+    }
+
+    private static func use(_ text: String, _ options: TokenKeyOptions) throws(Problem) {
         do throws(KeySet.Problem) {
             options.tokens.use(try KeySet(text))
         } catch {
@@ -77,44 +137,24 @@ struct TokenKeyUpdates {
         }
     }
 
-    private func published() async throws(Problem) -> String {
-        switch options.place {
-        case .file(let path):
-            do throws(FileProblem) {
-                return try TextFile.read(path)
-            } catch {
-                throw Problem(description: "\(options.address) cannot be read: \(error)")
-            }
-        case .server(let server, let path, let isSecure):
-            let token = try bearerToken()
-            let response: HTTPCall.Response
-            do {
-                let tls = isSecure ? try TLSDialler(authorities: options.authorities, password: options.authoritiesPassword) : nil
-                var request = HTTPCall(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
-                if let token { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
-                response = try await request.send()
-            } catch {
-                throw Problem(description: "\(options.address) cannot be read: \(error)")
-            }
-            guard response.status == 200 else {
-                throw Problem(description: "\(options.address) returned status \(response.status) instead of keys")
-            }
-            return response.text
+    private static func text(ofFile path: String, _ options: TokenKeyOptions) throws(Problem) -> String {
+        do throws(FileProblem) {
+            return try TextFile.read(path)
+        } catch {
+            throw Problem(description: "\(options.address) cannot be read: \(error)")
         }
     }
 
-    /// Read for each request, because Kubernetes replaces the token before it expires.
-    private func bearerToken() throws(Problem) -> String? {
-        guard let path = options.bearerTokenFile else { return nil }
+    private static func bearerToken(in path: String) throws(Problem) -> String {
         let text: String
         do throws(FileProblem) {
             text = try TextFile.read(path)
         } catch {
-            throw Problem(description: "\(options.address) needs the bearer token in \(path), which cannot be read: \(error)")
+            throw Problem(description: "the bearer token in \(path) cannot be read: \(error)")
         }
         let words = text.split(whereSeparator: \.isWhitespace)
         guard words.count == 1, words[0].utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw Problem(description: "\(options.address) needs the bearer token in \(path), which must be one word of ASCII characters")
+            throw Problem(description: "the bearer token in \(path) must be one word of ASCII characters")
         }
         return String(words[0])
     }

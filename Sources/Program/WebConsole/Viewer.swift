@@ -18,9 +18,8 @@ actor Viewer {
     /// The listener that the console connects to.
     struct ConnectionTarget: Sendable {
         var address: BrokerAddress
-        var speaksTLS: Bool
-        var authorities: String?
-        var authoritiesPassword: String?
+        /// Nil for plaintext.
+        var dialler: (@Sendable () throws -> TLSDialler)?
     }
 
     nonisolated let login: ClientLogin?
@@ -109,7 +108,7 @@ actor Viewer {
         options.retryTimeout = patience / 2
         options.login = login
         // Never present the node's own certificate: that would give the viewer the node's permissions.
-        if target.speaksTLS { options.tls = try TLSDialler(authorities: target.authorities, password: target.authoritiesPassword) }
+        options.tls = try target.dialler?()
         return KafkaClient(bootstrap: [target.address], options: options)
     }
 

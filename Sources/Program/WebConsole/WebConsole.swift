@@ -92,8 +92,8 @@ package actor WebConsole {
         let target = console.listener.map { listener in
             let address = advertised(listener)
             return Viewer.ConnectionTarget(
-                address: BrokerAddress(host: address.host, port: Int(address.port)), speaksTLS: listener.security != .plaintext,
-                authorities: console.authorities, authoritiesPassword: console.authoritiesPassword)
+                address: BrokerAddress(host: address.host, port: Int(address.port)),
+                dialler: listener.security == .plaintext ? nil : console.dialler)
         }
         self.target = target
         registry = console.registry.map(SchemaCache.init)

@@ -9,6 +9,7 @@ from confluent_kafka import Consumer, TopicPartition
 
 from harness.admin import Metrics
 from harness.certificates import Certificates
+from harness.health import problems
 from harness.isolation import run_isolated
 from harness.mirror import Site
 from harness.node import Node
@@ -106,6 +107,27 @@ def isolated_secured(new_node: Callable[..., Node], queue: SeaweedQueue, trusted
     assert metrics.sum("martlet_seaweedmq_broker_errors_total", broker=unused) >= 1
     assert metrics.sum("martlet_seaweedmq_filer_errors_total", filer=unused) >= 1
     check_offsets_and_import(pooled, nodes["wrong-key"], queue)
+    check_renewed_files(nodes["wrong-certificate"], trusted, foreign, tmp_path)
+
+
+def check_renewed_files(node: Node, trusted: Certificates, foreign: Certificates, directory: pathlib.Path) -> None:
+    """The node has its client certificate and its signing key in `directory`. Its open connections would hide a wrong certificate."""
+
+    def install(certificates: Certificates) -> None:
+        shutil.copy(certificates.key(), directory)
+        shutil.copy(certificates.certificate(), directory)
+
+    def kinds() -> set[str]:
+        return {kind for kind, _ in problems(node)} & {"certificate_rejected", "reload_failed"}
+
+    until("the corrected files are accepted", lambda: not kinds(), pause=0.3)
+    install(foreign)
+    (directory / "key").write_text("")
+    until("both files are reported", lambda: kinds() == {"certificate_rejected", "reload_failed"}, pause=0.3)
+    assert node.says("a new connection to SeaweedMQ at") and node.says("keeping the current key"), node.log_tail()
+    install(trusted)
+    (directory / "key").write_text(KEY)
+    until("the restored files are accepted", lambda: not kinds(), pause=0.3)
 
 
 def check_offsets_and_import(publisher: Node, importer: Node, queue: SeaweedQueue) -> None:

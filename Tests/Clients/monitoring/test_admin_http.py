@@ -279,7 +279,7 @@ def test_an_exposed_admin_port_needs_a_token_except_for_health(new_node):
     assert [ask(node, "/metrics", token=token)[0] for token in ("first", "second")] == [401, 200]
     file.write_text("")
     assert ask(node, "/metrics", token="second")[0] == 200
-    assert "keeping the current token" in node.log_tail()
+    assert node.says("keeping the current token")
     health = [binary(), "health", "--admin", f"0.0.0.0:{node.admin_port}"]
     assert subprocess.run(health, capture_output=True, text=True, timeout=DEADLINE).stdout == "ready\n"
 

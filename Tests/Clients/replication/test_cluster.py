@@ -122,11 +122,11 @@ def test_a_new_ca_takes_over_while_nodes_restart_and_clients_go_on(new_cluster, 
     cluster = new_cluster(certificates=certificates)
 
     def change_cas(how: str) -> None:
-        """Until every node has read them, for its clients and for the other nodes."""
+        """Until every node has read them."""
         before = [node.log.read_text().count(" reloaded: ") for node in cluster.nodes]
         certificates.make(how)
         end = time.monotonic() + DEADLINE
-        while not all(node.log.read_text().count(" reloaded: ") >= count + 2 for node, count in zip(cluster.nodes, before)):
+        while not all(node.log.read_text().count(" reloaded: ") > count for node, count in zip(cluster.nodes, before)):
             assert time.monotonic() < end, "a node does not take up the change"
             time.sleep(0.05)
 

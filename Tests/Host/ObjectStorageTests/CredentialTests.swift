@@ -33,6 +33,25 @@ struct CredentialTests {
         }
     }
 
+    @Test func keysThatTheStoreRejectsAreReportedAndThePreviousOnesServe() throws {
+        try withFile { path, write in
+            let old = StoreCredentials(keyID: "old", secret: "s")
+            let wrong = StoreCredentials(keyID: "wrong", secret: "s")
+            let file = try #require(CredentialFile(.file(path: path, profile: "p", initial: old)))
+            let rejection = StoreResponse(403, "<Error><Code>InvalidAccessKeyId</Code></Error>")
+            func status(_ first: StoreResponse, with credentials: StoreCredentials, accepting key: String) throws -> Int {
+                try file.fallBack(after: first, with: credentials) { $0.keyID == key ? StoreResponse(200) : rejection }.status
+            }
+            #expect(try status(rejection, with: wrong, accepting: "old") == 403, "the store has accepted no keys yet")
+            #expect(try status(StoreResponse(200), with: old, accepting: "old") == 200)
+            try write("[p]\naws_access_key_id=wrong\naws_secret_access_key=s\n")
+            #expect(try status(rejection, with: wrong, accepting: "old") == 200)
+            #expect(file.isRejected)
+            #expect(try status(rejection, with: wrong, accepting: "none") == 403)
+            #expect(!file.isRejected, "the previous keys are revoked, so the uploads fail and report that")
+        }
+    }
+
     @Test(arguments: ["2026-12-24T22:00:00Z", "2026-12-24T22:00:00.123Z", "2026-12-24T23:00:00+01:00"])
     func temporaryCredentialsAreRenewedBeforeTheyExpire(expires: String) throws {
         let script = ScriptedStore { _, number in Self.document("key\(number)", expires: expires) }

@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test func newFilesAreInUseAtTheNextLook() throws {
-        let contexts = try TLSContexts(folder.files, [policy])
+        let contexts = try TLSContexts(folder.files, [.listener(policy)])
         let first = contexts[policy]
         #expect(refresh(contexts).isEmpty)
         #expect(contexts[policy] === first, "nothing changed")
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func aCertificateWhoseKeyHasYetToFollowIsNotReported() throws {
-        let contexts = try TLSContexts(folder.files, [policy])
+        let contexts = try TLSContexts(folder.files, [.listener(policy)])
         let first = contexts[policy]
         let old = try String(contentsOfFile: folder.file("node-1.key"), encoding: .utf8)
         let other = try String(contentsOfFile: folder.file("client.key"), encoding: .utf8)
@@ -52,13 +52,13 @@ import Testing
     @Test func everySuiteCanBeChosen() throws {
         for suite in CipherSuite.allCases {
             let policy = TLSPolicy(versions: .tls12 ... .tls12, suites: [suite])
-            let chosen = try TLSContexts(folder.files, [policy])[policy].configuration.cipherSuiteValues
+            let chosen = try TLSContexts(folder.files, [.listener(policy)])[policy].configuration.cipherSuiteValues
             #expect(chosen.contains(suite.value), "\(suite): \(chosen)")
         }
     }
 
     @Test func expiryIsLoggedDailyFromAMonthAhead() throws {
-        let contexts = try TLSContexts(folder.files, [policy])
+        let contexts = try TLSContexts(folder.files, [.listener(policy)])
         let end = contexts.ownCertificate.notAfter
         let days = (end.milliseconds - now.milliseconds) / CertificateExpiry.day
         #expect(refresh(contexts, days: days - 31).isEmpty)
@@ -74,7 +74,7 @@ import Testing
         func problem(_ change: (inout TLSFiles) -> Void) throws -> String {
             var files = folder.files
             change(&files)
-            return try #require(throws: TLSProblem.self) { _ = try TLSContexts(files, [policy]) }.description
+            return try #require(throws: TLSProblem.self) { _ = try TLSContexts(files, [.listener(policy)]) }.description
         }
         #expect(try problem { $0.certificate = "/none.pem" } == "/none.pem cannot be read: No such file or directory")
         #expect(try problem { $0.certificate = $0.key }.hasPrefix("\(folder.file("node-1.key")) holds no certificate in PEM format"))

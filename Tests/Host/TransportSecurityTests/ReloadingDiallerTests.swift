@@ -1,28 +1,35 @@
+import Environment
 import NIOSSL
-import Synchronization
 import Testing
 
 @testable import TransportSecurity
 
 @Suite struct ReloadingDiallerTests {
-    private final class Problems: Sendable { let all = Mutex<[TLSProblem]>([]) }
-
-    @Test func aRenewedCertificateIsUsedAndABrokenOneIsReportedOnce() throws {
+    @Test func aRenewedCertificateIsUsedAndOneThatCannotWorkIsReportedOnce() throws {
         let folder = try CertificateFolder()
-        let problems = Problems()
-        let dialler = try ReloadingDialler(
-            authorities: folder.file("ca.pem"), identity: folder.files, checksHostName: true, protocols: ["h2"]
-        ) {
-            problem in problems.all.withLock { $0.append(problem) }
-        }
-        let first = dialler.current.configuration.certificateChain
+        let dialler = ReloadingDialler.dialler("TLS", authorities: folder.file("ca.pem"), identity: folder.files, protocols: ["h2"])
+        func chain() throws -> [NIOSSLCertificateSource] { try dialler.latest.get().configuration.certificateChain }
+        let first = try chain()
         try folder.certs("renew", "node-1")
-        let renewed = dialler.current.configuration.certificateChain
+        let renewed = try chain()
         #expect(renewed != first)
-        try folder.write("no certificate", to: "node-1.pem")
-        for _ in 0..<2 { #expect(dialler.current.configuration.certificateChain == renewed) }
-        let reported = problems.all.withLock { $0 }
-        #expect(reported.map { $0.description.hasPrefix(folder.file("node-1.pem")) } == [true])
-        #expect(dialler.current.configuration.applicationProtocols == ["h2"])
+        try folder.issue(usage: "serverAuth")
+        var errors: [String] = []
+        for _ in 0..<12 {
+            #expect(try chain() == renewed)
+            dialler.refresh(always: false, at: TLSTrial.now) { level, text in if level == .error { errors.append(text) } }
+        }
+        #expect(errors.map { $0.contains("lacks the extended key usage clientAuth") } == [true])
+        #expect(try dialler.current.get().configuration.applicationProtocols == ["h2"])
+    }
+
+    @Test func aClientCertificateMayComeFromAnyCA() throws {
+        let folder = try CertificateFolder()
+        let dialler = ReloadingDialler.dialler("TLS", authorities: folder.file("ca.pem"), identity: folder.files)
+        try folder.issue(usage: "clientAuth", by: CertificateFolder())
+        var trial = TLSTrial(certificateFile: nil, authoritiesFile: nil)
+        trial.tryAsClient(try dialler.latest.get().configuration)
+        #expect(dialler.generation == 1)
+        #expect(trial.faults.map(\.text) == [])
     }
 }

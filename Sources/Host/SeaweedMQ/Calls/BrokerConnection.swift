@@ -67,7 +67,7 @@ final class BrokerConnection {
     }
 
     private func addHandlers(to channel: any Channel) throws {
-        try tls?.current.secure(channel, host: address.host, secured: { _ in }, failed: { self.retire(because: Self.explain($0)) })
+        try tls?.latest.get().secure(channel, host: address.host, secured: { _ in }, failed: { self.retire(because: Self.explain($0)) })
         let multiplexer = try channel.pipeline.syncOperations.configureHTTP2Pipeline(
             mode: .client, connectionConfiguration: Self.connection, streamConfiguration: Self.stream
         ) { $0.close() }

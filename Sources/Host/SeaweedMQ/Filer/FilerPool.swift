@@ -75,7 +75,9 @@ final class FilerPool {
     ) -> EventLoopFuture<ByteBuffer?> {
         guard let filer = untried.first else { return loop.makeFailedFuture(CallFailure(failures.joined(separator: "; "))) }
         let address = filer.address
-        var request = HTTPCall(target, host: address.host, port: address.port, tls: tls?.current, timeout: patience.answer.duration)
+        let dialler: TLSDialler?
+        do { dialler = try tls?.latest.get() } catch { return loop.makeFailedFuture(error) }
+        var request = HTTPCall(target, host: address.host, port: address.port, tls: dialler, timeout: patience.answer.duration)
         request.headers = headers
         request.connectTimeout = patience.connecting
         request.bytesMax = Self.answerMax

@@ -1,51 +1,33 @@
-import Synchronization
+/// A ``TLSDialler`` that follows its files, so that a renewed certificate needs no restart.
+package typealias ReloadingDialler = ReloadedFiles<TLSDialler>
 
-/// A ``TLSDialler`` that follows its files, so that a renewed certificate needs no restart. Thread-safe.
-package final class ReloadingDialler: Sendable {
-    private struct State {
-        var dialler: TLSDialler
-        /// Taken before the files were read.
-        var stamps: [FileStamp?]
-    }
-
-    private let paths: [String]
-    private let load: @Sendable () throws(TLSProblem) -> TLSDialler
-    private let report: @Sendable (TLSProblem) -> Void
-    private let state: Mutex<State>
-
-    /// Reads the files; blocks on the disk.
+extension ReloadedFiles where Value == TLSDialler {
+    /// Reads the files; blocks on the disk. New files replace them if they pass a ``TLSTrial``.
     ///
     /// - Parameters:
+    ///   - name: with which messages begin.
     ///   - authorities: the file of the trusted CAs; nil: those of the system.
+    ///   - password: that of `authorities`, if it is a store.
     ///   - identity: the client certificate and its key; nil: none.
     ///   - protocols: the application protocols to offer (ALPN).
-    ///   - report: called once for each change that leaves the files unusable. The previous certificates then stay in use.
-    package init(
-        authorities: String?, identity: TLSFiles?, checksHostName: Bool, protocols: [String],
-        report: @escaping @Sendable (TLSProblem) -> Void
-    ) throws(TLSProblem) {
-        let paths = (identity?.paths ?? []) + [authorities].compactMap(\.self)
-        let load: @Sendable () throws(TLSProblem) -> TLSDialler = { () throws(TLSProblem) in
-            try TLSDialler(
-                authorities: authorities, password: nil, identity: identity, texts: [:], policy: nil, checksHostName: checksHostName,
-                protocols: protocols)
+    package static func dialler(
+        _ name: String, authorities: String?, password: String? = nil, identity: TLSFiles? = nil, checksHostName: Bool = true,
+        protocols: [String] = []
+    ) -> ReloadingDialler {
+        @Sendable func trial(of dialler: TLSDialler) -> TLSTrial {
+            var trial = TLSTrial(certificateFile: identity?.certificate, authoritiesFile: authorities)
+            trial.tryAsClient(dialler.configuration)
+            return trial
         }
-        let stamps = paths.map(FileStamp.init)
-        let dialler = try load()
-        self.paths = paths
-        self.load = load
-        self.report = report
-        state = Mutex(State(dialler: dialler, stamps: stamps))
-    }
-
-    /// Checks the files, and reads them if they have changed.
-    package var current: TLSDialler {
-        state.withLock { state in
-            let stamps = paths.map(FileStamp.init)
-            guard stamps != state.stamps else { return state.dialler }
-            state.stamps = stamps
-            do throws(TLSProblem) { state.dialler = try load() } catch { report(error) }
-            return state.dialler
-        }
+        return ReloadingDialler(
+            name, paths: (identity?.paths ?? []) + [authorities].compactMap(\.self),
+            keeping: "the new certificates cannot be used, so the current ones stay in use",
+            load: { current in
+                let dialler = try TLSDialler(
+                    authorities: authorities, password: password, identity: identity, texts: [:], policy: nil,
+                    checksHostName: checksHostName, protocols: protocols)
+                if let current { try trial(of: dialler).requireNoWorse(than: trial(of: current)) }
+                return dialler
+            })
     }
 }

@@ -53,6 +53,14 @@ public struct TLSDialler: Sendable {
         }
     }
 
+    /// A client without a certificate.
+    init(trusting authorities: [NIOSSLCertificate]) throws {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.shutdownTimeout = .seconds(1)
+        configuration.trustRoots = .certificates(authorities)
+        try self.init(configuration)
+    }
+
     private init(_ configuration: TLSConfiguration) throws {
         context = try NIOSSLContext(configuration: configuration)
         self.configuration = configuration
@@ -96,18 +104,18 @@ public struct TLSDialler: Sendable {
     public func secure(
         _ channel: any Channel, host: String, secured: @escaping (CertificateDetails?) -> Void, failed: @escaping (TLSRefusal) -> Void
     ) throws {
-        // SNI allows only host names (RFC 6066, section 3). An IP address is still checked against the certificate.
-        let handler = try NIOSSLClientHandler(context: context, serverHostname: Self.isAddress(host) ? nil : host)
+        let handler = try handler(for: host)
         let watch = HandshakeWatch(handler, secured: secured, failed: { error, peer in failed(TLSRefusal(error, dialled: host, peer)) })
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
     }
 
-    private static func isAddress(_ host: String) -> Bool {
-        do {
-            _ = try SocketAddress(ipAddress: host, port: 0)
-            return true
-        } catch {
-            return false
-        }
+    /// Tries a handshake with a server, and closes the channel. Call it on the loop of a connected channel.
+    package func probe(_ host: String, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
+        HandshakeProbe.run(try handler(for: host), on: channel, host: host) { _ in nil }
+    }
+
+    private func handler(for host: String) throws -> NIOSSLClientHandler {
+        // SNI allows only host names (RFC 6066, section 3). An IP address is still checked against the certificate.
+        try NIOSSLClientHandler(context: context, serverHostname: CertificateDetails.parsed(address: host) == nil ? host : nil)
     }
 }

@@ -1,97 +1,129 @@
-import Environment
+package import Environment
 public import NIOSSL
 import Synchronization
 
-/// The TLS contexts for one set of files, rebuilt when the files change. Thread-safe.
+/// One use of a node's certificate.
+package enum TLSRole: Hashable, Sendable {
+    /// A port for clients or operators.
+    case listener(TLSPolicy)
+    /// Both ends of the connections to other nodes.
+    case peer(TLSPolicy, NodeID)
+
+    var policy: TLSPolicy {
+        switch self {
+        case .listener(let policy), .peer(let policy, _): policy
+        }
+    }
+}
+
+/// The TLS contexts for one set of files, rebuilt when the files change and pass a ``TLSTrial`` in all of their roles. Thread-safe.
 ///
 /// A connection keeps its context, so a reload drops no connection. New handshakes use the newest context. Session tickets of an old
 /// context are invalid in a new one, so a client of a removed CA cannot resume its session.
 public final class TLSContexts: Sendable {
+    private struct Loaded: Sendable {
+        let material: TLSMaterial
+        let contexts: [TLSPolicy: NIOSSLContext]
+        /// The faults for which no client accepts these files.
+        var fatalFaults: [TLSTrial.Fault] = []
+    }
+
     public let files: TLSFiles
-    private let policies: [TLSPolicy]
-    private let state: Mutex<State>
-
-    private struct State {
-        var material: TLSMaterial
-        var contexts: [TLSPolicy: NIOSSLContext]
-        /// Taken before the files were read.
-        var stamps: [FileStamp?]
-        var failure = Failure.none
-        var nextExpiryCheck = WallTime(milliseconds: .min)
-    }
-
-    /// Changed files that cannot be used. The error is logged only if the next poll finds the same files, because the certificate and the
-    /// key are replaced one after the other.
-    private enum Failure {
-        case none
-        case seen([FileStamp?])
-        case told([FileStamp?])
-    }
+    private let reloaded: ReloadedFiles<Loaded>
+    private let expiryCheck = Mutex((generation: 0, due: WallTime(milliseconds: .min)))
 
     /// Reads the files; blocks on the disk.
-    public init(_ files: TLSFiles, _ policies: [TLSPolicy]) throws(TLSProblem) {
+    /// - Parameter hosts: returns the host names and addresses that the listeners advertise at the moment.
+    package init(_ files: TLSFiles, _ roles: [TLSRole], hosts: @escaping @Sendable () -> [String] = { [] }) throws(TLSProblem) {
         self.files = files
-        self.policies = policies
-        let stamps = files.paths.map(FileStamp.init)
-        let material = try TLSMaterial(files)
-        state = Mutex(State(material: material, contexts: try Self.contexts(material, policies), stamps: stamps))
+        reloaded = ReloadedFiles<Loaded>(
+            "TLS", paths: files.paths, keeping: "the new certificates cannot be used, so the current ones stay in use",
+            reloaded: { "\(files.certificate) reloaded: \($0.material.summary); existing connections stay open" },
+            flaw: { Self.flaw(of: $0) }, load: { try Self.load(files, roles, hosts: hosts(), replacing: $0) })
+        _ = try reloaded.current.get()
     }
 
     /// The newest context of one of the policies given at the start.
     public subscript(policy: TLSPolicy) -> NIOSSLContext {
-        guard let context = state.withLock({ $0.contexts[policy] }) else {
-            violated("a TLS context may be requested only for a policy given at startup")
-        }
+        guard let context = loaded.contexts[policy] else { violated("a TLS context may be requested only for a policy given at startup") }
         return context
     }
 
     /// What the node's own certificate says.
-    public var ownCertificate: CertificateDetails { state.withLock { $0.material.chainDetails[0] } }
+    public var ownCertificate: CertificateDetails { loaded.material.chainDetails[0] }
 
-    private static func contexts(_ material: TLSMaterial, _ policies: [TLSPolicy]) throws(TLSProblem) -> [TLSPolicy: NIOSSLContext] {
-        var contexts: [TLSPolicy: NIOSSLContext] = [:]
-        for policy in policies { contexts[policy] = try material.context(policy) }
-        return contexts
+    /// How often the contexts have been replaced.
+    package var generation: Int { reloaded.generation }
+
+    /// A client without a certificate that trusts the CAs in use.
+    package func anonymousDialler() throws -> TLSDialler { try TLSDialler(trusting: loaded.material.authorities) }
+
+    private var loaded: Loaded {
+        guard case .success(let loaded) = reloaded.current else { violated("TLS contexts exist only if their files were usable once") }
+        return loaded
     }
 
-    // MARK: Changes
+    // MARK: Loading
 
-    /// Reloads the files if they have changed or `always` is set. If they are unusable, logs an error and keeps the old contexts. Blocks on
-    /// the disk. Calls must not overlap.
-    func refresh(always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) {
-        let stamps = files.paths.map(FileStamp.init)
-        let (known, failure) = state.withLock { ($0.stamps, $0.failure) }
-        if always || stamps != known {
-            if case .told(stamps) = failure, !always { return }
-            do throws(TLSProblem) {
-                let material = try TLSMaterial(files)
-                let contexts = try Self.contexts(material, policies)
-                state.withLock {
-                    $0.material = material
-                    $0.contexts = contexts
-                    $0.stamps = stamps
-                    $0.failure = .none
-                    $0.nextExpiryCheck = now
-                }
-                log(.info, "TLS: \(files.certificate) reloaded: \(material.summary); existing connections stay open")
-            } catch {
-                var isOld = always
-                if case .seen(stamps) = failure { isOld = true }
-                if isOld { log(.error, "TLS: the new certificates cannot be used, so the current ones stay in use: \(error)") }
-                state.withLock { $0.failure = isOld ? .told(stamps) : .seen(stamps) }
+    private static func load(_ files: TLSFiles, _ roles: [TLSRole], hosts: [String], replacing current: Loaded?) throws -> Loaded {
+        let material = try TLSMaterial(files)
+        var contexts: [TLSPolicy: NIOSSLContext] = [:]
+        for role in roles { contexts[role.policy] = try material.context(role.policy) }
+        var loaded = Loaded(material: material, contexts: contexts)
+        let result = trial(of: loaded, files, roles, hosts: hosts)
+        if let current, !result.faults.isEmpty { try result.requireNoWorse(than: trial(of: current, files, roles, hosts: hosts)) }
+        loaded.fatalFaults = result.faults.filter { fault in
+            switch fault.check {
+            case .hasBegun, .serverUsage: true
+            case .listenerHandshake(let policy, let version): version == policy.versions.upperBound
+            // The verdict reports an expiry by itself, and the other nodes are probed.
+            default: false
             }
         }
-        checkExpiry(at: now, log: log)
+        return loaded
     }
 
-    /// Once a day, logs the certificates that expire soon or have expired.
+    private static func trial(of loaded: Loaded, _ files: TLSFiles, _ roles: [TLSRole], hosts: [String]) -> TLSTrial {
+        var trial = TLSTrial(certificateFile: files.certificate, authoritiesFile: files.authorities)
+        var tried: Set<TLSRole> = []
+        for role in roles where tried.insert(role).inserted {
+            guard let configuration = loaded.contexts[role.policy]?.configuration else { violated("every role has a TLS context") }
+            switch role {
+            case .listener(let policy): trial.tryAsListener(configuration, policy: policy, hosts: hosts)
+            case .peer(_, let node): trial.tryAsPeer(configuration, node: node)
+            }
+        }
+        return trial
+    }
+
+    /// Such files are in use if the node started with them, or if the previous certificate had expired.
+    private static func flaw(of loaded: Loaded) -> NodeProblem? {
+        let hasBegun = TLSTrial.now >= loaded.material.chainDetails[0].notBefore
+        guard let fault = loaded.fatalFaults.first(where: { $0.check != .hasBegun || !hasBegun }) else { return nil }
+        return NodeProblem(
+            .certificateRejected, "TLS: new connections fail, because \(fault.text)",
+            remedy: "replace the certificate file: the node reloads it at once")
+    }
+}
+
+extension TLSContexts: Reloadable {
+    @discardableResult
+    package func refresh(always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) -> NodeProblem? {
+        let problem = reloaded.refresh(always: always, at: now, log: log)
+        checkExpiry(at: now, log: log)
+        return problem
+    }
+
+    /// After each reload and once a day, logs the certificates that expire soon or have expired.
     private func checkExpiry(at now: WallTime, log: (LogLevel, String) -> Void) {
-        let (material, isDue) = state.withLock { state in
-            let isDue = now >= state.nextExpiryCheck
-            if isDue { state.nextExpiryCheck = WallTime(milliseconds: now.milliseconds + CertificateExpiry.day) }
-            return (state.material, isDue)
+        let generation = generation
+        let isDue = expiryCheck.withLock { check in
+            guard now >= check.due || generation != check.generation else { return false }
+            check = (generation, WallTime(milliseconds: now.milliseconds + CertificateExpiry.day))
+            return true
         }
         guard isDue else { return }
+        let material = loaded.material
         for certificate in material.chainDetails { CertificateExpiry(certificate, in: files.certificate, at: now)?.logExpiry(log) }
         for certificate in material.authorityDetails {
             CertificateExpiry(certificate, in: files.authorities ?? "", at: now)?.logExpiry(log)

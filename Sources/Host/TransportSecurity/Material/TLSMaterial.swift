@@ -6,7 +6,7 @@ struct TLSMaterial: Sendable {
     /// The node's own certificate first.
     private let chain: [NIOSSLCertificate]
     private let key: NIOSSLPrivateKey
-    private let authorities: [NIOSSLCertificate]
+    let authorities: [NIOSSLCertificate]
     let chainDetails: [CertificateDetails]
     let authorityDetails: [CertificateDetails]
     private let files: TLSFiles
@@ -23,7 +23,7 @@ struct TLSMaterial: Sendable {
     /// For the log.
     var summary: String {
         let until = CertificateExpiry.text(chainDetails[0].notAfter)
-        return "\(chainDetails[0].subject), valid until \(until)"
+        return "\(chainDetails[0].subject), valid until \(until), issued by \(chainDetails[0].issuer)"
             + (authorities.isEmpty ? "" : ", with \(authorities.count) CA certificate\(authorities.count == 1 ? "" : "s")")
     }
 

@@ -214,14 +214,13 @@ extension JSONValue {
 }
 
 extension RegistryOptions {
-    /// The files are read for each request, so that they may be replaced.
     func request(_ path: String, timeout: Duration) throws -> HTTPCall {
-        let tls = isSecure ? try TLSDialler(authorities: authorities) : nil
+        let tls = isSecure ? try dialler() : nil
         var request = HTTPCall(
             basePath + path, host: server.host, port: Int(server.port), tls: tls, timeout: max(timeout, .milliseconds(1)))
         request.headers.add(name: "Accept", value: "application/vnd.schemaregistry.v1+json, application/json")
         if let login {
-            let credentials = Data("\(login.user):\(try PasswordText.read(login.passwordFile))".utf8)
+            let credentials = Data("\(login.user):\(try password())".utf8)
             request.headers.add(name: "Authorization", value: "Basic \(credentials.base64EncodedString())")
         }
         return request

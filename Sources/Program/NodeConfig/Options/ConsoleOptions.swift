@@ -1,5 +1,5 @@
 import ClusterMetadata
-import TransportSecurity
+package import TransportSecurity
 
 /// How the web console reaches the cluster. It is a client like any other, and has no identity of its own.
 package struct ConsoleOptions {
@@ -9,6 +9,8 @@ package struct ConsoleOptions {
     package var authorities: String?
     /// The password of that file, if it is a PKCS#12 store.
     package var authoritiesPassword: String?
+    /// Sets up TLS for that listener. It reads the file on each call, unless the node replaces it.
+    package var dialler: @Sendable () throws -> TLSDialler
     /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
     /// The schema registry with which records are decoded; nil for none.
@@ -38,6 +40,7 @@ package struct ConsoleOptions {
         }
         authorities = settings[OwnKey.consoleCA.rawValue]?.value ?? listener?.tls?.files.authorities
         authoritiesPassword = listener?.tls?.files.authoritiesPassword
+        dialler = { [authorities, authoritiesPassword] in try TLSDialler(authorities: authorities, password: authoritiesPassword) }
         let names: RegistryOptions.Names = (
             OwnKey.registryURL.rawValue, OwnKey.registryUser.rawValue, OwnKey.registryPasswordFile.rawValue, OwnKey.registryCA.rawValue
         )

@@ -1,3 +1,5 @@
+package import TransportSecurity
+
 /// Where a schema registry is, and how to authenticate to it. The web console and `martlet consume` share these options.
 package struct RegistryOptions: Sendable {
     /// What to call each option in an error message: its setting, or its flag.
@@ -13,6 +15,10 @@ package struct RegistryOptions: Sendable {
     package let login: (user: String, passwordFile: String)?
     /// A file with the CAs that may issue the registry's certificate; nil for the system's trusted CAs.
     package let authorities: String?
+    /// Sets up TLS. It reads the CAs on each call, unless a node replaces it.
+    package var dialler: @Sendable () throws -> TLSDialler
+    /// Returns the password of ``login``. It reads the file on each call, unless a node replaces it.
+    package var password: @Sendable () throws -> String
 
     /// Nil if no option is set. Errors never quote the URL, which may hold a password.
     package init?(url: String?, user: String?, passwordFile: String?, ca: String?, names: Names) throws(ConfigurationError) {
@@ -42,6 +48,8 @@ package struct RegistryOptions: Sendable {
         basePath = path
         self.isSecure = isSecure
         authorities = ca
+        dialler = { try TLSDialler(authorities: ca) }
+        password = { try passwordFile.map { try PasswordText.read($0) } ?? "" }
         login = user.flatMap { user in passwordFile.map { (user, $0) } }
     }
 }

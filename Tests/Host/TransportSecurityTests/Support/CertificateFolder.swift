@@ -25,9 +25,32 @@ final class CertificateFolder: Sendable {
 
     /// Runs `scripts/certs` on this folder.
     func certs(_ arguments: String..., days: Int = 365) throws {
+        try run(Self.script, [path] + arguments, days: days)
+    }
+
+    /// Runs a shell command in this folder.
+    func shell(_ command: String) throws { try run(URL(fileURLWithPath: "/bin/sh"), ["-ec", "cd '\(path)'; \(command)"]) }
+
+    /// Replaces `node-1.pem` with a certificate from the folder's CA.
+    /// - Parameters:
+    ///   - key: the arguments of `openssl genpkey` for a new key; nil keeps the key.
+    ///   - days: negative for a certificate that has expired.
+    func issue(
+        name: String = "node-1", usage: String = "serverAuth,clientAuth", hosts: String = "DNS:localhost", key: String? = nil,
+        days: Int = 365, by issuer: CertificateFolder? = nil
+    ) throws {
+        if let key { try shell("openssl genpkey \(key) -out node-1.key") }
+        try write("extendedKeyUsage=\(usage)\nsubjectAltName=\(hosts)\n", to: "extensions")
+        let authority = (issuer ?? self).file("ca/ca")
+        try shell(
+            "openssl req -new -key node-1.key -subj /CN=\(name) | openssl x509 -req -CA '\(authority).pem' -CAkey '\(authority).key' "
+                + "-days \(days) -extfile extensions -out new.pem; mv new.pem node-1.pem")
+    }
+
+    private func run(_ program: URL, _ arguments: [String], days: Int = 365) throws {
         let process = Process()
-        process.executableURL = Self.script
-        process.arguments = [path] + arguments
+        process.executableURL = program
+        process.arguments = arguments
         process.environment = ProcessInfo.processInfo.environment.merging(["DAYS": "\(days)"]) { $1 }
         let output = Pipe()
         process.standardOutput = output

@@ -1,0 +1,12 @@
+package import Environment
+
+// The health problems of certificates and other reloaded files. After a change, run `scripts/problem-codes`.
+
+extension NodeProblem.Kind {
+    /// A certificate, key or token file cannot be used. The node keeps its previous contents, which a restart would lose. Remedy: Correct
+    /// the file, or restore the previous one.
+    package static let reloadFailed = Self("reload_failed", .degraded, mayStop: .noNode)
+    /// A certificate that is in use is rejected by another node or a server, or cannot work for clients. Open connections still work, but
+    /// new ones fail. Remedy: Add the missing CA to the side that rejects it, or replace the certificate.
+    package static let certificateRejected = Self("certificate_rejected", .degraded, mayStop: .noNode)
+}

@@ -1,0 +1,58 @@
+import ClusterMetadata
+import Environment
+import Node
+import NodeConfig
+import Synchronization
+import TransportSecurity
+
+/// The certificates of a node's listeners, admin port and peer connections.
+///
+/// All uses of the same files share one ``TLSContexts``, so a certificate that fails in one role is adopted in none. One that the other
+/// nodes would reject is most likely wrong for clients too.
+struct NodeTLS: Sendable {
+    /// The node's registration, once the node exists. Advertised addresses can change at run time.
+    private final class Registration: Sendable {
+        let read = Mutex<@Sendable () -> NodeRecord?>({ nil })
+    }
+
+    let all: [TLSContexts]
+    private let registration: Registration
+
+    /// Reads the certificates.
+    init(_ options: ServeOptions) throws(TLSProblem) {
+        var uses: [(files: TLSFiles, role: TLSRole, listener: String?)] = []
+        for listener in options.listeners {
+            if case .tls(let tls) = listener.security { uses.append((tls.files, .listener(tls.policy), listener.name)) }
+        }
+        if let tls = options.admin.tls { uses.append((tls.files, .listener(tls.policy), nil)) }
+        if let tls = options.peerTLS { uses.append((tls.files, .peer(tls.policy, options.node.id), nil)) }
+        let registration = Registration()
+        var all: [TLSContexts] = []
+        for use in uses where !all.contains(where: { $0.files == use.files }) {
+            let shared = uses.filter { $0.files == use.files }
+            let listeners = shared.compactMap(\.listener)
+            let hosts: @Sendable () -> [String] = {
+                let record = registration.read.withLock { $0 }()
+                return listeners.compactMap { record?.endpoint(listener: $0)?.host }
+            }
+            all.append(try TLSContexts(use.files, shared.map(\.role), hosts: hosts))
+        }
+        self.all = all
+        self.registration = registration
+    }
+
+    subscript(options: TLSOptions) -> TLSContexts {
+        guard let contexts = all.first(where: { $0.files == options.files }) else { violated("all TLS files are read at startup") }
+        return contexts
+    }
+
+    /// Gives the node the expiry dates, and checks new certificates against its advertised addresses from now on.
+    func attach(to node: Node) {
+        let id = node.configuration.id
+        let metadata = node.gateway.metadata
+        registration.read.withLock { $0 = { metadata.current.nodes[id] } }
+        node.gateway.health.certificates.setExpirySource { [all] in
+            Dictionary(all.map { ($0.files.certificate, $0.ownCertificate.notAfter) }, uniquingKeysWith: min)
+        }
+    }
+}
