@@ -81,6 +81,15 @@ import Testing
         #expect(problem(contexts) == nil)
     }
 
+    @Test func aCertificateThatLosesTheNodesNameIsReportedIfItIsAdopted() throws {
+        try folder.issue(days: -1)
+        let contexts = try TLSContexts(folder.files, [Self.peer])
+        try folder.issue(name: "other")
+        #expect(problem(contexts)?.text.contains("does not name node-1") == true)
+        try folder.issue()
+        #expect(problem(contexts) == nil)
+    }
+
     @Test(arguments: [["node-1.pem", "node-1.key", "ca.pem"], ["ca.pem", "node-1.key", "node-1.pem"]])
     func filesOfANewCAAreAdoptedWhenTheLastHasArrived(order: [String]) throws {
         let next = try CertificateFolder()

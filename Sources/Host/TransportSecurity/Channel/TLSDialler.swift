@@ -111,7 +111,7 @@ public struct TLSDialler: Sendable {
 
     /// Tries a handshake with a server, and closes the channel. Call it on the loop of a connected channel.
     package func probe(_ host: String, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        HandshakeProbe.run(try handler(for: host), on: channel, host: host) { _ in nil }
+        HandshakeProbe.run(try handler(for: host), on: channel, host: host)
     }
 
     private func handler(for host: String) throws -> NIOSSLClientHandler {

@@ -39,15 +39,15 @@ public final class TLSPeers: Sendable {
     }
 
     /// Why the peer is not accepted as `node`; nil if its certificate names that node. Call it on the channel's loop, after the handshake.
-    public func objection(to node: NodeID, on channel: any Channel) -> String? { Self.objection(to: node, with: certificate(on: channel)) }
-
-    /// How often the certificates have been replaced.
-    package var generation: Int { contexts.generation }
-
-    /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
-    package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        let handler = try NIOSSLClientHandler(context: contexts[policy], serverHostname: nil)
-        return HandshakeProbe.run(handler, on: channel, host: Self.name(of: node)) { Self.objection(to: node, with: $0) }
+    public func objection(to node: NodeID, on channel: any Channel) -> String? {
+        guard let certificate = certificate(on: channel) else { return "it presented no certificate" }
+        // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
+        guard certificate.isForServers else {
+            return
+                "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth [certificate_usage]"
+        }
+        guard !Self.certificate(certificate, names: node) else { return nil }
+        return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
     }
 
     static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
@@ -55,15 +55,14 @@ public final class TLSPeers: Sendable {
         return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
     }
 
-    private static func objection(to node: NodeID, with certificate: CertificateDetails?) -> String? {
-        guard let certificate else { return "it presented no certificate" }
-        // The handshake checks only the usage for one direction, which a client's certificate passes when it connects.
-        guard certificate.isForServers else {
-            return
-                "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth [certificate_usage]"
-        }
-        guard !Self.certificate(certificate, names: node) else { return nil }
-        return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(name(of: node))"
+    /// How often the certificates have been replaced.
+    package var generation: Int { contexts.generation }
+
+    /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
+    ///
+    /// The name in the certificate is not checked: the address of a node that only dials may lead to another one.
+    package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
+        HandshakeProbe.run(try NIOSSLClientHandler(context: contexts[policy], serverHostname: nil), on: channel, host: Self.name(of: node))
     }
 
     private func certificate(on channel: any Channel) -> CertificateDetails? {

@@ -26,6 +26,8 @@ public final class TLSContexts: Sendable {
         let contexts: [TLSPolicy: NIOSSLContext]
         /// The faults for which no client accepts these files.
         var fatalFaults: [TLSTrial.Fault] = []
+        /// Whether this or an earlier certificate has named the node. One that has no peers needs no name.
+        var hasNamedNode = false
     }
 
     public let files: TLSFiles
@@ -72,9 +74,12 @@ public final class TLSContexts: Sendable {
         var loaded = Loaded(material: material, contexts: contexts)
         let result = trial(of: loaded, files, roles, hosts: hosts)
         if let current, !result.faults.isEmpty { try result.requireNoWorse(than: trial(of: current, files, roles, hosts: hosts)) }
+        let hasNamedNode = current?.hasNamedNode == true || !result.faults.contains { $0.check == .nodeName }
+        loaded.hasNamedNode = hasNamedNode
         loaded.fatalFaults = result.faults.filter { fault in
             switch fault.check {
             case .hasBegun, .serverUsage: true
+            case .nodeName: hasNamedNode
             case .listenerHandshake(let policy, let version): version == policy.versions.upperBound
             // The verdict reports an expiry by itself, and the other nodes are probed.
             default: false

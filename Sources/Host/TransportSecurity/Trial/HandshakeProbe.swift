@@ -22,20 +22,16 @@ final class HandshakeProbe: ChannelInboundHandler {
 
     private let handler: NIOSSLHandler
     private let host: String
-    private let objection: (CertificateDetails?) -> String?
     /// The first result counts.
     private let outcome: EventLoopPromise<ProbeOutcome>
     private var isHandshakeDone = false
 
     /// Call it on the loop of a connected channel.
-    /// - Parameter objection: why the server's certificate is not accepted although it is trusted; nil to accept it.
-    static func run(
-        _ handler: NIOSSLClientHandler, on channel: any Channel, host: String, objection: @escaping (CertificateDetails?) -> String?
-    ) -> EventLoopFuture<ProbeOutcome> {
+    static func run(_ handler: NIOSSLClientHandler, on channel: any Channel, host: String) -> EventLoopFuture<ProbeOutcome> {
         let outcome = channel.eventLoop.makePromise(of: ProbeOutcome.self)
         let timeout = channel.eventLoop.scheduleTask(in: patience) { outcome.succeed(.unknown) }
         do {
-            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, host, objection, outcome)])
+            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, host, outcome)])
         } catch {
             // The server has closed the connection already.
             outcome.succeed(.unknown)
@@ -46,13 +42,9 @@ final class HandshakeProbe: ChannelInboundHandler {
         }
     }
 
-    private init(
-        _ handler: NIOSSLHandler, _ host: String, _ objection: @escaping (CertificateDetails?) -> String?,
-        _ outcome: EventLoopPromise<ProbeOutcome>
-    ) {
+    private init(_ handler: NIOSSLHandler, _ host: String, _ outcome: EventLoopPromise<ProbeOutcome>) {
         self.handler = handler
         self.host = host
-        self.objection = objection
         self.outcome = outcome
     }
 
@@ -60,7 +52,6 @@ final class HandshakeProbe: ChannelInboundHandler {
         switch event as? TLSUserEvent {
         case .handshakeCompleted?:
             isHandshakeDone = true
-            if let objection = objection(peer) { return outcome.succeed(.rejected(objection)) }
             context.close(promise: nil)
         case .shutdownCompleted?: outcome.succeed(.accepted)
         case nil: break

@@ -10,7 +10,7 @@ package struct ConsoleOptions {
     /// The password of that file, if it is a PKCS#12 store.
     package var authoritiesPassword: String?
     /// Sets up TLS for that listener. It reads the file on each call, unless the node replaces it.
-    package var dialler: @Sendable () throws -> TLSDialler
+    package var dialler: @Sendable () throws -> TLSDialler = { try TLSDialler(authorities: nil) }
     /// True only if the operator has named the listener. Otherwise an upgrade would let a token that was issued for metrics delete topics.
     package var tokenAllowsChanges = false
     /// The schema registry with which records are decoded; nil for none.

@@ -101,7 +101,7 @@ extension CertificateCheck {
         let metadata = node.gateway.metadata
         self.init(
             targets: {
-                metadata.current.nodes.values.sorted { $0.id < $1.id }.compactMap { record -> Target? in
+                metadata.current.nodesInOrder.compactMap { record -> Target? in
                     guard record.id != own, let endpoint = record.endpoint(listener: Endpoint.peers) else { return nil }
                     return Target(name: "node \(record.id)", host: endpoint.host, port: Int(endpoint.port)) {
                         try peers.probe(record.id, on: $0)
