@@ -95,7 +95,7 @@ def test_confluents_variables_serve_mutual_tls_from_stores_that_are_reloaded(tmp
         until("the renewed certificate is served", lambda: served_serial() == certificates.serial("node-1") != before)
 
     trust.unlink()
-    keytool(trust, "-importcert", "-alias", "ca", "-file", certificates.ca, "-storetype", "JKS")
+    keytool(trust, "-importcert", "-alias", "ca", "-file", certificates.ca, "-storetype", "JCEKS")
     refused = subprocess.run(command(tmp_path), cwd=tmp_path, env=variables, capture_output=True, text=True, timeout=DEADLINE)
     assert refused.returncode != 0 and f"keytool -importkeystore -srckeystore {trust}" in refused.stderr
 

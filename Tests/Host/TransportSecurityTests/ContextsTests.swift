@@ -82,6 +82,6 @@ import Testing
         #expect(try problem { $0.key = folder.file("client.key") }.contains("is not the key of the certificate in"))
         #expect(try problem { $0.authorities = nil }.contains("set tls.ca"))
         try folder.write("rubbish", to: "store.p12")
-        #expect(try problem { $0.certificate = folder.file("store.p12") }.hasSuffix("nor is it a PKCS#12 store"))
+        #expect(try problem { $0.certificate = folder.file("store.p12") }.hasSuffix("nor is it a JKS or PKCS#12 store"))
     }
 }

@@ -50,6 +50,13 @@ final class KafkaImageTests {
         return try ServeOptions.gather(config: root + "/martlet.yaml", flags: [], environment: environment)
     }
 
+    @Test func variablesMayDeclareAndUseConfigProviders() throws {
+        let providers =
+            "KAFKA_CONFIG_PROVIDERS=env\nKAFKA_CONFIG_PROVIDERS_ENV_CLASS=org.apache.kafka.common.config.provider.EnvVarConfigProvider"
+        let read = try options(Self.kraft, providers, "KAFKA_ADVERTISED_LISTENERS=IN://${env:POD}:1,HOST_SIDE://localhost:2\nPOD=pod-0")
+        #expect(addresses(read).first == "IN 0.0.0.0:19092 pod-0:1")
+    }
+
     private func addresses(_ options: ServeOptions) -> [String] {
         options.listeners.map { "\($0.name) \($0.address) \($0.advertisedAddress(hostName: "here").address)" }
     }

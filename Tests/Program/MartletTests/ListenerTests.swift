@@ -104,7 +104,7 @@ struct ListenerTests {
         ("listen: PLAINTEXT://:1,SSL://:2\nadvertised: a:3\ntls.certificate: a", "a host for all listeners"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: required", "needs the CAs that issue clients' certificates"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: maybe", "expected one of none, requested, required"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: PKCS11", "expected PEM or PKCS12"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: PKCS11", "expected PEM, PKCS12 or JKS"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "expected a list of TLS_AES_128_GCM_SHA256"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "cipher suites cannot be chosen separately"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.principal.mapping.rules: RULE:x", "RULE:PATTERN/REPLACEMENT/"),

@@ -1,6 +1,7 @@
 import COpenSSL
 
-/// A store in Java's JKS format, as the properties files of clients often name it. It is converted to PEM, which every release reads.
+/// A store in Java's JKS format, as the properties files of brokers and clients often name it. A mirror stores it as PEM, which every
+/// release reads.
 package struct JavaKeyStore {
     private struct KeyEntry {
         var protectedKey: [UInt8]
@@ -90,12 +91,24 @@ package struct JavaKeyStore {
     /// A private key and its certificates, in PEM. Of several keys, it prefers one whose certificate has an issuer in the store.
     /// - Parameter keyPassword: tried before the store's password.
     package func identity(keyPassword: String?) throws(TLSProblem) -> [UInt8] {
-        guard !keys.isEmpty else { throw TLSProblem("\(path) holds no private key: is it a trust store?") }
+        let found = try firstIdentity(of: keys.filter { $0.chain.count > 1 } + keys.filter { $0.chain.count <= 1 }, keyPassword)
+        return Self.pem("PRIVATE KEY", found.key) + found.chain.flatMap { Self.pem("CERTIFICATE", $0) }
+    }
+
+    /// The key for a node. Of several keys, it prefers the same as a ``PKCS12Store``.
+    func bestIdentity(keyPassword: String?) throws(TLSProblem) -> PKCS12Store.Identity {
+        let ranked = keys.map { (entry: $0, rank: PKCS12Store.rank(der: $0.chain.first ?? [])) }
+        return try firstIdentity(of: ranked.sorted { $1.rank.lexicographicallyPrecedes($0.rank) }.map(\.entry), keyPassword)
+    }
+
+    /// The first of these keys that one of the passwords decrypts.
+    private func firstIdentity(of entries: [KeyEntry], _ keyPassword: String?) throws(TLSProblem) -> PKCS12Store.Identity {
+        guard !entries.isEmpty else { throw TLSProblem("\(path) holds no private key: is it a trust store?") }
         let passwords: [String] = [keyPassword, password].compactMap(\.self)
-        for entry in keys.filter({ $0.chain.count > 1 }) + keys.filter({ $0.chain.count <= 1 }) {
+        for entry in entries {
             for password in passwords {
                 guard let key = try decrypt(entry.protectedKey, password: password) else { continue }
-                return Self.pem("PRIVATE KEY", key) + entry.chain.flatMap { Self.pem("CERTIFICATE", $0) }
+                return PKCS12Store.Identity(key: key, chain: entry.chain)
             }
         }
         throw TLSProblem("the key in \(path) cannot be decrypted: set ssl.key.password, or else ssl.keystore.password, to its password")

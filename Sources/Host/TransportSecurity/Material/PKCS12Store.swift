@@ -160,6 +160,13 @@ final class PKCS12Store {
         return (linked.isEmpty ? matching : linked).map(\.x509)
     }
 
+    static func rank(der bytes: [UInt8]) -> [Int64] {
+        defer { ERR_clear_error() }
+        guard let x509 = decode(bytes, { d2i_X509(nil, $0, $1) }) else { return [] }
+        defer { X509_free(x509) }
+        return rank(x509)
+    }
+
     private static func rank(_ x509: OpaquePointer) -> [Int64] {
         guard let details = CertificateDetails(der: der(x509)) else { return [] }
         return [X509_check_ca(x509) == 0 ? 1 : 0, details.isForServers ? 1 : 0, details.notAfter.milliseconds]

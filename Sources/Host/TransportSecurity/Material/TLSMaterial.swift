@@ -52,16 +52,25 @@ struct TLSMaterial: Sendable {
 
     // MARK: Reading
 
-    /// The node's own certificate with its issuers, and its key. A PKCS#12 store holds both.
+    /// The node's own certificate with its issuers, and its key. A store holds both.
     /// - Parameter texts: PEM texts and stores by name. A name that is in it stands for those bytes, not for a file.
     static func identity(
         _ files: TLSFiles, texts: [String: [UInt8]] = [:]
     ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let path = files.certificate
         let bytes = try read(files.certificate, texts)
+        if JavaKeyStore.isOne(bytes) {
+            let store = try JavaKeyStore(bytes, path: path, password: files.storePassword, setting: PKCS12Store.Password().setting)
+            return try identity(store.bestIdentity(keyPassword: files.keyPassword), path)
+        }
         guard PKCS12Store.isOne(bytes) else { return (try certificates(inPEM: bytes, path), try key(files, texts)) }
         let password = PKCS12Store.Password(text: files.storePassword ?? files.keyPassword)
-        let identity = try PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword)
+        return try identity(PKCS12Store(bytes, path: path, password: password).identity(keyPassword: files.keyPassword), path)
+    }
+
+    private static func identity(
+        _ identity: PKCS12Store.Identity, _ path: String
+    ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let chain = try certificates(inDER: identity.chain, path)
         do {
             return (chain, try NIOSSLPrivateKey(bytes: identity.key, format: .der))
@@ -70,9 +79,14 @@ struct TLSMaterial: Sendable {
         }
     }
 
-    /// The trusted CAs in a PEM file or PKCS#12 store.
+    /// The trusted CAs in a PEM file or a store.
     static func authorities(_ path: String, password: String?, texts: [String: [UInt8]] = [:]) throws(TLSProblem) -> [NIOSSLCertificate] {
         let bytes = try read(path, texts)
+        if JavaKeyStore.isOne(bytes) {
+            let setting = PKCS12Store.Password(isOfTrustStore: true).setting
+            let store = try JavaKeyStore(bytes, path: path, password: password, setting: setting)
+            return try certificates(inPEM: store.authorities(), path)
+        }
         guard PKCS12Store.isOne(bytes) else { return try certificates(inPEM: bytes, path) }
         let store = try PKCS12Store(bytes, path: path, password: PKCS12Store.Password(text: password, isOfTrustStore: true))
         return try certificates(inDER: store.trusted, path)
@@ -88,10 +102,10 @@ struct TLSMaterial: Sendable {
     }
 
     private static func certificates(inPEM bytes: [UInt8], _ path: String) throws(TLSProblem) -> [NIOSSLCertificate] {
-        // The magic numbers of JKS and JCEKS.
-        if bytes.starts(with: [0xFE, 0xED, 0xFE, 0xED]) || bytes.starts(with: [0xCE, 0xCE, 0xCE, 0xCE]) {
+        // The magic number of JCEKS.
+        if bytes.starts(with: [0xCE, 0xCE, 0xCE, 0xCE]) {
             throw TLSProblem(
-                "\(path) is a JKS store, which only Java reads; convert it to PKCS#12, and use the result in its place: "
+                "\(path) is a JCEKS store, which only Java reads; convert it to PKCS#12, and use the result in its place: "
                     + "keytool -importkeystore -srckeystore \(path) -destkeystore store.p12 -deststoretype PKCS12")
         }
         do {
@@ -129,9 +143,11 @@ struct TLSMaterial: Sendable {
     }
 
     private static func advice(_ path: String, _ bytes: [UInt8], _ tool: String) -> String {
-        if PKCS12Store.isOne(bytes) { return "; it is a PKCS#12 store: name it in tls.certificate or ssl.keystore.location" }
+        if PKCS12Store.isOne(bytes) || JavaKeyStore.isOne(bytes) {
+            return "; it is a key store: name it in tls.certificate or ssl.keystore.location"
+        }
         let isNamedAsStore = [".p12", ".pfx", ".jks", ".keystore", ".truststore"].contains { path.lowercased().hasSuffix($0) }
-        if isNamedAsStore { return "; nor is it a PKCS#12 store" }
+        if isNamedAsStore { return "; nor is it a JKS or PKCS#12 store" }
         // Windows exports certificates as DER by default. These bytes begin a DER sequence.
         return bytes.starts(with: [0x30, 0x82])
             ? "; it is in DER format: convert it with: openssl \(tool) -inform der -in \(path) -out node.pem" : ""

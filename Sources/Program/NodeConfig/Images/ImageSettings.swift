@@ -10,6 +10,8 @@ struct ImageSettings {
     var firstUsers: [(name: String, password: String)] = []
     /// Set if this broker is evidently one of several, which would each form a cluster of their own.
     private(set) var missingPeers: ConfigurationError?
+    /// Martlet's own sources, in order of precedence. Their references are resolved, because the image may declare the providers.
+    let ownPlaces: [[Setting]]
     /// Martlet's own settings, by canonical key.
     let own: [String: Setting]
     private var derived: [String: Setting] = [:]
@@ -17,15 +19,18 @@ struct ImageSettings {
     private(set) var describesBroker: Bool
     private var overridden: [Setting] = []
 
-    init(_ environment: [String: String], own: [String: Setting], image: ContainerImage) throws(ConfigurationError) {
-        self.own = own
+    init(_ environment: [String: String], own written: [[Setting]], image: ContainerImage) throws(ConfigurationError) {
         self.image = image
-        variables = try KafkaVariables(environment)
+        let variables = try KafkaVariables(environment)
+        self.variables = variables
         // Apache appends the variables to its mounted file. Bitnami's mounted file replaces them.
         let apache = try Self.mounted(Self.baseFiles + (variables.describesBroker ? [] : Self.scriptFiles), in: image)
         let bitnami = try Self.mounted(["/bitnami/kafka/config/server.properties"], in: image)
         describesBroker = variables.describesBroker || !apache.isEmpty || !bitnami.isEmpty
-        derived = try SettingReader([bitnami, variables.settings, apache]).settings
+        let resolved = try ConfigProviders.resolve(written + [bitnami, variables.settings, apache], environment: environment)
+        ownPlaces = Array(resolved.prefix(written.count))
+        own = try SettingReader(ownPlaces).settings
+        derived = try SettingReader(Array(resolved.dropFirst(written.count))).settings
         try fitOwnListeners()
         fitOwnSecurity()
         if describesBroker {

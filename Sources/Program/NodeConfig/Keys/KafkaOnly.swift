@@ -25,7 +25,6 @@ enum KafkaOnly {
             let isForSeveral = setting.key != "zookeeper.connect" && setting.value.contains(",")
             let advice = "nodes find each other through the peers setting, for instance 1@host1:9094,2@host2:9094,3@host3:9094"
             self = isForSeveral ? .refused(advice) : .ignored("\(advice); without it this node is a single-node cluster")
-        case "config.providers": self = .refused("values are used literally: pass them in MARTLET_ environment variables instead")
         case "ssl.keystore.key": self = .refused("put the key into a PEM file, and set tls.key to its path")
         case "ssl.keystore.certificate.chain": self = .refused("put the certificates into a PEM file, and set tls.certificate to its path")
         case "ssl.truststore.certificates": self = .refused("put the certificates into a PEM file, and set tls.ca to its path")
@@ -56,23 +55,28 @@ enum KafkaOnly {
 
     /// Prefixes of settings that only Kafka has. Do not add a prefix of security settings: it would hide misspelt names.
     private static let families = [
-        "alter.log.dirs.", "confluent.", "group.share.", "group.streams.", "kafka.metrics.", "metadata.",
+        "alter.log.dirs.", "confluent.", "group.share.", "group.streams.", "internal.metadata.", "kafka.metrics.", "metadata.",
         "password.encoder.", "quota.", "remote.", "replica.", "replication.quota.", "share.", "transaction.", "unstable.",
         "zookeeper.",
     ]
 
-    /// The remaining settings of Kafka 2.8 to 4.2 that have no effect here.
+    /// The remaining settings of Kafka 2.8 to 4.3 that have no effect here.
     private static let names = Set(
         """
         add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
         broker.heartbeat.interval.ms broker.id.generation.enable
         control.plane.listener.name controlled.shutdown.enable controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms
+        controller.performance.always.log.threshold.ms controller.performance.sample.period.ms
         controller.listener.names controller.quorum.append.linger.ms controller.quorum.auto.join.enable
         controller.quorum.election.backoff.max.ms controller.quorum.election.timeout.ms controller.quorum.fetch.timeout.ms
+        controller.quorum.fetch.max.bytes controller.quorum.fetch.snapshot.max.bytes
         controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quota.window.num
-        controller.quota.window.size.seconds controller.socket.timeout.ms
+        controller.quota.window.size.seconds controller.socket.timeout.ms cordoned.log.dirs
         delete.records.purgatory.purge.interval.requests early.start.listeners eligible.leader.replicas.enable
-        fetch.purgatory.purge.interval.requests group.coordinator.append.linger.ms
+        fetch.purgatory.purge.interval.requests follower.fetch.last.tiered.offset.enable
+        group.consumer.assignment.interval.ms group.consumer.assignor.offload.enable group.consumer.max.assignment.interval.ms
+        group.consumer.min.assignment.interval.ms group.coordinator.append.linger.ms group.coordinator.background.threads
+        group.coordinator.cached.buffer.max.bytes
         group.coordinator.new.enable group.coordinator.threads initial.broker.registration.timeout.ms inter.broker.listener.name
         inter.broker.protocol.version leader.imbalance.check.interval.seconds leader.imbalance.per.broker.percentage
         log.cleaner.io.buffer.load.factor log.cleaner.io.buffer.size log.cleaner.io.max.bytes.per.second

@@ -1,6 +1,6 @@
 import Foundation
 
-/// Security settings of Kafka 2.8 to 4.2 that Martlet does not implement. Each is listed by its full name, so that a misspelt name is an
+/// Security settings of Kafka 2.8 to 4.3 that Martlet does not implement. Each is listed by its full name, so that a misspelt name is an
 /// error.
 enum KafkaSecuritySettings {
     /// A setting that loads Java code, which cannot run here.

@@ -79,7 +79,7 @@ extension ListenerSettings {
             guard let type = setting(key, of: listener), !["PEM", "PKCS12", "JKS", "JCEKS"].contains(type.value.uppercased()) else {
                 continue
             }
-            throw ConfigurationError(type, allowed: "PEM or PKCS12")
+            throw ConfigurationError(type, allowed: "PEM, PKCS12 or JKS")
         }
         options.policy = try policy(of: listener)
         if options.policy.peerCertificate != .none, options.files.authorities == nil,
@@ -87,7 +87,7 @@ extension ListenerSettings {
         {
             throw ConfigurationError(
                 asked,
-                "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file or PKCS#12 store")
+                "\(asked.key)=\(asked.value) needs the CAs that issue clients' certificates: set tls.ca to a PEM file or a trust store")
         }
         if let name = setting(OwnKey.tlsPrincipal.rawValue, of: listener) {
             guard let known = TLSOptions.ClientName(rawValue: name.value) else {

@@ -8,11 +8,12 @@ extension ArchiveOptions {
     package static func gather(
         config: String?, flags: [Setting], environment: [String: String] = Variables.ofProcess
     ) throws(ConfigurationError) -> ArchiveOptions? {
-        var settings = flags + (try EnvironmentSettings.read(environment).settings)
-        let usesPackaged = !settings.contains { $0.key == OwnKey.archive.rawValue } && FileProblem(packagedConfig) == nil
+        var places = [flags, try EnvironmentSettings.read(environment).settings]
+        let usesPackaged = !places.joined().contains { $0.key == OwnKey.archive.rawValue } && FileProblem(packagedConfig) == nil
         if let path = config ?? environment["MARTLET_CONFIG"] ?? (usesPackaged ? packagedConfig : nil) {
-            settings += try ConfigFile.read(path)
+            places.append(try ConfigFile.read(path))
         }
-        return try read(settings, environment: environment)
+        let resolved = try ConfigProviders.resolve(places, environment: environment) { $0.hasPrefix(OwnKey.archive.rawValue) }
+        return try read(Array(resolved.joined()), environment: environment)
     }
 }

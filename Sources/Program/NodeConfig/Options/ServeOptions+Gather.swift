@@ -11,7 +11,7 @@ extension ServeOptions {
     /// Files with passwords or tokens in them that everybody on the machine can read.
     private static func exposedFiles(_ settings: [Setting]) -> [String] {
         let files = settings.compactMap { setting -> String? in
-            if setting.isSecret, case .file(let path) = setting.source { path } else { nil }
+            if setting.isSecret, setting.unresolvedValue == nil, case .file(let path) = setting.source { path } else { nil }
         }
         return Set(files).sorted().filter(FileProblem.isReadableByAll).map {
             "\($0) holds a secret, and every user on this machine can read it: chmod o-r \($0)"
@@ -28,11 +28,11 @@ extension ServeOptions {
         if let path = config ?? environment["MARTLET_CONFIG"] { file = try ConfigFile.read(path) }
         var image = try ContainerImage(takenFrom: &file)
         let (variables, unknown) = try EnvironmentSettings.read(environment)
-        let own = [flags, variables, file]
-        let merged = try SettingReader(own).settings
+        let written = [flags, variables, file]
+        let merged = try SettingReader(written).settings
         try image.restoreDefaults(from: environment[Variables.containerDefaults], own: merged)
-        let kafka = try ImageSettings(environment, own: merged, image: image)
-        let earlier = try EarlierData(own + kafka.places)
+        let kafka = try ImageSettings(environment, own: written, image: image)
+        let earlier = try EarlierData(kafka.ownPlaces + kafka.places)
         // A node that has run alone before keeps doing so.
         if let error = kafka.missingPeers, !earlier.exists { throw error }
         var options = try ServeOptions(places: earlier.places)

@@ -58,7 +58,7 @@ package struct ServeOptions {
         let effective = try SettingReader(places).settings
         given = effective.sorted { $0.key < $1.key }.map(\.value)
         // Sorted by name, so that the same error is reported every time when there are several.
-        for (key, setting) in effective.sorted(by: { $0.key < $1.key }) where !ListenerSettings.isOwn(key) {
+        for (key, setting) in effective.sorted(by: { $0.key < $1.key }) where !ListenerSettings.isOwn(key) && !ConfigProviders.isOwn(key) {
             if let own = OwnKey(rawValue: key) {
                 try set(own, setting)
             } else {

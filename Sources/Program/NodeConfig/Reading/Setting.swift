@@ -22,6 +22,8 @@ package struct Setting: Hashable {
     package var source: SettingSource
     /// Whether releases up to 0.2.0 did not read its source. Such a setting must not break a node that ran with them.
     var wasIgnoredBefore = false
+    /// The value as it was written, if a config provider has replaced references in it. Messages show it instead of the result.
+    var unresolvedValue: String?
 
     package init(key: String, value: String, source: SettingSource) {
         self.key = key
@@ -41,6 +43,7 @@ package struct Setting: Hashable {
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
         if isSecret || KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") { return "[hidden]" }
+        let value = unresolvedValue ?? value
         // A regular expression is compiled at run time, which would slow every start of a node.
         guard value.contains("@") else { return value }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
@@ -66,5 +69,8 @@ package struct ConfigurationError: Error, Hashable, CustomStringConvertible {
         description = "\(setting.source): \(setting.key)=\(setting.shownValue) is not valid: expected \(allowed)"
     }
 
-    init(_ setting: Setting, _ why: String) { description = "\(setting.source): \(why)" }
+    init(_ setting: Setting, _ why: String) {
+        let hidesValue = setting.unresolvedValue != nil && !setting.value.isEmpty
+        description = "\(setting.source): \(hidesValue ? why.replacing(setting.value, with: setting.shownValue) : why)"
+    }
 }
