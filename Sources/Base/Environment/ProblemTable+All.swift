@@ -55,5 +55,7 @@ extension NodeProblem.Kind {
         Self("registry_unavailable", .degraded, mayStop: .anyNode),
         Self("dead_letters_stalled", .warning, mayStop: .anyNode),
         Self("unfinished_records_deleted", .warning, mayStop: .anyNode),
+        Self("reload_failed", .degraded, mayStop: .noNode),
+        Self("certificate_rejected", .degraded, mayStop: .noNode),
     ]
 }
