@@ -53,11 +53,11 @@ extension BrokerConfigs {
     // MARK: TLS
 
     package static let sslKeystoreLocation = start(
-        "ssl.keystore.location", .string, nil, "A PEM file or PKCS#12 store with this node's certificate and private key.")
+        "ssl.keystore.location", .string, nil, "A PEM file or Java store with this node's certificate and private key.")
     package static let sslTruststoreLocation = start(
-        "ssl.truststore.location", .string, nil, "A PEM file or PKCS#12 store with the CAs that are trusted to issue client certificates.")
-    package static let sslKeystorePassword = start("ssl.keystore.password", .password, nil, "The password of a PKCS#12 key store.")
-    package static let sslTruststorePassword = start("ssl.truststore.password", .password, nil, "The password of a PKCS#12 trust store.")
+        "ssl.truststore.location", .string, nil, "A PEM file or Java store with the CAs that are trusted to issue client certificates.")
+    package static let sslKeystorePassword = start("ssl.keystore.password", .password, nil, "The password of the key store.")
+    package static let sslTruststorePassword = start("ssl.truststore.password", .password, nil, "The password of the trust store.")
     package static let sslKeyPassword = start("ssl.key.password", .password, nil, "The password of the encrypted private key.")
     package static let sslClientAuth = start(
         "ssl.client.auth", .string, "none", .oneOf(["none", "requested", "required"]),
@@ -72,9 +72,9 @@ extension BrokerConfigs {
         "ssl.principal.mapping.rules", .string, "DEFAULT",
         "Rules that map a client certificate to a principal: DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U.")
     package static let sslKeystoreType = start(
-        "ssl.keystore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file, and reads PEM and PKCS#12.")
+        "ssl.keystore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file.")
     package static let sslTruststoreType = start(
-        "ssl.truststore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file, and reads PEM and PKCS#12.")
+        "ssl.truststore.type", .string, "PEM", "PEM, PKCS12 or JKS. The node detects the format from the file.")
 
     // MARK: Authentication
 
