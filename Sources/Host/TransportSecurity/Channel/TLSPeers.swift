@@ -46,9 +46,23 @@ public final class TLSPeers: Sendable {
             return
                 "its certificate (\(certificate.subject)) is not a node certificate: its extended key usage lacks serverAuth [certificate_usage]"
         }
-        let name = Self.name(of: node)
-        let isNamed = certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
-        return isNamed ? nil : "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(name)"
+        guard !Self.certificate(certificate, names: node) else { return nil }
+        return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
+    }
+
+    static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
+        let name = name(of: node)
+        return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
+    }
+
+    /// How often the certificates have been replaced.
+    package var generation: Int { contexts.generation }
+
+    /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
+    ///
+    /// The name in the certificate is not checked: the address of a node that only dials may lead to another one.
+    package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
+        HandshakeProbe.run(try NIOSSLClientHandler(context: contexts[policy], serverHostname: nil), on: channel, host: Self.name(of: node))
     }
 
     private func certificate(on channel: any Channel) -> CertificateDetails? {
