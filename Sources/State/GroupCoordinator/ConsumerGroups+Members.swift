@@ -75,6 +75,7 @@ extension ConsumerGroups {
         guard let group = classic.table.live[name], case .stable = group.phase else { return }
         guard let member = group.members[id], member.connection == connection else { return }
         member.awaitReconnection(until: now + classic.table.rediscoveryTime(afterSilence: isSilent))
+        group.reconnectionWait = ReconnectionWait(since: now, state.limits)
     }
 
     package func disconnected(

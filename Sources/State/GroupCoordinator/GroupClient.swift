@@ -8,6 +8,8 @@ package struct GroupClient: Sendable {
     package var host: String
     /// Whether the client software is known to tolerate held heartbeats and to use a single connection to the coordinator.
     package var isProven: Bool
+    /// Whether the client software is Sarama, or cannot be told from it.
+    package var mayBeSarama = false
     /// Whether another node forwards the client's requests.
     package var isForwarded = false
     /// The user that is charged for the memory of the client's groups; nil if unknown.

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from harness.groups import EAGER, STATIC, Front
+from harness.groups import EAGER, KIP_848_LIBRARIES, STATIC, Front
 from harness.members import LIBRARIES, Group, Trickle, environment_number
 from harness.node import Node, free_ports
 from harness.pace import Pace
@@ -163,3 +163,26 @@ def test_rebalances_take_milliseconds(request, martlet, pace, library, index):
     # Others hear of it at their next heartbeat, 3 s later at most. To hear, to join and to sync are steps that members take one after the other.
     limit = 0.5 if library in HELD else 3.5
     assert statistics.median(pace.net(since, until, steps=4) for _, since, until in times) <= limit
+
+
+REMEDIES = {"short interval": {"heartbeat_ms": 300, "assignor": "range"}, "consumer protocol": {"protocol": "consumer"}}
+
+
+def successive_joins(node: Node, library: str, remedy: str) -> list[tuple[float, float]]:
+    """Each member joins as soon as the previous rebalance is over: when it began to, and when the last member had its partitions."""
+    with Group(node, library, **REMEDIES[remedy]) as group:
+        members, times = [group.member() for _ in range(4)], []
+        for member in members:
+            member.wait("ready")
+        for count, member in enumerate(members, 1):
+            member.send_command("join")
+            times.append((member.wait("joining")["t"], group.wait_shared(members[:count])))
+        return times[1:]
+
+
+@pytest.mark.parametrize("remedy", REMEDIES)
+@pytest.mark.parametrize("library", KIP_848_LIBRARIES)
+def test_a_rebalance_just_after_another_need_not_wait_3_seconds(martlet: Node, pace: Pace, library: str, remedy: str) -> None:
+    """A classic member has no heartbeat to hold until its interval is over. These are the manual's two remedies."""
+    times = successive_joins(martlet, library, remedy)
+    assert statistics.median(pace.net(since, until, steps=4) for since, until in times) <= 1.5

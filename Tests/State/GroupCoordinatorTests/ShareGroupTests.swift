@@ -158,6 +158,21 @@ struct ShareGroupTests {
         #expect(response.memberEpoch == epoch && response.assignment == nil)
     }
 
+    @Test(arguments: [(2, 47), (50, 65)]) func afterTheFirstMemberReachesANewCoordinatorTheOthersHaveOneSessionTimeout(
+        reconnectsAt: Int, removedAt: Int
+    ) throws {
+        try start("a", "dead")
+        let epoch = try heartbeat("a").memberEpoch
+        host.changeLeader(isSilent: true)
+        host.advance(.seconds(reconnectsAt))
+        for _ in reconnectsAt..<removedAt {
+            #expect(try heartbeat("a", epoch: epoch).errorCode == .none)
+            #expect(host.logic.share.reporter.describe("g").members.count == 2)
+            host.advance(.seconds(1))
+        }
+        #expect(host.logic.share.reporter.describe("g").members.map(\.memberId) == ["a"])
+    }
+
     @Test func aGroupIsDeletedOnlyAfterItsStateAndANewCoordinatorGoesOn() throws {
         try start("a")
         #expect(delete().value == .nonEmptyGroup)

@@ -19,7 +19,7 @@ extension ClassicGroupTable {
         if let error = memberRefusal(committer.member, instance: committer.instance, in: group) { return error }
         if committer.generation != group.generation { return .illegalGeneration }
         guard let member = group.members[committer.member] else { return .unknownMemberId }
-        member.touch(from: committer.client, for: .working, at: now)
+        touch(member, in: group, from: committer.client, for: .working, at: now)
         if case .completing = group.phase { return .rebalanceInProgress }
         return nil
     }

@@ -62,6 +62,12 @@ final class ClassicGroupTable {
         return group.members[id] == nil ? .unknownMemberId : nil
     }
 
+    /// Records a request from the member, which restarts its session.
+    func touch(_ member: LiveMember, in group: LiveGroup, from client: GroupClient, for purpose: LiveMember.Purpose, at now: Instant) {
+        if member.connection == nil { noteReconnection(of: client, to: group, at: now) }
+        member.touch(from: client, for: purpose, at: now)
+    }
+
     // MARK: - Leadership
 
     /// Rebuilds the table from the image when this node becomes the leader. Every member gets a full session, a stable group stays stable,
@@ -81,11 +87,22 @@ final class ClassicGroupTable {
         }
     }
 
-    /// How long a member of a stable group may take to find its coordinator, whatever its session timeout.
-    ///
-    /// A closed connection is noticed sooner than silence. But Sarama, whose session timeout is 10 s, then retries the same node for as
-    /// long as Metadata lists it, which can be 9 s.
-    func rediscoveryTime(afterSilence: Bool) -> Duration { afterSilence ? state.limits.unheardMin : state.limits.unheardMin / 3 }
+    /// How long a stable group waits for members that have lost their coordinator, whatever their session timeouts (``ReconnectionWait``).
+    func rediscoveryTime(afterSilence: Bool) -> Duration {
+        afterSilence ? state.limits.unheardMin : ReconnectionWait.promptTime(state.limits)
+    }
+
+    /// If this is the first member to reconnect, and it is prompt, the others get one more session timeout.
+    private func noteReconnection(of client: GroupClient, to group: LiveGroup, at now: Instant) {
+        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
+        for member in group.inOrder where member.connection == nil {
+            var deadline = now + member.sessionTimeout
+            // The image has no library names. Sarama shows in its default client id, or in the library of the member that has reconnected.
+            if client.mayBeSarama || member.info.clientID == "sarama" { deadline = max(deadline, wait.promptUntil) }
+            member.sessionDeadline = min(member.sessionDeadline, deadline)
+            deadlines.watchSession(of: member, in: group, at: now)
+        }
+    }
 
     /// Takes over a group that was a consumer group until its last records.
     /// - Parameter cause: that of its rebalance, if it has one.
@@ -102,6 +119,7 @@ final class ClassicGroupTable {
         adopted.protocolType = group.protocolType
         adopted.protocolName = group.protocolName
         adopted.leader = group.leader
+        if sessionMin > .zero { adopted.reconnectionWait = ReconnectionWait(since: now, state.limits) }
         for info in group.members.values.sorted(by: { $0.id < $1.id }) {
             var bare = info
             bare.assignment = []

@@ -135,6 +135,13 @@ final class ConsumerGroupTable {
         timers.arm(member.expiryTimer, for: .expiry(group, member), at: member.expiry.at)
     }
 
+    /// Records a request that renews the member's session.
+    func touch(_ member: LiveConsumer, in group: LiveConsumerGroup, from client: GroupClient, session: Duration, at now: Instant) {
+        member.touch(from: client, session: session, at: now)
+        armExpiry(of: member, in: group)
+        noteReconnection(to: group, at: now)
+    }
+
     /// Holds a heartbeat open until `end`, or until something that the member waits for has happened.
     func hold(_ heartbeat: LiveConsumer.Held, of member: LiveConsumer, in group: LiveConsumerGroup, until end: Instant) {
         group.hold(heartbeat, of: member)
@@ -171,6 +178,7 @@ final class ConsumerGroupTable {
         for name in names.sorted() {
             let group = LiveConsumerGroup(name.text, state: state)
             live[group.name] = group
+            if afterSilence { group.reconnectionWait = ReconnectionWait(since: now, state.limits) }
             watch.beginWait(of: group.name, at: now)
             for (id, logged) in group.logged.members.inOrder {
                 let member = track(id, in: group, session: max(sessionTimeout(of: logged.info, in: group), sessionMin), at: now)
@@ -180,6 +188,15 @@ final class ConsumerGroupTable {
                 member.rebalanceDeadline = (now + max(logged.info.rebalanceTimeout, sessionMin), .notRevoked)
                 armExpiry(of: member, in: group)
             }
+        }
+    }
+
+    /// If this is the first member to reach this node, and it is prompt, the others get one more session timeout.
+    private func noteReconnection(to group: LiveConsumerGroup, at now: Instant) {
+        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
+        for (_, member) in group.members.inOrder {
+            member.sessionDeadline = min(member.sessionDeadline, now + sessionTimeout(of: group.logged(member).info, in: group))
+            armExpiry(of: member, in: group)
         }
     }
 

@@ -48,6 +48,8 @@ final class LiveShareGroup {
     var noAssignmentBefore = Instant.origin
     /// The setting with which the last assignment was computed.
     var partitionMembersMin = 0
+    /// Set while members have extended sessions, and none of them has reconnected.
+    var reconnectionWait: ReconnectionWait?
     var upkeep = ShareUpkeep()
     private let state: GroupShardState
 
@@ -217,11 +219,21 @@ final class ShareGroupTable {
             let timing = state.catalog.shareSettings(of: group.name).timing
             let session = max(timing.sessionTimeout, afterSilence ? state.limits.unheardMin : .zero)
             live[group.name] = group
+            if afterSilence { group.reconnectionWait = ReconnectionWait(since: now, state.limits) }
             for (id, _) in group.logged.members.inOrder {
                 renew(track(id, in: group, at: now), in: group, session: session, interval: timing.heartbeatInterval, at: now)
             }
             timers.arm(group.upkeep.timer, for: .upkeep(group), at: now)
             closeIfIdle(group, at: now)
+        }
+    }
+
+    /// Call for each heartbeat. If it is the first to reach this node, and it is prompt, the other members get one more session timeout.
+    func noteReconnection(to group: LiveShareGroup, session: Duration, at now: Instant) {
+        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
+        for (_, member) in group.members.inOrder {
+            member.expiresAt = min(member.expiresAt, now + session)
+            arm(member, in: group)
         }
     }
 

@@ -86,6 +86,7 @@ package struct ShareHeartbeats {
             crowd: table.load.members(sharingWithGroupOf: group.members.count), settings.timing, state.limits, at: decision.now)
         member.connection = client.connection
         table.renew(member, in: group, session: settings.timing.sessionTimeout, interval: member.pace.interval, at: decision.now)
+        table.noteReconnection(to: group, session: settings.timing.sessionTimeout, at: decision.now)
         keeper.advance(group, &decision)
         ShareAssignments(state: state, group: group).refresh(settings, &decision)
         try checkRejection(of: member, in: group, &decision)

@@ -155,14 +155,25 @@ struct ConsumerMembershipTests {
         let (a, b) = (coordinator.stableConsumers("a")[0], TestConsumer(coordinator, "b"))
         b.join()
         coordinator.changeLeader(isSilent: true)
+        coordinator.advance(.seconds(30))
         b.sendFull()
         #expect(b.epoch == 3 && b.partitions.isEmpty)
-        coordinator.advance(.seconds(40))
-        b.send()
-        coordinator.advance(.seconds(20))
+        coordinator.advance(.seconds(30))
         #expect(a.commit([3]) == ErrorCode.none)
         coordinator.settle([a, b])
         #expect(a.partitions == [0, 1] && b.partitions == [2, 3])
+    }
+
+    @Test(arguments: [false, true]) func afterTheFirstMemberReachesANewCoordinatorTheOthersHaveOneSessionTimeout(isNewcomer: Bool) {
+        let members = coordinator.stableConsumers("a", "dead")
+        coordinator.changeLeader(isSilent: true)
+        coordinator.advance(.seconds(2))
+        if isNewcomer { TestConsumer(coordinator, "new").join() } else { members[0].acknowledge() }
+        coordinator.advance(.seconds(44))
+        #expect(members[0].acknowledge().value?.errorCode == ErrorCode.none && coordinator.consumerGroup?.members["dead"] != nil)
+        coordinator.advance(.seconds(1))
+        coordinator.settle([members[0]])
+        #expect(members[0].partitions == [0, 1, 2, 3])
     }
 
     // KAFKA-20442

@@ -41,55 +41,95 @@ import Testing
         #expect(all[0].beat() == .rebalanceInProgress)
     }
 
-    /// Sarama retries its coordinator until Metadata omits that node, which takes nearly its whole session timeout.
-    @Test func aMemberWithAShortSessionHasTimeToFindItsCoordinator() {
+    /// The member sends a heartbeat now, and then one each second.
+    /// - Returns: the seconds until it learns of a rebalance.
+    private func secondsUntilRebalance(of member: TestMember) -> Int? {
+        for second in 0..<100 {
+            if member.beat() == .rebalanceInProgress { return second }
+            coordinator.advance(.seconds(1))
+        }
+        return nil
+    }
+
+    /// A client may wait for an unresponsive node until two requests have timed out. Sarama retries a dead one until Metadata omits it.
+    @Test(arguments: [(false, 21), (true, 64)]) func aGroupWaitsForItsFirstMemberBeyondTheSessionTimeout(isSilent: Bool, seconds: Int) {
         let all = members(2)
         coordinator.stable(all)
-        coordinator.changeLeader()
-        coordinator.advance(.seconds(21))
+        coordinator.changeLeader(isSilent: isSilent)
+        coordinator.advance(.seconds(seconds))
         #expect(all[0].beat() == ErrorCode.none)
         coordinator.advance(.seconds(1))
         #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .unknownMemberId)
     }
 
-    @Test func aMemberThatHasFoundItsCoordinatorHasItsOwnSessionTimeoutAgain() {
+    @Test(arguments: [false, true]) func afterTheFirstMemberReconnectsTheOthersHaveOneSessionTimeout(isSilent: Bool) {
         let all = members(2)
         coordinator.stable(all)
-        coordinator.changeLeader()
-        #expect(all[1].beat() == ErrorCode.none)
-        coordinator.advance(.seconds(9))
-        #expect(all[0].beat() == ErrorCode.none)
+        coordinator.changeLeader(isSilent: isSilent)
         coordinator.advance(.seconds(2))
-        #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .unknownMemberId)
+        #expect(secondsUntilRebalance(of: all[0]) == 10)
+        #expect(all[1].beat() == .unknownMemberId)
     }
 
-    /// Its client may wait for the silent node until a request has timed out: with many libraries' defaults that takes longer than a
-    /// session of 10 s.
-    @Test func aMemberThatWaitsForAnUnresponsiveCoordinatorStaysInTheGroup() {
+    @Test func aSecondMemberThatReconnectsGivesTheThirdNoMoreTime() {
         let all = members(3)
         coordinator.stable(all)
         coordinator.changeLeader(isSilent: true)
+        coordinator.advance(.seconds(12))
+        #expect(all[0].commitRefusal() == nil)
         coordinator.advance(.seconds(9))
         #expect(all[0].beat() == ErrorCode.none)
-        coordinator.advance(.seconds(9))
-        #expect(all[0].beat() == ErrorCode.none)
-        for _ in 0..<5 {
-            coordinator.advance(.seconds(9))
-            #expect(all[0].beat() == ErrorCode.none)
-        }
+        #expect(secondsUntilRebalance(of: all[1]) == 1)
+        #expect(all[0].beat() == .rebalanceInProgress && all[2].beat() == .unknownMemberId)
+    }
+
+    /// Members of kafka-python reconnect after one request timeout, or after two.
+    @Test func aFirstMemberThatHasWaitedForARequestTimeoutDoesNotEndTheWait() {
+        let all = members(3)
+        coordinator.stable(all)
+        coordinator.changeLeader(isSilent: true)
+        coordinator.advance(.seconds(31))
+        all[0].beat(every: .seconds(5), times: 7)
+        #expect(secondsUntilRebalance(of: all[1]) == 4)
+        #expect(all[0].beat() == .rebalanceInProgress && all[2].beat() == .unknownMemberId)
+    }
+
+    /// A Sarama member that commits finds its coordinator at once, and an idle one only after nearly its whole session timeout.
+    @Test(arguments: [false, true]) func aSaramaMemberHas21SecondsEvenIfAnotherHasReconnected(hasDefaultClientID: Bool) {
+        let all = members(2)
+        if hasDefaultClientID { all[1].client.clientID = "sarama" } else { all[0].client.mayBeSarama = true }
+        coordinator.stable(all)
+        coordinator.changeLeader()
+        #expect(secondsUntilRebalance(of: all[0]) == 22)
+    }
+
+    @Test func aMemberThatHasFoundItsCoordinatorHasItsOwnSessionTimeoutAgain() {
+        let all = members(2)
+        for member in all { member.client.mayBeSarama = true }
+        coordinator.stable(all)
+        coordinator.changeLeader()
         #expect(all[1].beat() == ErrorCode.none)
-        // Who has been heard has its own session again, who never is heard has died.
-        coordinator.advance(.seconds(5))
-        #expect(all[0].beat() == .rebalanceInProgress && all[1].beat() == .rebalanceInProgress && all[2].beat() == .unknownMemberId)
+        #expect(secondsUntilRebalance(of: all[0]) == 10)
+    }
+
+    /// With Kafka, the failure of a node that is not the coordinator would cost these members nothing.
+    @Test func onlyAnotherForwardedMemberEndsTheWaitForThoseOfAnUnresponsiveFormerCoordinator() {
+        let all = members(3)
+        coordinator.stable(all)
+        for member in all[1...] {
+            coordinator.logic.formerCoordinatorLost(member.client.connection, member: member.id, of: "g", isSilent: true, at: coordinator.now)
+        }
+        all[0].beat(every: .seconds(5), times: 4)
+        #expect(secondsUntilRebalance(of: all[1]) == 10)
+        #expect(all[2].beat() == .unknownMemberId)
     }
 
     @Test func aRebalanceDoesNotWaitForMembersThatMayHaveDiedWithTheCoordinator() {
         let all = members(3)
         coordinator.stable(all)
         coordinator.changeLeader(isSilent: true)
-        coordinator.advance(.seconds(9))
+        coordinator.advance(.seconds(18))
         #expect(all[0].beat() == ErrorCode.none && all[1].beat() == ErrorCode.none)
-        coordinator.advance(.seconds(9))
         let joins = all[..<2].map { $0.sendJoin() }
         coordinator.advance(.milliseconds(10))
         #expect(joins[0].value?.members.count == 2 && all[2].beat() == .unknownMemberId)

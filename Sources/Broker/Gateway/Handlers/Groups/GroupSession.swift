@@ -42,6 +42,7 @@ package final class GroupSession {
             connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote),
             isProven: ProvenClients.contain(software, clientID: clientID))
         client.holding = ProvenClients.holding(of: software)
+        client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
         client.connectedAt = connection.openedAt
         client.isForwarded = connection.isForwarded
     }
@@ -58,6 +59,7 @@ package final class GroupSession {
         self.software = software
         client.isProven = ProvenClients.contain(software, clientID: clientID)
         client.holding = ProvenClients.holding(of: software)
+        client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
     }
 
     /// Records that a member has used the connection. The id is empty for a member that has not been assigned one yet.

@@ -49,6 +49,12 @@ enum ProvenClients {
         return ["kafka-python-", "aiokafka-", "rdkafka"].contains { client.clientID.hasPrefix($0) }
     }
 
+    /// Whether the client is Sarama, or has nothing that tells it from an older Sarama, which sends no name.
+    static func mayBeSarama(_ client: GroupClient, software: ClientSoftware?) -> Bool {
+        if let software { return software.name == "sarama" }
+        return !followsCoordinator(client, software: nil) && !connectsAllTheTime(clientID: client.clientID)
+    }
+
     /// Whether this library's static members, which close without leaving, await the heartbeat response when they close.
     static func staticMembersAwaitHeartbeats(_ software: ClientSoftware?) -> Bool { software?.name == java }
 

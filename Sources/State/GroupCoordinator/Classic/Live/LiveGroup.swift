@@ -37,6 +37,8 @@ final class LiveGroup {
     /// Whether some member may have lost its connection and sent no request since.
     var mayHaveAbsent = false
     var latestLoss: ConnectionLoss?
+    /// Set while members have extended sessions, and none of them has reconnected.
+    var reconnectionWait: ReconnectionWait?
     private var nextOrder: UInt64 = 0
 
     /// When the current phase times out.

@@ -100,7 +100,7 @@ final class LiveMember {
         if purpose == .joining { contact.noteRequest(from: client) }
     }
 
-    /// Extends the session, as a new coordinator does. A rebalance ends the extension.
+    /// Extends the session, as a new coordinator does. A rebalance ends the extension, and so does the end of the ``ReconnectionWait``.
     func awaitReconnection(until deadline: Instant) {
         connection = nil
         sessionDeadline = max(sessionDeadline, deadline)

@@ -32,7 +32,7 @@ extension ClassicProtocol {
         }
         member.holdTolerance.noteRequest(from: client, replacesHold: member.heartbeat != nil)
         member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
-        member.touch(from: client, for: .working, at: decision.now)
+        table.touch(member, in: group, from: client, for: .working, at: decision.now)
         member.respondToHeartbeat(.none, &decision)
         member.noteHeartbeat(of: group.generation, at: decision.now)
         member.contact.noteRequest(from: client)

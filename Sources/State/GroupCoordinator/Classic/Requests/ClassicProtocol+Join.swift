@@ -82,7 +82,7 @@ extension ClassicProtocol {
         if group.members.isEmpty { group.protocolType = join.request.protocolType }
         group.add(member)
         table.keep(group)
-        member.touch(from: join.client, for: .joining, at: now)
+        table.touch(member, in: group, from: join.client, for: .joining, at: now)
         group.park(join.parked(at: now), of: member)
         table.deadlines.armSession(of: member, in: group)
         liveness.supersede(by: member, in: group, &decision)
@@ -103,7 +103,7 @@ extension ClassicProtocol {
     private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let changes = member.info.protocols != join.protocols && !resumesWithAssignment(member, join, group)
         let isResuming = mayResume(member, in: group, from: join.client)
-        member.touch(from: join.client, for: .joining, at: decision.now)
+        table.touch(member, in: group, from: join.client, for: .joining, at: decision.now)
         let cause: RebalanceCause
         switch group.phase {
         case .empty: violated("an empty group must have no members")
@@ -150,7 +150,7 @@ extension ClassicProtocol {
         group.setProtocols(join.protocols, of: member)
         member.info.sessionTimeoutMilliseconds = join.request.sessionTimeoutMs
         member.info.rebalanceTimeoutMilliseconds = join.request.rebalanceTimeoutMs
-        member.touch(from: join.client, for: .joining, at: decision.now)
+        table.touch(member, in: group, from: join.client, for: .joining, at: decision.now)
         // The member already has a parked JoinGroup. Fail that one, so that no request is left without a response.
         if let older = group.takeJoin(of: member) { decision.respond(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
         group.park(join.parked(at: decision.now), of: member)

@@ -22,7 +22,7 @@ extension ClassicProtocol {
         group.add(member)
         if formerLeader == old.id { group.leader = member.id }
         if let bytes = group.formerAssignments.removeValue(forKey: old.id) { group.formerAssignments[member.id] = bytes }
-        member.touch(from: join.client, for: .joining, at: now)
+        table.touch(member, in: group, from: join.client, for: .joining, at: now)
         table.deadlines.armSession(of: member, in: group)
 
         switch group.phase {

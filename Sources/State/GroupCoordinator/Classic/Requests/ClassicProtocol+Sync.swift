@@ -24,7 +24,7 @@ extension ClassicProtocol {
         // The previous coordinator may have responded to the JoinGroup. A leader that has skipped the assignment sends none.
         let isReassigning = mayResume(member, in: group, from: client) && (member.contact.isReassigning || !request.assignments.isEmpty)
         member.contact.isReassigning = false
-        member.touch(from: client, for: .joining, at: decision.now)
+        table.touch(member, in: group, from: client, for: .joining, at: decision.now)
         switch group.phase {
         case .empty, .preparing: decision.respond(reply, .failed(.rebalanceInProgress))
         case .completing where member.id == group.leader && !hasRoom(for: request, from: client):

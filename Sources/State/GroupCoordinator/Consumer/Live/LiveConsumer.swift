@@ -108,6 +108,8 @@ final class LiveConsumerGroup {
     var draft: RebalanceDraft?
     var planning = TargetPlanning()
     var latestLoss: ConnectionLoss?
+    /// Set while members have extended sessions, and none of them has reconnected.
+    var reconnectionWait: ReconnectionWait?
     var recentLeaves = GainDelay.Leaves()
     private(set) var heldHeartbeats = 0
     private unowned let state: GroupShardState

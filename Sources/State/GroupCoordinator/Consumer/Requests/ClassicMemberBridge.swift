@@ -207,7 +207,7 @@ struct ClassicMemberBridge {
     private func touch(_ member: LiveConsumer, in group: LiveConsumerGroup, from client: GroupClient, _ decision: inout GroupDecision) {
         member.noteRequest(from: client)
         table.failHeartbeat(of: member, in: group, with: .none, &decision)
-        member.touch(from: client, session: table.sessionTimeout(of: group.logged(member).info, in: group), at: decision.now)
-        table.armExpiry(of: member, in: group)
+        let session = table.sessionTimeout(of: group.logged(member).info, in: group)
+        table.touch(member, in: group, from: client, session: session, at: decision.now)
     }
 }

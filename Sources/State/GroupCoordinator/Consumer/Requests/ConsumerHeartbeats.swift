@@ -186,8 +186,7 @@ package final class ConsumerHeartbeats {
         let isRepeat = hasMissedResponse || (isFromOlderConnection && !group.logged(member).isAway)
 
         let timing = state.catalog.timing(of: group.name)
-        member.touch(from: client, session: timing.sessionTimeout, at: now)
-        table.armExpiry(of: member, in: group)
+        table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: now)
         member.pace.noteHeartbeat(
             of: client.holding, isReconnected: isOnOtherConnection && former != nil,
             crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits, at: now)
