@@ -116,8 +116,8 @@ import Testing
     @Test func onlyAnotherForwardedMemberEndsTheWaitForThoseOfAnUnresponsiveFormerCoordinator() {
         let all = members(3)
         coordinator.stable(all)
-        for member in all[1...] {
-            coordinator.logic.formerCoordinatorLost(member.client.connection, member: member.id, of: "g", isSilent: true, at: coordinator.now)
+        for lost in all[1...] {
+            coordinator.logic.formerCoordinatorLost(lost.client.connection, member: lost.id, of: "g", isSilent: true, at: coordinator.now)
         }
         all[0].beat(every: .seconds(5), times: 4)
         #expect(secondsUntilRebalance(of: all[1]) == 10)
