@@ -60,9 +60,10 @@ public struct GroupLimits: Sendable {
     /// The longest that a group request or FindCoordinator waits for a coordinator to be elected. Then it gets a retriable error.
     /// Setting: operational.
     public var electionWaitMax: Duration = .seconds(1)
-    /// After a coordinator becomes unresponsive, its successor waits at least this long for members that have not contacted it yet, unless
-    /// the group rebalances first. Many clients try no other node until one or two requests have timed out, each after 30 s.
-    /// After any other coordinator change, classic members get a third of this time. Setting: tuning.
+    /// After a coordinator becomes unresponsive, its successor waits this long for members that have not contacted it yet, unless the group
+    /// rebalances first. Many clients try no other node until one or two requests have timed out, each after 30 s. After any other
+    /// coordinator change, classic members get a third of this time. If one member reconnects within that third, the others get one more
+    /// session timeout instead, and Sarama's at least the third. Setting: tuning.
     public var unheardMin: Duration = .seconds(65)
     /// Members that a node tracks per connection. When the connection closes, only the members that used it last count as disconnected.
     /// Setting: operational.
