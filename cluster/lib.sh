@@ -3,6 +3,7 @@
 
 # shellcheck source=../scripts/lib/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../scripts/lib/common.sh"
+source "$ROOT/scripts/lib/client-settings.sh"
 
 # The cluster's directory. It holds each node's data, log and process id, and the options that the cluster was started with.
 DIR=${MARTLET_CLUSTER_DIR:-$ROOT/.build/cluster}
@@ -147,41 +148,38 @@ await_end() {
     return 1
 }
 
-# Prints path $1 in a form that can be pasted into the caller's shell: quoted, and relative if it is below the working directory.
-shell_path() {
-    local path=${1#"$PWD"/}
-    [[ $1 != */* || $path == */* ]] || path=./$path
-    printf '%q' "$path"
+# Leaves the settings for clients in the cluster's directory, and a link to the program for the PATH.
+write_cluster_settings() {
+    local protocol=PLAINTEXT addresses
+    [ "$TLS" != only ] || protocol=SSL
+    addresses=$(bootstrap)
+    mkdir -p "$DIR/bin"
+    ln -sfn "$(realpath "$(command -v "$MARTLET")")" "$DIR/bin/martlet"
+    write_client_settings "$DIR" "$DIR/bin" "${addresses//SSL:\/\//}" "$protocol" "$DIR/tls/ca.pem"
+    printf 'export MARTLET_BOOTSTRAP=%q\n' "$addresses" >>"$DIR/env"
+    [ "$TLS" != only ] || printf 'export MARTLET_TLS_CA=%q\n' "$DIR/tls/ca.pem" >>"$DIR/env"
 }
 
 # Prints the cluster's addresses and commands to try, ending with the stop command $1. Tests/Clients/manual/test_next_steps.py runs the commands in order.
 print_next_steps() {
-    local martlet ca options
-    martlet=$(shell_path "$MARTLET") ca=$(shell_path "$DIR/tls/ca.pem") options="--dir $(shell_path "$DIR")"
+    local ca
+    ca=$(shell_path "$DIR/tls/ca.pem")
     cat <<END
 
 Martlet is running. Kafka clients can connect to $(bootstrap)
-Web console: http://127.0.0.1:$(admin_port 1)/console/
+Web console (read-only): http://127.0.0.1:$(admin_port 1)/console/
 Schema registry: http$([ "$TLS" != only ] || echo s)://127.0.0.1:$(registry_port 1)
 
 Next steps, in this order:
-  export MARTLET_BOOTSTRAP=$(bootstrap)$([ "$TLS" != only ] || echo " MARTLET_TLS_CA=$ca")
-  $martlet topics create orders --partitions 6 --if-not-exists
-  echo 'first order' | $martlet produce orders
-  $martlet consume orders
+  source $(shell_path "$DIR/env")   # connects martlet, kcat and the programs of docs/start/clients.md to this cluster
+  martlet topics create orders --partitions 6 --if-not-exists
+  echo 'first order' | martlet produce orders
+  martlet consume orders
 END
     if [ "$TLS" != no ] && command -v kcat >/dev/null; then
         echo "  kcat -b localhost:$(tls_port 1) -X security.protocol=SSL -X ssl.ca.location=$ca -L   # another client, over TLS"
     fi
     # A smaller cluster has no majority without one of its nodes.
-    [ "$NODES" -lt 3 ] || cat <<END
-  $(shell_path "$ROOT/cluster/kill") 2 $options   # simulate a crash
-  echo 'second order' | $martlet produce orders   # the other nodes keep serving
-  $martlet consume orders
-  $(shell_path "$ROOT/cluster/start") 2 $options
-END
-    cat <<END
-  until $martlet cluster status; do sleep 1; done   # wait until the cluster is healthy
-  $1
-END
+    [ "$NODES" -lt 3 ] || echo "  $(shell_path "$ROOT/cluster/failover") --dir $(shell_path "$DIR")   # kills a group's coordinator, and measures"
+    echo "  $1"
 }

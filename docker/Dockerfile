@@ -3,6 +3,8 @@
 #
 #   docker build -f docker/Dockerfile -t martlet .
 #   docker run -p 9092:9092 -v martlet:/var/lib/martlet martlet
+#
+# docker/up passes --build-arg OPTIMISE=no, for a first look: that image builds in a fraction of the time, and has no simulator.
 
 FROM swift:6.3-bookworm AS build
 # The scripts would install these themselves, but again after each change of the sources.
@@ -12,10 +14,16 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /martlet
 COPY . .
+ARG OPTIMISE=yes
+ENV MARTLET_CACHE=/martlet/.build/cache
 # Of .git only the references are here. Git reads them if there is a folder for objects.
 RUN --mount=type=cache,target=/martlet/.build,sharing=locked \
-    MARTLET_CACHE=/martlet/.build/cache scripts/build programs \
-    && cp .build/bin/martlet .build/bin/martlet-simulator /tmp \
+    if [ "$OPTIMISE" = no ]; then \
+        scripts/build quick && cp .build/quick/release/martlet /tmp \
+        && mkdir -p .build/bin && packaging/swift-package-notices unoptimised >.build/bin/martlet.notices; \
+    else \
+        scripts/build programs && cp .build/bin/martlet .build/bin/martlet-simulator /tmp; \
+    fi \
     && if [ -d .git ]; then mkdir -p .git/objects .git/refs && packaging/stamp /tmp/martlet "$(git rev-parse --short=12 HEAD)"; fi \
     && packaging/image-root /tmp/martlet /out
 

@@ -1,5 +1,10 @@
 # The cluster of compose.yaml without TLS, on the same ports. Use it only to try Martlet on your own machine.
 #
+#   docker/up -f docker/compose.plaintext.yaml
+#
+# A cluster that has run with TLS serves no client without it, unless it was told to allow that. docker/up does so. With Compose alone:
+#
+#   docker/bin/martlet cluster configure security.downgrade.enable=true      # only if the cluster runs with TLS
 #   docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up --build --wait
 #
 # In a package, leave out --build: see compose.yaml.

@@ -1,4 +1,5 @@
-# A cluster of three nodes with TLS, for clients on this machine and for containers on the same network.
+# A cluster of three nodes with TLS, for clients on this machine and for containers on the same network. docker/up starts it for a first look,
+# with the web console and with settings for clients. These commands build and run the optimised image instead:
 #
 #   docker compose -f docker/compose.yaml up --build --wait
 #   docker compose -f docker/compose.yaml cp martlet-1:/etc/martlet/tls/ca.pem .
@@ -13,7 +14,8 @@
 #
 # Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.
 # The schema registry is at https://127.0.0.1:9096, 9106 and 9116, and for containers at https://martlet-1:8081 and so on.
-# Without TLS: docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up
+# Without TLS: docker/up -f docker/compose.plaintext.yaml
+# With the web console (http://127.0.0.1:9095): docker compose -f docker/compose.yaml -f docker/compose.console.yaml up
 # With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
 #

@@ -148,7 +148,9 @@ package struct Server {
         let data = options.isEphemeral ? "ephemeral data that ends with this process" : "data in \(options.dataDirectory)"
         logger.info("node \(configuration.id) serves clients on \(listeners), \(data)")
         warnOfChangedAddresses(node)
-        if console != nil { logger.info("the console is at \(adminTLS == nil ? "http" : "https")://\(options.admin.listen)/console/") }
+        if options.console?.listener != nil {
+            logger.info("the console \(options.location(of: options.admin.listen, path: "/console/", hasTLS: adminTLS != nil))")
+        }
         let probes = entry.mesh.map { _ in AddressCheck.serveProbes(on: node, certificate: options.peerTLS?.files) }
         if entry.mesh != nil {
             let check = AddressCheck(node: node, addresses: listeners.openAddresses)
@@ -202,7 +204,8 @@ package struct Server {
         guard let port = options.registry else { return nil }
         let server = try await RegistryServer(
             port.configuration(tls: listeners.tls[port.listener.name]), gateway: node.gateway, logger: quietLogger)
-        logger.info("the schema registry is at \(port.url), with the security of listener \(port.listener.name)")
+        let location = options.location(of: port.listen, path: "", hasTLS: port.listener.security != .plaintext)
+        logger.info("the schema registry \(location), with the security of listener \(port.listener.name)")
         return server
     }
 

@@ -81,7 +81,7 @@ extension WebConsole: ConsoleBackend {
             let guest = try await admit(request)
             if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
             let change = try ConsoleChanges.read(request.name, body)
-            let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
+            let author = (guest.viewer.login?.user ?? (isOpen ? "an anonymous user" : "a user with the admin token")).plain()
             do {
                 let done = try await guest.viewer.change { client in
                     try await change.checkSchemas(client, registry: guest.schemas(client))

@@ -74,6 +74,10 @@ package actor WebConsole {
     /// Empty if the console's listener does not use SASL.
     private let mechanisms: [LoginMechanism]
     private let anonymous: Viewer?
+    /// Whether everybody may do what a Kafka client without credentials may (`admin.security=open-console`).
+    let isOpen: Bool
+    /// Whether `/metrics` would still be served to a Prometheus without a token after `admin.token` is set.
+    private let metricsAreOpen: Bool
     /// The setting without which logged-in users may make no changes; nil if they may.
     private let listenerSetting: String?
     /// The host names that requests may use; nil for any, because a token or TLS keeps other sites out.
@@ -84,7 +88,11 @@ package actor WebConsole {
     private var requests = 0
 
     package init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
+        let isOpen = options.admin.consoleIsOpen && console.listener?.login == nil
+        let access = isOpen ? AdminAccess() : access
+        self.isOpen = isOpen
         self.access = access
+        metricsAreOpen = options.admin.metricsAreOpen
         self.logger = logger
         func advertised(_ listener: ListenerOptions) -> HostPort {
             listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName).address
@@ -187,10 +195,13 @@ package actor WebConsole {
             return Guest(viewer: session.viewer, readOnly: bound ?? advice, noRecords: bound)
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
+        let bound = Self.addressBinding(of: nil, node)
+        if isOpen { return Guest(viewer: anonymous, readOnly: bound, noRecords: bound) }
         let missing = (access.token == nil ? ["admin.token"] : []) + (listenerSetting.map { [$0] } ?? [])
         let how =
             (missing.isEmpty ? "" : "set \(missing.joined(separator: " and ")), restart the node, and ") + "log in with the admin token"
-        return Guest(viewer: anonymous, readOnly: "to make changes, \(how)", noRecords: Self.addressBinding(of: nil, node))
+        let metrics = access.token == nil && !metricsAreOpen ? ". Also set admin.security=open-metrics, or Prometheus needs the token" : ""
+        return Guest(viewer: anonymous, readOnly: "to make changes, \(how)\(metrics)", noRecords: bound)
     }
 
     /// Why a user whose ACLs name hosts is restricted; nil for other users. The cluster sees the node's address and not the browser's, so

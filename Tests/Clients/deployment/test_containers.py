@@ -1,8 +1,11 @@
-"""The container image and the shipped Compose file, on a real Docker engine."""
+"""The container image, the shipped Compose files and the README's first steps, on a real Docker engine."""
 
 import contextlib
 import json
+import os
 import re
+import shlex
+import sys
 import warnings
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,12 +17,13 @@ from confluent_kafka.admin import AdminClient
 
 from harness import containers
 from harness.containers import docker, succeeds
-from harness.manual import runnable_blocks
+from harness.examples import PREPARE, example
+from harness.manual import FENCED, copy_checkout, runnable_blocks
 from harness.node import ROOT
-from harness.roots import run
+from harness.terminal import Terminal
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.computes(seconds=100)
+pytestmark = pytest.mark.computes(seconds=220)
 
 IMAGE = "martlet-test:7.0.0"
 """For KRaft, Testcontainers takes the tag for Confluent's version."""
@@ -41,6 +45,75 @@ def scratch() -> Iterator[Path]:
 def certs_image(scratch: Path) -> None:
     containers.import_debian(scratch)
     docker("compose", "--env-file", "/dev/null", "--file", ROOT / "docker/compose.yaml", "build", "certs")
+
+
+@pytest.fixture
+def terminal(certs_image: None, tmp_path: Path) -> Iterator[Terminal]:
+    """A reader's terminal, in a checkout whose path needs quoting. The image stands in for the one that docker/up would compile."""
+    checkout = tmp_path / "my checkout"
+    copy_checkout(checkout)
+    variables = {name: value for name, value in os.environ.items() if not name.startswith(("MARTLET_", "XDG_"))}
+    terminal = Terminal(checkout, variables | {"MARTLET_IMAGE": IMAGE, "SEAWEEDFS_VERSION": "test", "HOME": str(tmp_path)})
+    try:
+        yield terminal
+    finally:
+        terminal.close()
+        print(docker("compose", "--project-name", "martlet", "logs", "--tail", "40"))
+        docker("compose", "--project-name", "martlet", "down", "--volumes", "--timeout", "0")
+
+
+def blocks(page: str, language: str = "sh") -> list[str]:
+    """Also those that only run with Docker."""
+    return [block["text"] for block in FENCED.finditer((ROOT / page).read_text()) if block["language"] == language]
+
+
+def runnable(page: str) -> list[str]:
+    return [block.commands for block in runnable_blocks((ROOT / page).read_text())]
+
+
+def run_example(terminal: Terminal, language: str, directory: Path, secure: bool = False) -> None:
+    """Runs a program of clients.md, as it is printed there, until it shows its record."""
+    directory.mkdir()
+    command = PREPARE[language](example(language, secure), directory)
+    terminal.start(shlex.join(["env", f"--chdir={directory}", *command]))
+    terminal.expect("order-1: two coffees\n")
+    terminal.interrupt()
+
+
+def console(port: int, call: str, **body: object) -> requests.Response:
+    return requests.request("POST" if body else "GET", f"http://127.0.0.1:{port}/console/api/{call}", json=body or None, timeout=DEADLINE)
+
+
+def published_ports() -> set[str]:
+    return set(re.findall(r"(\S+)->", docker("ps", "--format", "{{.Ports}}")))
+
+
+def check_the_wrapper(terminal: Terminal, topic: str, outside: Path) -> None:
+    """`martlet` behaves like the program: with Ctrl-C, in a pipe, with questions and with the reader's files."""
+
+    def has_no_member() -> bool:
+        return not json.loads(terminal.run(f"martlet groups describe {topic} --output json 2>/dev/null"))["members"]
+
+    terminal.run(f"martlet topics create {topic} --partitions 1\necho seen | martlet produce {topic}")
+    terminal.start(f"martlet consume {topic} --group {topic} --follow")
+    terminal.expect("seen\n")
+    terminal.interrupt()
+    until("the consumer has ended after Ctrl-C", has_no_member)
+    terminal.run(f"martlet produce {topic} --value later")
+    assert terminal.run(f"martlet consume {topic} --group {topic} 2>/dev/null | cat -A") == "later$\n"
+
+    # The consumer notices the closed pipe at its next record.
+    terminal.run(f"martlet produce {topic} --value last")
+    terminal.run(f"martlet consume {topic} --group {topic} --follow | (head -n 1; exec <&-; martlet produce {topic} --value more </dev/null)", status=None)
+    until("the consumer has ended with its pipe", has_no_member)
+
+    for redirection in ("", ">/dev/null"):
+        terminal.start(f"martlet topics delete {topic} {redirection}")
+        terminal.expect("Type yes:")
+        terminal.type("no\n")
+        terminal.finish(status=1)
+    outside.write_text('"string"')
+    assert "version 1" in terminal.run(f"martlet schemas register {topic}-value {outside}")
 
 
 @contextlib.contextmanager
@@ -68,6 +141,67 @@ def produce(settings: dict[str, str], values: range) -> None:
         producer.produce("orders", str(value), key=str(value), on_delivery=lambda error, _: errors.append(error))
     producer.flush(DEADLINE)
     assert errors == [None] * len(values)
+
+
+def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Terminal, tmp_path: Path) -> None:
+    start, record, failover, stop = blocks("README.md")
+    started = terminal.run(start)
+    assert "first order" in terminal.run(record).splitlines()
+    for language in PREPARE:
+        run_example(terminal, language, tmp_path / language)
+    assert "3 brokers" in terminal.run("kcat -L")
+    assert "orders" in terminal.run("kcat -F .build/compose/librdkafka.properties -L\nmartlet topics list --command-config .build/compose/client.properties")
+
+    for url in re.findall(r"Web console: (\S+)", started) + re.findall(r"<(http://127.*?)>", (ROOT / "README.md").read_text()):
+        assert "<title>Martlet" in requests.get(url, headers={"Accept": "application/xhtml+xml"}, timeout=DEADLINE).text
+    assert all(address.startswith("127.0.0.1:") for address in published_ports())
+    for port in (9095, 9105, 9115):
+        assert console(port, "create-topic", topic=f"from-{port}").ok
+        assert requests.get(f"http://127.0.0.1:{port}/debug/settings", timeout=DEADLINE).status_code == 401
+    assert "martlet_" in docker("exec", "martlet-martlet-2-1", "wget", "-qO-", "http://martlet-1:9095/metrics"), "as Prometheus scrapes it"
+    assert not re.search(r"https?://", docker("logs", "martlet-martlet-1-1")), "a container cannot know a URL that works"
+
+    measured = terminal.run(failover)
+    assert re.search(r"pause +\d+ ms", measured) and " after: no rebalance" in measured and " 0 lost, 0 repeated" in measured
+    assert "bench-failover" not in terminal.run("martlet topics list\nmartlet groups list")
+
+    terminal.run("".join(runnable("docs/start/tools.md")))
+    create_queue, *queue = runnable("docs/start/queues.md")
+    terminal.run(create_queue)
+    (tmp_path / "worker.py").write_text(blocks("docs/start/queues.md", "python")[0])
+    terminal.start(shlex.join([sys.executable, str(tmp_path / "worker.py")]))
+    terminal.expect("sending first message")
+    until("the worker has accepted it", lambda: '"lag":0' in docker("exec", "martlet-martlet-1-1", "martlet", "groups", "describe", "mailers", "--output", "json"))
+    terminal.interrupt()
+    assert "second message" in terminal.run("".join(queue)).splitlines()
+    # The first block starts a single node, for a reader who has no cluster.
+    assert "orders-value: version 2" in terminal.run("".join(runnable("docs/start/schemas.md")[1:]))
+
+    check_the_wrapper(terminal, "on-host", tmp_path / "order.avsc")
+    terminal.run("export MARTLET_IN_CONTAINER=1")
+    check_the_wrapper(terminal, "in-container", tmp_path / "order.avsc")
+
+    terminal.run(stop.splitlines()[0])
+    assert docker("ps", "--quiet") == ""
+
+
+def test_the_cluster_of_the_readme_drops_tls_and_gains_passwords_but_never_loses_them(terminal: Terminal, tmp_path: Path) -> None:
+    terminal.run("".join(blocks("README.md")[:2]))
+    steps = terminal.run("docker/up -f docker/compose.plaintext.yaml").partition("Next steps, in this order:\n")[2].splitlines()
+    assert terminal.run("\n".join(steps[:4])).splitlines().count("first order") == 2
+    assert "3 brokers" in terminal.run("kcat -b 127.0.0.1:9093 -X security.protocol=plaintext -L")
+    assert console(9095, "topics").ok
+
+    [secure] = [block for block in blocks("docs/operate/security.md") if "compose.secure.yaml" in block]
+    terminal.run(secure)
+    run_example(terminal, "python", tmp_path / "python", secure=True)
+    assert published_ports() == {f"127.0.0.1:{port}" for port in (9093, 9103, 9113, 9096, 9106, 9116)}
+    assert "add -f docker/compose.secure.yaml" in terminal.run("docker/up", status=1)
+    assert "first order" in terminal.run("martlet consume orders").splitlines()
+
+    terminal.run("docker/down --remove")
+    assert docker("volume", "ls", "--quiet", "--filter", "name=martlet_") == ""
+    assert "start it with docker/up" in terminal.run("martlet topics list", status=1)
 
 
 @pytest.mark.usefixtures("certs_image")
@@ -139,21 +273,12 @@ def test_the_secured_compose_cluster_opens_only_probes_and_metrics(scratch: Path
         docker(*compose, "down", "--volumes", "--timeout", "0")
 
 
-@pytest.mark.usefixtures("certs_image")
-def test_the_manuals_commands_for_seaweedmq_work_with_compose(scratch: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_manuals_commands_for_seaweedmq_work_after_the_readme(scratch: Path, terminal: Terminal) -> None:
     containers.import_seaweedfs(scratch, "test")
-    for name, value in {"MARTLET_IMAGE": IMAGE, "SEAWEEDFS_VERSION": "test", "COMPOSE_ENV_FILES": "/dev/null"}.items():
-        monkeypatch.setenv(name, value)
-    monkeypatch.chdir(ROOT)
-    commands = "".join(block.commands for block in runnable_blocks((ROOT / "docs/operate/seaweedmq.md").read_text()))
-    compose = ["compose", "--file", "docker/compose.yaml", "--file", "docker/compose.seaweedfs.yaml"]
-    try:
-        printed = run("timeout", 2 * DEADLINE, "bash", "-euxo", "pipefail", "-c", commands)
-    finally:
-        print(docker(*compose, "logs", "--tail", "40"))
-        docker(*compose, "down", "--volumes", "--timeout", "0")
+    start, *commands = "".join(runnable("docs/operate/seaweedmq.md")).splitlines()
+    printed = terminal.run("\n".join([start, *blocks("README.md")[0].splitlines()[1:], blocks("README.md")[1].rstrip(), *commands]))
     assert "0000-2520" in printed, "the directory of the partition's files"
-    assert "imported first order" in printed.splitlines()
+    assert "imported first invoice" in printed
 
 
 def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_and_reachable(scratch: Path) -> None:

@@ -13,6 +13,7 @@ from adapters.confluent import Confluent
 from harness.node import ROOT, binary
 from harness.ports import free_port
 from harness.records import Record
+from harness.shell import Shell
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -107,3 +108,10 @@ def test_clients_speak_tls_where_nothing_else_is_allowed(local):
     for node in NODES:
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", local.port(node)), timeout=5)
+
+
+def test_the_failover_benchmark_reports_no_result_without_a_failover(local: LocalCluster) -> None:
+    local.up()
+    shell, address = Shell(local.directory), f"127.0.0.1:{local.port(1)}"
+    assert "was not killed within" in shell.error("bench", "failover", "--bootstrap", address, "--wait", "0.2")
+    assert "bench-failover" not in shell.run("topics", "list", "--bootstrap", address).stdout

@@ -22,7 +22,7 @@ RUN_WITHOUT = re.compile(r"<!-- run without `(?P<command>[^`]+)`: \S.* -->")
 SHELL_LANGUAGES = ("sh", "bash", "shell", "console")
 
 # scripts/build and scripts/test are absent, so a block that calls them fails.
-CHECKOUT = ("cluster", "scripts/lib", "scripts/certs", "scripts/quickstart")
+CHECKOUT = ("cluster", "docker", "scripts/lib", "scripts/certs", "scripts/quickstart")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -61,6 +61,16 @@ class Transcript:
     """Standard error, with each command before its messages."""
 
 
+def copy_checkout(checkout: pathlib.Path) -> None:
+    """Copies the scripts that the manual uses, without this checkout's own Compose settings."""
+    for name in CHECKOUT:
+        (checkout / name).parent.mkdir(parents=True, exist_ok=True)
+        if (ROOT / name).is_dir():
+            shutil.copytree(ROOT / name, checkout / name, ignore=shutil.ignore_patterns(".env"))
+        else:
+            shutil.copy(ROOT / name, checkout / name)
+
+
 def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500) -> Transcript:
     """Runs the blocks in a minimal checkout under `directory` and stops at the first command that fails.
 
@@ -68,9 +78,7 @@ def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500)
     namespace, so the nodes that it starts end with it.
     """
     checkout, programs = directory / "checkout", directory / "bin"
-    for name in CHECKOUT:
-        (checkout / name).parent.mkdir(parents=True, exist_ok=True)
-        (shutil.copytree if (ROOT / name).is_dir() else shutil.copy)(ROOT / name, checkout / name)
+    copy_checkout(checkout)
     programs.mkdir()
     (programs / "martlet").symlink_to(pathlib.Path(binary()).resolve())
 
@@ -81,5 +89,7 @@ def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500)
     namespaces = ["unshare", *(["--map-root-user"] if os.getuid() else []), "--net", "--pid", "--mount-proc", "--kill-child"]
     command = ["timeout", "--signal=KILL", str(timeout), *namespaces, "bash", str(script)]
     environment = {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "HOME": str(directory), "LANG": "C.UTF-8"}
+    # The namespace does not hide the socket of this machine's Docker engine.
+    environment["DOCKER_HOST"] = f"unix://{directory}/no-engine"
     done = subprocess.run(command, cwd=checkout, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     return Transcript(done.returncode, done.stdout, done.stderr)

@@ -27,8 +27,12 @@ def printed_lines(page: str, blocks: list[Block], directory: pathlib.Path) -> li
     return transcript.stdout.splitlines()
 
 
-def test_the_readme_produces_and_consumes_a_record(tmp_path: pathlib.Path) -> None:
-    assert "first order" in run_page("README.md", tmp_path)
+def test_the_readme_shows_a_record_and_a_failover_with_the_quickstart(tmp_path: pathlib.Path) -> None:
+    start, stop = "scripts/quickstart && source .build/quickstart/env", "scripts/quickstart --down"
+    assert start in (ROOT / "README.md").read_text() and stop in (ROOT / "README.md").read_text()
+    lines = printed_lines("README.md", [Block(0, f"{start}\n"), *blocks_of("README.md"), Block(0, f"{stop}\n")], tmp_path)
+    assert {"first order", "failover: the cluster is healthy"} <= set(lines)
+    assert any(line.endswith(" after: no rebalance") for line in lines) and any(line.endswith(" 0 lost, 0 repeated") for line in lines)
 
 
 def test_the_operating_procedures_keep_the_data_and_a_restore_returns_to_the_backup(tmp_path: pathlib.Path) -> None:
@@ -61,7 +65,7 @@ def test_the_queue_page_rejects_a_record_and_redrives_it(tmp_path: pathlib.Path)
 
 def test_the_start_pages_work_in_order_on_one_node(tmp_path: pathlib.Path) -> None:
     start, *schemas = blocks_of("docs/start/schemas.md")
-    readme = blocks_of("README.md")[-1]
+    readme = blocks_of("README.md")[0]
     blocks = [start, readme, *blocks_of("docs/start/tools.md"), *blocks_of("docs/start/queues.md"), *schemas]
     assert {"first order", "second message", "orders-value: version 2, id 2"} <= set(printed_lines("the start pages", blocks, tmp_path))
 

@@ -1,6 +1,5 @@
 """The commands that scripts/quickstart and cluster/up print work when a user pastes them in order."""
 
-import re
 import shutil
 import sys
 from pathlib import Path
@@ -18,7 +17,7 @@ ip link set lo up
 trap '"$2/cluster/down" --dir "$1"' EXIT
 "${@:3}" >started.txt 2>&1 || { cat started.txt; exit 1; }
 "$0" -c 'import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1], timeout=20).read().decode())' \\
-    "$(sed -n 's/^Web console: //p' started.txt)" >console.html
+    "$(sed -n 's/^Web console.*: //p' started.txt)" >console.html
 sed -n '/^Next steps/,/^$/s/^  //p' started.txt >steps.sh
 timeout 400 bash -eo pipefail steps.sh >steps.txt 2>&1 || { cat steps.sh steps.txt; exit 1; }
 """
@@ -30,7 +29,7 @@ def follow_steps(checkout: Path, working_directory: Path, cluster: Path, *start:
     run(*environment, "unshare", "--net", "bash", "-ec", SESSION, sys.executable, cluster, checkout, *start)
     assert "<title>Martlet" in (working_directory / "console.html").read_text()
     output = (working_directory / "steps.txt").read_text()
-    assert "all is well" in output and "stopped the cluster" in output.splitlines()[-1]
+    assert "first order" in output.splitlines() and "stopped the cluster" in output.splitlines()[-1]
     return output
 
 
@@ -38,7 +37,7 @@ def follow_steps(checkout: Path, working_directory: Path, cluster: Path, *start:
 def checkout(tmp_path: Path) -> Path:
     """A copy of the scripts, at a path that needs quoting."""
     copy = tmp_path / "my checkout"
-    for directory in ("scripts", "cluster"):
+    for directory in ("scripts", "cluster", "docker"):
         shutil.copytree(ROOT / directory, copy / directory)
     (copy / "martlet").symlink_to(Path(binary()).resolve())
     return copy
@@ -46,9 +45,7 @@ def checkout(tmp_path: Path) -> Path:
 
 def test_the_steps_of_quickstart_work_in_order(checkout: Path) -> None:
     output = follow_steps(checkout, checkout, checkout / ".build/quickstart", "scripts/quickstart")
-    before, during, _ = re.split(r"^(?:kill: node 2 killed|start: node 2 is serving).*", output, flags=re.MULTILINE)
-    assert "first order" in before.splitlines()
-    assert {"first order", "second order"} <= set(during.splitlines())
+    assert "0 lost, 0 repeated" in output
 
 
 @pytest.mark.parametrize("options", [["--tls-only", "--base-port", "29092"], ["--plaintext", "--nodes", "1"]], ids=["tls-only", "one-node"])
@@ -56,5 +53,4 @@ def test_the_steps_of_cluster_up_work_from_another_directory(checkout: Path, tmp
     elsewhere, cluster = tmp_path / "elsewhere", tmp_path / "my cluster"
     elsewhere.mkdir()
     output = follow_steps(checkout, elsewhere, cluster, checkout / "cluster/up", "--dir", cluster, *options)
-    assert "first order" in output.splitlines()
-    assert ("second order" in output.splitlines()) == ("--nodes" not in options)
+    assert ("0 lost, 0 repeated" in output) == ("--nodes" not in options)

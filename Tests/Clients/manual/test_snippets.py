@@ -1,20 +1,18 @@
-"""The programs in docs/start/clients.md produce and consume through a real node, with and without the page's TLS and SASL settings."""
+"""The programs in docs/start/clients.md produce and consume through a real node, with and without TLS and the page's SASL settings."""
 
 import os
-import re
 import select
 import shutil
 import subprocess
-import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from confluent_kafka import Producer
 
-from harness import jvm
 from harness.certificates import Certificates
-from harness.node import ROOT, Node
+from harness.examples import PREPARE, example, prepare_python, replaced
+from harness.node import Node
 from harness.records import fresh
 from harness.roots import run
 from harness.waiting import DEADLINE
@@ -23,47 +21,6 @@ pytestmark = pytest.mark.computes
 
 PASSWORD = "correct-horse"
 PROTOCOLS = ["PLAINTEXT", "SASL_SSL"]
-
-
-def replaced(text: str, old: str, new: str) -> str:
-    assert old in text, f"the example in docs/start/clients.md no longer contains {old}"
-    return text.replace(old, new)
-
-
-def example(language: str, secure: bool) -> str:
-    """A language's program. The secure one adds the second block at the marked line, further blocks at the end, and the imports that the page names."""
-    program, settings, *rest = re.findall(rf"^```{language}\n(.*?)^```", (ROOT / "docs/start/clients.md").read_text(), re.MULTILINE | re.DOTALL)
-    if not secure:
-        return program
-    marker = "TLS and SASL settings go here.\n"
-    program = replaced(program, marker, marker + settings) + "".join(rest)
-    if language == "go":
-        return replaced(program, "import (\n", 'import (\n"crypto/tls"\n"crypto/x509"\n"os"\n"github.com/xdg-go/scram"\n')
-    return f"import os\n{program}" if language == "python" else program
-
-
-def prepare_java(source: str, directory: Path) -> list[str]:
-    (directory / "Example.java").write_text(source)
-    client = jvm.command("java")
-    return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", client[client.index("-cp") + 1], "Example.java"]
-
-
-def prepare_go(source: str, directory: Path) -> list[str]:
-    # Debian packages Sarama under its former import path. The build cache of scripts/setup-clients already holds the library.
-    (directory / "main.go").write_text(replaced(source, "github.com/IBM/sarama", "github.com/Shopify/sarama"))
-    cache = os.environ.get("GOCACHE", ROOT / ".build/clients-go/cache")
-    variables = ["GO111MODULE=off", "GOFLAGS=", "GOPATH=/usr/share/gocode", f"GOCACHE={cache}", "CGO_CFLAGS=-w"]
-    run("env", *variables, "go", "build", "-o", directory / "example", directory / "main.go")
-    return ["./example"]
-
-
-def prepare_python(source: str, directory: Path) -> list[str]:
-    (directory / "example.py").write_text(source)
-    return [sys.executable, "example.py"]
-
-
-PREPARE: dict[str, Callable[[str, Path], list[str]]] = {"java": prepare_java, "go": prepare_go, "python": prepare_python}
-"""Each writes a program into a directory and returns the command that runs it there."""
 
 
 @pytest.fixture(scope="module")
@@ -85,11 +42,12 @@ def test_the_example_consumes_the_record_that_it_produced(node: Node, tmp_path: 
     secure, topic = protocol == "SASL_SSL", fresh("orders")
     node.martlet("topics", "create", topic, "--partitions", "6")
     source = example(language, secure)
-    for old, new in {"localhost:9092": f"localhost:{node.login_port if secure else node.port}", "orders": topic, "billing": fresh("billing")}.items():
+    for old, new in {"orders": topic, "billing": fresh("billing")}.items():
         source = replaced(source, f'"{old}"', f'"{new}"')
-    shutil.copy(node.certificates.ca, tmp_path / "ca.pem")
     command, log = PREPARE[language](source, tmp_path), tmp_path / "stderr"
-    environment = os.environ | {"KAFKA_PASSWORD": PASSWORD}
+    environment = os.environ | {"KAFKA_BOOTSTRAP_SERVERS": f"localhost:{node.login_port if secure else node.port}"}
+    if secure:
+        environment |= {"KAFKA_CA_FILE": str(node.certificates.ca), "KAFKA_PASSWORD": PASSWORD}
     with log.open("w") as errors, subprocess.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, stderr=errors, text=True) as process:
         try:
             assert select.select([process.stdout], [], [], 300)[0], f"no record within 300 s\n{log.read_text()}"

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import pathlib
+import re
 import random
 from collections.abc import Callable
 from typing import Any
@@ -60,6 +61,32 @@ def test_without_a_login_nothing_is_changed_and_other_sites_get_nothing(martlet:
     for site in ("cross-site", "same-site"):
         api.call("topics", headers={"Sec-Fetch-Site": site}, status=403)
     api.call("login", {}, {"Content-Type": "text/plain"}, status=415)
+
+
+def test_an_open_console_can_do_what_an_anonymous_client_can_and_no_more(new_node: NewNode, tmp_path: pathlib.Path) -> None:
+    opened = {"admin.security": "open-console", "admin.token": TOKEN}
+    node = new_node(opened)
+    api = Api(node)
+    api.post("create-topic", topic="t")
+    assert node.says("console: an anonymous user created")
+    api.call("topics", headers={"Host": "other.test:9095"}, status=403)
+    api.call("create-topic", {"topic": "never"}, {"Sec-Fetch-Site": "cross-site"}, status=403)
+    assert [ask(node, page)[0] for page in ("/metrics", "/status", "/debug/settings", "/debug/logs", "/log-level")] == [200, 401, 401, 401, 401]
+
+    with_acls = Api(new_node({**opened, **RIGHTS, "super.users": "User:root"}))
+    with_acls.call("create-topic", {"topic": "never"}, status=403)
+
+    with_users = new_node({**opened, "sasl.enabled.mechanisms": "SCRAM-SHA-512"}, certificates=Certificates(tmp_path / "certs"))
+    with_users.martlet("users", "set", "alice", stdin="secret\n")
+    Api(with_users).call("topics", status=401)
+    Api(with_users).call("login", {"user": "alice", "password": "secret"}, status=401)
+
+
+def test_the_advice_for_making_changes_keeps_the_metrics_open(martlet: Node, new_node: NewNode) -> None:
+    advice = Api(martlet).get("session")["readOnly"]
+    node = new_node({"admin.token": TOKEN, **dict(re.findall(r"([\w.]+)=([\w-]+)", advice))})
+    Api(node, token=TOKEN).post("create-topic", topic="t")
+    assert ask(node, "/metrics")[0] == 200
 
 
 def test_the_token_guards_the_console_and_its_change_ends_sessions(new_node: NewNode, tmp_path: pathlib.Path) -> None:

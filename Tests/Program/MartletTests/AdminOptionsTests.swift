@@ -29,6 +29,14 @@ struct AdminOptionsTests {
         #expect(try !admin("admin.security: open\nadmin.token: s3cret").metricsAreOpen)
     }
 
+    @Test func anOpenConsoleOpensTheMetricsAndDoesNotReplaceTheToken() throws {
+        let exposed = "admin-listen: 0.0.0.0:1\nadmin.security: open-console"
+        #expect(throws: ConfigurationError.self) { _ = try admin(exposed) }
+        let options = try admin("\(exposed)\nadmin.token: s3cret")
+        #expect(options.consoleIsOpen && options.metricsAreOpen && !options.isOpen)
+        #expect(try !admin("admin.security: open").consoleIsOpen)
+    }
+
     @Test func clientCertificatesWillDoWithTLS() throws {
         let options = try admin(
             "admin-listen: SSL://0.0.0.0:1\ntls.certificate: a\ntls.ca: b\nlistener.name.admin.ssl.client.auth: required")

@@ -30,8 +30,9 @@ extension OwnKey {
         "The file that holds admin.token. Safer than the flag, whose value every user on the machine can see. The file may change while the node runs."
     )
     package static let adminSecurity = Self(
-        "admin.security", .text("how"), allowed: "open, open-metrics, or unset",
-        "With `open`, other machines may use the admin port without a token or a certificate. With `open-metrics`, only /metrics needs no token."
+        "admin.security", .text("how"), allowed: "open, open-metrics, open-console, or unset",
+        "With `open`, other machines may use the admin port without a token or a certificate. With `open-metrics`, only /metrics needs no token. "
+            + "With `open-console`, neither does the web console: unless a listener has SASL, anyone can read and make changes there as `User:ANONYMOUS`."
     )
     package static let consoleListener = Self(
         "console.listener", .text("name"), [.shared],

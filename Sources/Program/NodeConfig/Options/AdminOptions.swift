@@ -10,8 +10,10 @@ package struct AdminOptions {
     package var tokenFile: String?
     /// `admin.security=open`
     package var isOpen = false
-    /// `admin.security=open-metrics`
+    /// `admin.security=open-metrics` or `open-console`
     package var metricsAreOpen = false
+    /// `admin.security=open-console`
+    package var consoleIsOpen = false
 }
 
 extension ListenerSettings {
@@ -23,7 +25,8 @@ extension ListenerSettings {
         options.tokenFile = settings[OwnKey.adminTokenFile.rawValue]?.value
         let security = settings[OwnKey.adminSecurity.rawValue]
         options.isOpen = security?.value.lowercased() == "open"
-        options.metricsAreOpen = security?.value.lowercased() == "open-metrics"
+        options.consoleIsOpen = security?.value.lowercased() == "open-console"
+        options.metricsAreOpen = security?.value.lowercased() == "open-metrics" || options.consoleIsOpen
         if let security, !options.isOpen, !options.metricsAreOpen {
             throw ConfigurationError(security, allowed: OwnKey.adminSecurity.allowed)
         }

@@ -37,6 +37,7 @@ extension ServeOptions {
         if let error = kafka.missingPeers, !earlier.exists { throw error }
         var options = try ServeOptions(places: earlier.places)
         options.replacesKafka = kafka.describesBroker || (image.isReplaced && config?.hasSuffix(".properties") == true)
+        options.isInContainer = image.isPresent || image.isReplaced
         options.warnings += kafka.warnings + earlier.warnings
         options.warnings += unknown.map(EnvironmentSettings.warning)
         try options.placeEphemeralData(environment)

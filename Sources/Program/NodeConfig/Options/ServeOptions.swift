@@ -48,6 +48,8 @@ package struct ServeOptions {
     package var warnings: [String] = []
     /// Whether the node is configured like one of Kafka's images.
     package var replacesKafka = false
+    /// Whether the node runs in Martlet's container image.
+    package var isInContainer = false
     /// Settings that only Kafka has.
     private var kafkaOnly: [String] = []
 

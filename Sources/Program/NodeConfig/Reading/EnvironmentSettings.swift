@@ -7,7 +7,7 @@ enum EnvironmentSettings {
     /// Variables that other commands or the scripts read.
     private static let others: Set<String> = [
         "MARTLET_CONFIG", "MARTLET_BOOTSTRAP", "MARTLET_BIN", "MARTLET_PASSWORD", "MARTLET_PORT", "MARTLET_RECORD", "MARTLET_SEEDS",
-        "MARTLET_SHARED", "MARTLET_PROFILE", "MARTLET_STRICT", "MARTLET_USER", Variables.containerDefaults,
+        "MARTLET_SHARED", "MARTLET_PROFILE", "MARTLET_STRICT", "MARTLET_USER", Variables.containerDefaults, Variables.terminal,
     ]
     private static let prefix = "MARTLET_SET_"
 
@@ -79,6 +79,9 @@ package enum Variables {
 
     /// Only the container image sets this variable. It names a copy of the image's configuration file that no mounted file hides.
     package static let containerDefaults = "MARTLET_CONTAINER_DEFAULTS"
+
+    /// `docker/bin/martlet` sets this variable if it runs on a terminal that it cannot pass to the container.
+    package static let terminal = "MARTLET_TERMINAL"
 
     /// Whether Kubernetes sets this variable for a Service, or Docker for a linked container.
     static func isOfKubernetes(_ name: String, _ value: String) -> Bool {

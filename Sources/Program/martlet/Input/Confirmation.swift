@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import NodeConfig
 
 /// The flags of a command that destroys data, and that scripts run without `--execute`.
 struct Confirmation: ParsableArguments {
@@ -13,11 +14,14 @@ struct Confirmation: ParsableArguments {
 
     func validate() throws { try ExecutionFlags.validate(execute: execute, dryRun: dryRun) }
 
+    /// Docker gives a container a terminal for all three streams or for none. A redirected output must not skip a question.
+    static func isTerminal(_ descriptor: Int32) -> Bool { isatty(descriptor) == 1 || Variables.ofProcess[Variables.terminal] == "true" }
+
     /// Whether the input is a terminal, and no flag has decided.
-    var mayAsk: Bool { !execute && !dryRun && isatty(STDIN_FILENO) == 1 }
+    var mayAsk: Bool { !execute && !dryRun && Self.isTerminal(STDIN_FILENO) }
 
     /// Whether a person can also see the question. A program that captures the output would otherwise hang.
-    var isRequired: Bool { mayAsk && isatty(STDERR_FILENO) == 1 }
+    var isRequired: Bool { mayAsk && Self.isTerminal(STDERR_FILENO) }
 
     func require(_ question: String) throws(Declined) {
         if isRequired { try ask(question) }

@@ -17,6 +17,6 @@ struct BenchCommand: ParsableCommand {
             """,
         subcommands: [
             BenchProduce.self, BenchConsume.self, BenchCommit.self, BenchTransactions.self, BenchGroups.self, BenchRebalance.self,
-            BenchAssignment.self, BenchLatency.self, BenchQueue.self,
+            BenchAssignment.self, BenchLatency.self, BenchQueue.self, BenchFailover.self,
         ])
 }

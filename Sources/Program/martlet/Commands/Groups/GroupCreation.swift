@@ -34,7 +34,7 @@ struct GroupCreation {
 
     /// Call this before the commit.
     func confirm() throws {
-        guard !suggestion.isEmpty, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { return }
+        guard !suggestion.isEmpty, Confirmation.isTerminal(STDIN_FILENO), Confirmation.isTerminal(STDERR_FILENO) else { return }
         Console.note("Group \(group.plain()) does not exist\(ending) To create it, type yes (--create skips this question):")
         guard readLine() != "yes" else { return }
         Console.note("nothing was changed")
