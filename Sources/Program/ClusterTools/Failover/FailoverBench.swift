@@ -161,7 +161,8 @@ package final class FailoverBench: Sendable {
         }
     }
 
-    private func describeGroup() async throws -> GroupDescription { try await client.describeGroups([name])[0] }
+    /// Only a description with explanations has the generation.
+    private func describeGroup() async throws -> GroupDescription { try await client.describeGroups([name], explaining: true)[0] }
 
     private func require(_ failure: String, _ condition: () async throws -> Bool) async throws {
         let limit = client.options.retryTimeout
