@@ -86,7 +86,7 @@ extension WebConsole: ConsoleBackend {
                 return try Self.json(await guest.viewer.change { try await change.preview($0, as: guest) })
             }
             let change = try ConsoleChanges.read(request.name, body)
-            let author = (guest.viewer.login?.user ?? "a user with the admin token").plain()
+            let author = (guest.viewer.login?.user ?? (isOpen ? "an anonymous user" : "a user with the admin token")).plain()
             do {
                 let done = try await guest.viewer.change { try await change.make($0, as: guest) }
                 logger.info("console: \(author) \(done.plain())")
