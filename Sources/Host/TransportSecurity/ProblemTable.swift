@@ -1,6 +1,6 @@
 package import Environment
 
-// The health problems of certificates and other reloaded files. After a change, run `scripts/problem-codes`.
+// The health problems of certificates and other reloaded files. After a change, run `scripts/generate/problem-codes`.
 
 extension NodeProblem.Kind {
     /// A certificate, key or token file cannot be used. The node keeps its previous contents, which a restart would lose. Remedy: Correct

@@ -35,7 +35,7 @@ def prepare_java(source: str, directory: Path) -> list[str]:
 
 
 def prepare_go(source: str, directory: Path) -> list[str]:
-    # Debian packages Sarama under its former import path. The build cache of scripts/setup-clients already holds the library.
+    # Debian packages Sarama under its former import path. The build cache of scripts/prepare/clients already holds the library.
     (directory / "main.go").write_text(replaced(source, "github.com/IBM/sarama", "github.com/Shopify/sarama"))
     cache = os.environ.get("GOCACHE", ROOT / ".build/clients-go/cache")
     variables = ["GO111MODULE=off", "GOFLAGS=", "GOPATH=/usr/share/gocode", f"GOCACHE={cache}", "CGO_CFLAGS=-w"]

@@ -21,7 +21,7 @@ final class ArchiveHousekeeping: FeatureObserver {
         return nil
     }
 
-    var canFreeSpace: Bool { features.usesExternalLog }
+    var canFreeSpace: Bool { features.usesArchive }
 
     func freeSpace(of partition: Partition, at now: WallTime) {
         // Another cluster may delete the objects of a barred archive.

@@ -2,12 +2,13 @@ import Environment
 import Node
 import Replication
 import Storage
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// One busy partition on nodes with eight cores uses what the other cores leave.
-@Suite struct ManyCoresTests {
+@Suite(.slow) struct ManyCoresTests {
     @Test func aLeaderKeepsMoreEntriesThanAnEqualShareOfTheMemory() throws {
         let cluster = try ScriptedCluster(nodes: 3) {
             $0.cores = 8

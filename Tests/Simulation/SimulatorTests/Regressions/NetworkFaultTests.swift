@@ -3,12 +3,13 @@ import Environment
 import Gateway
 import Node
 import Replication
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Quiet groups and topics while the network between the nodes fails.
-@Suite struct NetworkFaultTests {
+@Suite(.slow) struct NetworkFaultTests {
     /// Node 1 leads the partition, and its Raft group sleeps.
     private func cluster(nodes: Int = 3, replicas: [Int] = [1, 2, 3]) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: nodes) { profile in
