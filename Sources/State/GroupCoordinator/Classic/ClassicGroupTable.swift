@@ -64,7 +64,9 @@ final class ClassicGroupTable {
 
     /// Records a request from the member, which restarts its session.
     func touch(_ member: LiveMember, in group: LiveGroup, from client: GroupClient, for purpose: LiveMember.Purpose, at now: Instant) {
-        if member.connection == nil { noteReconnection(of: client, to: group, at: now) }
+        // A relayed member never lost its own connection, so it says nothing about how long the others need.
+        let isRelayed = client.isForwarded && !client.isProven
+        if member.connection == nil, !isRelayed { noteReconnection(of: client, to: group, at: now) }
         member.touch(from: client, for: purpose, at: now)
     }
 

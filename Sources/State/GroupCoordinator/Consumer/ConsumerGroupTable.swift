@@ -195,7 +195,10 @@ final class ConsumerGroupTable {
     private func noteReconnection(to group: LiveConsumerGroup, at now: Instant) {
         guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
         for (_, member) in group.members.inOrder {
-            member.sessionDeadline = min(member.sessionDeadline, now + sessionTimeout(of: group.logged(member).info, in: group))
+            let info = group.logged(member).info
+            var deadline = now + sessionTimeout(of: info, in: group)
+            if info.classic != nil, info.clientID == "sarama" { deadline = max(deadline, wait.promptUntil) }
+            member.sessionDeadline = min(member.sessionDeadline, deadline)
             armExpiry(of: member, in: group)
         }
     }
