@@ -49,7 +49,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func aBacklogThatKeepsGrowingIsReportedUntilItShrinks(isQueued: Bool) {
-        #expect(reports(written: [600, 600, 600, 600, 400], fetched: 500, isQueued: isQueued) == [false, false, true, true, false])
+        #expect(reports(written: [700, 700, 700, 700, 400], fetched: 500, isQueued: isQueued) == [false, false, true, true, false])
     }
 
     @Test(arguments: [false, true])

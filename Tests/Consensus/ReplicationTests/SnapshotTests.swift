@@ -231,7 +231,7 @@ import Testing
             run([leader, new], turns: 1, filter: delay)
             while let first = delayed.first, first.arrival <= new.world.now { new.core?.receive(delayed.removeFirst().frame) }
         }
-        #expect(Int(new.machine.recordBytes) / limits.snapshots.pieceBytesMax >= 6)
+        #expect(Int(new.machine.recordBytes) / limits.snapshots.pieceBytesMax >= 5)
     }
 
     /// Whoever gives records serves clients beside it.

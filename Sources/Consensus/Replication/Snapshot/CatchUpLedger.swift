@@ -23,6 +23,8 @@ public final class CatchUpLedger {
     /// The whole core. Its credit comes from replicas that wait for a fetch slot, and any replica may use it.
     private var core = Account()
     private var growingWindows = 0
+    /// The bytes by which the backlog has grown in those windows.
+    private var growth = 0
     /// Nil while no leader reports writes.
     private var windowEnd: Instant?
     private let pieceBytes: Int
@@ -41,7 +43,10 @@ public final class CatchUpLedger {
     }
 
     /// Whether the replica's credit covers another piece.
-    func hasCredit(for group: RaftGroupID) -> Bool { core.credit + (accounts[group]?.credit ?? 0) >= pieceBytes }
+    /// - Parameter pending: the core's requests in flight, whose responses may use the shared credit first.
+    func hasCredit(for group: RaftGroupID, besides pending: Int = 0) -> Bool {
+        max(0, core.credit - pending * pieceBytes) + (accounts[group]?.credit ?? 0) >= pieceBytes
+    }
 
     /// - Returns: the bytes that no credit covers.
     func noteFetched(_ bytes: Int, of group: RaftGroupID) -> Int {
@@ -59,8 +64,12 @@ public final class CatchUpLedger {
     /// - Returns: when to call it again; nil if there is no window.
     public func review(at now: Instant) -> Instant? {
         guard let end = windowEnd, end <= now else { return windowEnd }
-        growingWindows = core.written > core.fetched ? growingWindows + 1 : 0
-        fallingBehind = growingWindows < Self.growingWindowsMin ? [] : accounts.filter { $1.written > $1.fetched }.keys.sorted()
+        let isGrowing = core.written > core.fetched
+        growingWindows = isGrowing ? growingWindows + 1 : 0
+        growth = isGrowing ? growth + core.written - core.fetched : 0
+        // Under a low rate limit, several windows can pass between two rounds of pieces.
+        let isProblem = growingWindows >= Self.growingWindowsMin && growth > 4 * pieceBytes
+        fallingBehind = isProblem ? accounts.filter { $1.written > $1.fetched }.keys.sorted() : []
         accounts = accounts.filter { $1.written > 0 }.mapValues(carriedOver)
         core = accounts.isEmpty ? Account() : carriedOver(core)
         windowEnd = accounts.isEmpty ? nil : now + Self.window

@@ -65,7 +65,9 @@ public final class CatchUpThrottle {
     /// - Returns: when to check again; nil if the replica may request records now.
     func nextRequest(of replica: Replica, at now: Instant) -> Instant? {
         if let quota = followerQuota(of: replica), let due = quota.debt.nextCheck(rate: quota.rate, at: now) { return due }
-        return ledger.hasCredit(for: replica.group) ? nil : debt.nextCheck(rate: rate, at: now)
+        guard let due = debt.nextCheck(rate: rate, at: now) else { return nil }
+        let pending = replica.core.fetching.values.count { $0.fetch?.asked != nil }
+        return ledger.hasCredit(for: replica.group, besides: pending) ? nil : due
     }
 
     func noteFetched(_ bytes: Int, of replica: Replica, at now: Instant) {

@@ -37,8 +37,8 @@ struct SnapshotFetch {
     var isActive = false
     /// The number of the outstanding request, if any.
     var asked: UInt64?
-    /// The number of the last request whose response arrived in time.
-    private var answered: UInt64 = 0
+    /// Late responses up to this request number say nothing about the current timeout.
+    private var judged: UInt64 = 0
     /// The multiple of ``SnapshotLimits/answerMax`` that a request waits for its response.
     private(set) var timeoutFactor = 1
     /// When to retry or continue if no response arrives.
@@ -68,11 +68,12 @@ struct SnapshotFetch {
         guard source == message.from else { return false }
         if asked == message.number {
             asked = nil
-            answered = message.number
+            judged = message.number
             return true
         }
-        if case .records(_, let bytes) = response, bytes.readableBytes >= Self.largePieceBytes, message.number > max(answered, serial) {
+        if case .records(_, let bytes) = response, bytes.readableBytes >= Self.largePieceBytes, message.number > max(judged, serial) {
             timeoutFactor = min(2 * timeoutFactor, Self.timeoutFactorMax)
+            judged = asked ?? message.number
         }
         return false
     }

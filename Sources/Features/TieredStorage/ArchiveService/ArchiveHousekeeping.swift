@@ -17,7 +17,7 @@ final class ArchiveHousekeeping: FeatureObserver {
     }
 
     func turn(at now: Instant) -> Instant? {
-        log.returnBorrowedSpace()
+        log.returnBorrowedSpace(at: now)
         return nil
     }
 

@@ -15,7 +15,7 @@ package final class ArchivedLog: LogArchive {
     }
 
     /// Evicts the cached records whose disk space this core has borrowed and another core now needs.
-    package func returnBorrowedSpace() { cold.returnBorrowedSpace() }
+    package func returnBorrowedSpace(at now: Instant) { cold.returnBorrowedSpace(at: now) }
 
     package func isUsed(by partition: PartitionState) -> Bool { partition.hasArchive }
 

@@ -110,9 +110,11 @@ final class ColdCache {
 
     /// Evicts copies while another core needs space that this one has borrowed.
     /// - Returns: the evicted copies, whose files the caller removes.
-    func evictBorrowed() -> [ColdCopy] {
+    func evictBorrowed(at now: Instant) -> [ColdCopy] {
         var evicted: [ColdCopy] = []
-        while count > 1, space.mustYield, byteCount > bytesMax, let (owner, index) = leastNeeded() {
+        while space.mustYield, byteCount > bytesMax, let (owner, index) = leastNeeded() {
+            // A reader could not go on without the last copy.
+            if count == 1, let needed = entries[owner]?[index].neededUntil, now < needed { break }
             evicted.append(remove(at: index, of: owner))
         }
         return evicted

@@ -186,7 +186,7 @@ package final class ColdSegments {
 
     // MARK: - Removing copies
 
-    func returnBorrowedSpace() { removeFiles(of: cache.evictBorrowed()) }
+    func returnBorrowedSpace(at now: Instant) { removeFiles(of: cache.evictBorrowed(at: now)) }
 
     func dropCopies(where isObsolete: (RaftGroupID, ArchivedSegment) -> Bool) {
         removeFiles(of: cache.removeAll { isObsolete($0, $1.segment) })
