@@ -57,6 +57,7 @@ extension NodeProblem.Kind {
         Self("dead_letters_stalled", .warning, mayStop: .anyNode),
         Self("unfinished_records_deleted", .warning, mayStop: .anyNode),
         Self("reload_failed", .degraded, mayStop: .noNode),
+        Self("file_unusable", .degraded, mayStop: .anyNode),
         Self("certificate_rejected", .degraded, mayStop: .noNode),
     ]
 }

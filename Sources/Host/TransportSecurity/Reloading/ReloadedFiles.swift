@@ -96,9 +96,11 @@ package final class ReloadedFiles<Value: Sendable>: Reloadable {
         case (.success, let cause?):
             NodeProblem(
                 .reloadFailed, "\(name): \(keeping): \(cause)",
-                remedy: "correct the file, or restore the previous one: the node reloads it at once. Do not restart the node until then")
+                remedy: "correct the file, or restore the previous one: the node reloads it at once. Do not restart the node until then. "
+                    + "If the new file needs other settings, such as a password, restore the previous one, "
+                    + "and restart with the new file under another path")
         case (.failure, let cause?):
-            NodeProblem(.reloadFailed, "\(name): \(cause)", remedy: "correct the file: the node reloads it at once")
+            NodeProblem(.fileUnusable, "\(name): \(cause)", remedy: "correct the file: the node reloads it at once")
         case (.failure, nil): nil
         }
     }

@@ -9,6 +9,8 @@ import NIOSSL
 struct TLSTrial {
     enum Check: Hashable {
         case hasBegun, hasNotExpired
+        /// If the chain includes certificates of the issuer, one of them is valid now.
+        case issuer
         /// At least one of the trusted CAs is valid now.
         case authorities
         case serverUsage, clientUsage
@@ -108,6 +110,12 @@ struct TLSTrial {
         if now < own.notBefore { note(.hasBegun, own, "is not valid yet: check its start date and the clocks") }
         if usages.contains(.serverUsage), !own.isForServers { note(.serverUsage, own, "lacks the extended key usage serverAuth") }
         if usages.contains(.clientUsage), !own.isForClients { note(.clientUsage, own, "lacks the extended key usage clientAuth") }
+        let issuers = configuration.certificateChain.dropFirst().compactMap { source -> CertificateDetails? in
+            if case .certificate(let certificate) = source { CertificateDetails(certificate) } else { nil }
+        }.filter { $0.subject == own.issuer }
+        if !issuers.isEmpty, !issuers.contains(where: { $0.notBefore <= now && now <= $0.notAfter }) {
+            note(.issuer, own, "comes with a certificate of its issuer that has expired, or is not valid yet")
+        }
         return own
     }
 
@@ -128,6 +136,8 @@ struct TLSTrial {
         var client = configuration
         client.certificateVerification = .none
         client.verifySignatureAlgorithms = signatures
+        // In TLS 1.2, the client must also offer the curve of the certificate's key.
+        client.curves = [.x25519, .secp256r1, .secp384r1, .secp521r1]
         return client
     }
 

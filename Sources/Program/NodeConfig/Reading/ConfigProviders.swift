@@ -54,7 +54,7 @@ struct ConfigProviders {
         for (place, settings) in places.enumerated() {
             for (index, setting) in settings.enumerated() where !overriding.contains(ListenerSettings.canonical(setting.key)) {
                 // The settings of plug-ins have no effect, and their secrets may not exist here.
-                guard isNeeded(setting.key), !isOwn(setting.key), !KafkaOnly.isOfPlugIn(setting.key) else { continue }
+                guard isNeeded(setting.key), !isOwn(setting.key), !setting.isOfPlugIn else { continue }
                 resolved[place][index] = try providers.resolve(setting)
             }
             overriding.formUnion(settings.map { ListenerSettings.canonical($0.key) })

@@ -41,13 +41,16 @@ package struct Setting: Hashable {
 
     /// The value for log messages, with secrets hidden.
     package var shownValue: String {
-        // Nobody knows which settings of Kafka's plug-ins hold secrets, and their values have no effect here.
-        if isSecret || KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") { return "[hidden]" }
+        // Nobody knows which settings of Kafka's plug-ins hold secrets. That includes the parameters of config providers.
+        if isSecret || isOfPlugIn || ConfigProviders.isOwn(key) && key.contains(".param.") { return "[hidden]" }
         let value = unresolvedValue ?? value
         // A regular expression is compiled at run time, which would slow every start of a node.
         guard value.contains("@") else { return value }
         return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
     }
+
+    /// Whether it configures one of Kafka's plug-ins, and so has no effect here.
+    var isOfPlugIn: Bool { KafkaOnly.isOfPlugIn(ListenerSettings.split(key)?.key ?? key) || key.contains(".confluent.") }
 
     var isSecret: Bool {
         if key == OwnKey.archiveProxy.rawValue || key == OwnKey.registryURL.rawValue { return value.contains("@") }

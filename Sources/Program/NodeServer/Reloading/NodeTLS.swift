@@ -12,7 +12,7 @@ import TransportSecurity
 struct NodeTLS: Sendable {
     /// The node's registration, once the node exists. Advertised addresses can change at run time.
     private final class Registration: Sendable {
-        let read = Mutex<@Sendable () -> NodeRecord?>({ nil })
+        let source = Mutex<(id: NodeID, metadata: MetadataCell)?>(nil)
     }
 
     let all: [TLSContexts]
@@ -32,7 +32,7 @@ struct NodeTLS: Sendable {
             let shared = uses.filter { $0.files == use.files }
             let listeners = shared.compactMap(\.listener)
             let hosts: @Sendable () -> [String] = {
-                let record = registration.read.withLock { $0 }()
+                let record = registration.source.withLock { $0 }.flatMap { $0.metadata.current.nodes[$0.id] }
                 return listeners.compactMap { record?.endpoint(listener: $0)?.host }
             }
             all.append(try TLSContexts(use.files, shared.map(\.role), hosts: hosts))
@@ -50,7 +50,7 @@ struct NodeTLS: Sendable {
     func attach(to node: Node) {
         let id = node.configuration.id
         let metadata = node.gateway.metadata
-        registration.read.withLock { $0 = { metadata.current.nodes[id] } }
+        registration.source.withLock { $0 = (id, metadata) }
         node.gateway.health.certificates.setExpirySource { [all] in
             Dictionary(all.map { ($0.files.certificate, $0.ownCertificate.notAfter) }, uniquingKeysWith: min)
         }
