@@ -171,7 +171,7 @@ Web console (read-only): http://127.0.0.1:$(admin_port 1)/console/
 Schema registry: http$([ "$TLS" != only ] || echo s)://127.0.0.1:$(registry_port 1)
 
 Next steps, in this order:
-  source $(shell_path "$DIR/env")   # connects martlet, kcat and the programs of docs/start/clients.md to this cluster
+  source $(shell_path "$DIR/env")   # connects martlet and the programs of docs/start/clients.md to this cluster
   martlet topics create orders --partitions 6 --if-not-exists
   echo 'first order' | martlet produce orders
   martlet consume orders

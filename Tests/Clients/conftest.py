@@ -24,7 +24,7 @@ from harness.store import Minio, RealStore, Seaweed, make_bucket
 
 def pytest_configure() -> None:
     # A shell that is connected to the README's cluster must not send the tests' clients there.
-    for name in ("KAFKA_BOOTSTRAP_SERVERS", "KAFKA_CA_FILE", "KCAT_CONFIG"):
+    for name in ("KAFKA_BOOTSTRAP_SERVERS", "KAFKA_CA_FILE"):
         os.environ.pop(name, None)
     # A failed assertion in these checks shows its values, as one in a test does.
     pytest.register_assert_rewrite("harness.compaction", "harness.durability", "harness.health", "harness.majority")

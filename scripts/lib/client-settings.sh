@@ -12,9 +12,9 @@ shell_path() {
 #
 # Writes three files into DIRECTORY. PROGRAMS is the directory that has `martlet`. CA is not used if PROTOCOL is PLAINTEXT.
 #
-#   env                     for `source`: the PATH, and the variables that kcat and the programs of docs/start/clients.md read
+#   env                     for `source`: the PATH, and the variables that the programs of docs/start/clients.md read
 #   client.properties       for the Java client, Kafka's scripts and `martlet --command-config`
-#   librdkafka.properties   for kcat and other clients that are built on librdkafka
+#   librdkafka.properties   for `kcat -F`, and other clients that are built on librdkafka
 write_client_settings() {
     local directory=$1 programs=$2 addresses=$3 protocol=$4 ca=$5 file
     for file in client librdkafka; do
@@ -25,7 +25,6 @@ write_client_settings() {
         # shellcheck disable=SC2016
         printf 'export PATH=%q:"$PATH"\n' "$programs"
         printf 'export KAFKA_BOOTSTRAP_SERVERS=%q\n' "$addresses"
-        printf 'export KCAT_CONFIG=%q\n' "$directory/librdkafka.properties"
         # This shell may have been connected to another cluster.
         echo 'unset KAFKA_CA_FILE MARTLET_BOOTSTRAP MARTLET_TLS_CA'
     } >"$directory/env"

@@ -149,8 +149,8 @@ def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Te
     assert "first order" in terminal.run(record).splitlines()
     for language in PREPARE:
         run_example(terminal, language, tmp_path / language)
-    assert "3 brokers" in terminal.run("kcat -L")
-    assert "orders" in terminal.run("kcat -F .build/compose/librdkafka.properties -L\nmartlet topics list --command-config .build/compose/client.properties")
+    assert "3 brokers" in terminal.run("kcat -F .build/compose/librdkafka.properties -L")
+    assert "orders" in terminal.run("martlet topics list --command-config .build/compose/client.properties")
 
     for url in re.findall(r"Web console: (\S+)", started) + re.findall(r"<(http://127.*?)>", (ROOT / "README.md").read_text()):
         assert "<title>Martlet" in requests.get(url, headers={"Accept": "application/xhtml+xml"}, timeout=DEADLINE).text
@@ -171,7 +171,8 @@ def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Te
     (tmp_path / "worker.py").write_text(blocks("docs/start/queues.md", "python")[0])
     terminal.start(shlex.join([sys.executable, str(tmp_path / "worker.py")]))
     terminal.expect("sending first message")
-    until("the worker has accepted it", lambda: '"lag":0' in docker("exec", "martlet-martlet-1-1", "martlet", "groups", "describe", "mailers", "--output", "json"))
+    describe = ["exec", "martlet-martlet-1-1", "martlet", "groups", "describe", "mailers", "--output", "json"]
+    until("the worker has accepted it", lambda: '"lag":0' in docker(*describe))
     terminal.interrupt()
     assert "second message" in terminal.run("".join(queue)).splitlines()
     # The first block starts a single node, for a reader who has no cluster.
@@ -189,7 +190,7 @@ def test_the_cluster_of_the_readme_drops_tls_and_gains_passwords_but_never_loses
     terminal.run("".join(blocks("README.md")[:2]))
     steps = terminal.run("docker/up -f docker/compose.plaintext.yaml").partition("Next steps, in this order:\n")[2].splitlines()
     assert terminal.run("\n".join(steps[:4])).splitlines().count("first order") == 2
-    assert "3 brokers" in terminal.run("kcat -b 127.0.0.1:9093 -X security.protocol=plaintext -L")
+    assert "3 brokers" in terminal.run("kcat -b 127.0.0.1:9093 -L")
     assert console(9095, "topics").ok
 
     [secure] = [block for block in blocks("docs/operate/security.md") if "compose.secure.yaml" in block]

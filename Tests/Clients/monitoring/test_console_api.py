@@ -4,8 +4,8 @@ import base64
 import contextlib
 import json
 import pathlib
-import re
 import random
+import re
 from collections.abc import Callable
 from typing import Any
 from unittest.mock import ANY
