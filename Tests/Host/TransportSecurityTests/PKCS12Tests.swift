@@ -56,7 +56,8 @@ import Testing
         files.storePassword = nil
         #expect(try problem(files).hasSuffix("set ssl.keystore.password"))
         #expect(try problem(export("-nokeys -in ca.pem")).contains("holds no private key"))
-        try Data([0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 2]).write(to: URL(fileURLWithPath: files.certificate))
+        // A JCEKS store.
+        try Data([0xCE, 0xCE, 0xCE, 0xCE, 0, 0, 0, 2]).write(to: URL(fileURLWithPath: files.certificate))
         #expect(try problem(files).contains("keytool -importkeystore -srckeystore \(files.certificate)"))
     }
 

@@ -65,8 +65,13 @@ import Testing
         let cluster = try ClusterFixture(nodes: 3)
         try cluster.setState("drained", ofNodes: [2, 3])
         try cluster.advance(by: .seconds(3))
+        // The leader would step down if it had a turn before it hears both nodes again.
+        cluster.paused = [1]
         for id in [2, 3] as [Int32] { try cluster.stop(id) }
         for id in [2, 3] as [Int32] { try cluster.startEmpty(id) }
+        for id in [2, 3] as [Int32] { cluster.run(id) }
+        cluster.paused = []
+        cluster.deliver()
         try cluster.advance(by: .milliseconds(200))
         try #require(cluster.members[1]?.node.gateway.leaders.leader(of: .metadata)?.node == NodeID(1))
         let request = ElectLeadersRequest.with {

@@ -93,6 +93,8 @@ import Testing
             first.say(0..<1, .forwarding, to: second.node)
             return !heard.numbers.isEmpty
         }
+        // The handshakes are large too.
+        sizes.withLock { $0 = [] }
         vote.withLock { $0 = { first.say(0..<1, .control, bytes: 1000, to: second.node) } }
         let started = loop.withLock { $0 }
         try await #require(started).submit { first.say(1..<9, .forwarding, bytes: 8000, to: second.node) }.get()
