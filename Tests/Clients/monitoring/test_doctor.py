@@ -1,6 +1,5 @@
 """`martlet doctor` against real nodes with real faults: each is named, with the node that it is about."""
 
-import ssl
 import subprocess
 import time
 from pathlib import Path
@@ -105,13 +104,11 @@ def test_the_cause_of_a_tls_failure_is_named(new_node, tmp_path):
     assert kinds(doctor(mutual, "--tls-ca", made.ca)) == [("certificateWanted", None)]
 
     def becomes(kind: str, days: int, host: str) -> None:
-        """With a new certificate, which the node takes up within a second."""
+        """The node restarts with a new certificate. While it runs, it would keep the one that works."""
         made.make("node", "node-1", host, "127.0.0.1" if host == "localhost" else host, days=days)
+        assert node.stop() == 0
+        node.start()
         end = time.monotonic() + 20
-        # Not while the doctor is at work: it would be let in under one certificate, and then refused under the other.
-        while ssl.get_server_certificate((node.host, node.tls_port), timeout=10) not in Path(made.certificate("node-1")).read_text():
-            assert time.monotonic() < end, "the node keeps its former certificate"
-            time.sleep(0.1)
         while kinds(found := doctor(secure, "--tls-ca", made.ca))[:1] not in ([(kind, None)], [(kind, 1)]):
             assert time.monotonic() < end, found
             time.sleep(0.1)

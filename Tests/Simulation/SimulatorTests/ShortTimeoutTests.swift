@@ -205,7 +205,8 @@ import Testing
         let start = cluster.world.queue.now
         try cluster.run(until: "all requests succeed") { callers.allSatisfy(\.isIdle) }
         #expect(cluster.world.queue.now - start < 5_000_000_000)
-        for caller in callers where caller.timeout == .milliseconds(50) {
+        // Behind a single address, Metadata is served by a random node. Whether it waits depends on that node, and on the controller.
+        for caller in callers where caller.timeout == .milliseconds(50) && !(isForwarded && caller.name == "Metadata") {
             #expect(caller.timeouts > 0, "\(caller.name) must have waited")
         }
     }

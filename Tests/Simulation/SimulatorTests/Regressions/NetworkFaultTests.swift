@@ -47,9 +47,9 @@ import Testing
     @Test(arguments: [("librdkafka", false), ("apache-kafka-java", false), ("martlet", true)])
     func anIsolatedNodeThatLeadsNothingServesOnlyTheCommands(software: String, isServed: Bool) throws {
         let cluster = try cluster()
+        let link = try cluster.connect(to: 1)
         cluster.isolate(1)
         try cluster.run(for: .seconds(2))
-        let link = try cluster.connect(to: 1)
         link.introduce(as: software, version: "1.0", cluster.world)
         link.flush(cluster.world)
         try cluster.run(for: .milliseconds(100))

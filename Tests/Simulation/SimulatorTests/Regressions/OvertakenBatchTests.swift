@@ -111,7 +111,7 @@ import TransactionCoordinator
         #expect(try send(0, in: 2, on: leader) == .failure(.outOfOrderSequence(expected: 9, got: 0)))
     }
 
-    /// `WholeNodeMutantTests` shows that such runs reach the case.
+    /// Such runs retry across leader changes, but rarely reach an overtaken batch. The scripts above prove that case with the mutant.
     @Test(arguments: 1...4 as ClosedRange<UInt64>)
     func producersWithAWindowForEachConnectionSurviveLeaderChanges(seed: UInt64) throws {
         let world = SimulatedWorld(seed: seed) { Simulation.weather(for: .overtakenBatchForgotten, &$0) }
