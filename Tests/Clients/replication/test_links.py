@@ -3,6 +3,7 @@
 import pytest
 
 from harness.durability import finish, start_loads, wait_for_progress
+from harness.health import problems
 from harness.links import Links
 from harness.load import ConfluentLoad, JavaLoad, KafkaPythonLoad
 from harness.waiting import until
@@ -45,4 +46,6 @@ def test_a_leader_is_cut_off_and_clients_go_on(new_cluster, links):
         wait_for_progress(loads)
         links.heal()
         cluster.wait_healthy()
+        # Metadata looks complete while a single link is still broken.
+        until(f"{name}: all links work", lambda: "nodes_apart" not in {kind for kind, _ in problems(cluster.nodes[c - 1])}, pause=0.2)
     finish(cluster, loads)
