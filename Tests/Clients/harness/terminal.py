@@ -18,7 +18,8 @@ class Terminal:
         self.keyboard, device = pty.openpty()
         self.unread = ""
         variables = {**environment, "PS1": "[status $?] ", "TERM": "dumb", "HISTFILE": "/dev/null"}
-        command = ["setsid", "--ctty", "bash", "--norc", "--noediting", "-o", "pipefail", "-i"]
+        # A test run that was started in the background ignores SIGINT, and the shell would pass that on.
+        command = ["env", "--default-signal", "setsid", "--ctty", "bash", "--norc", "--noediting", "-o", "pipefail", "-i"]
         self.shell = subprocess.Popen(command, cwd=directory, env=variables, stdin=device, stdout=device, stderr=device)
         os.close(device)
         self.expect(PROMPT)
