@@ -186,6 +186,14 @@ groups:
           summary: "Tiered storage, publishing or compaction fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletCredentialsUnusable
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"reload_failed|file_unusable|certificate_rejected"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate, key or token file of node {{ $labels.affected_node }} does not work."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletCertificateExpiring
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="certificate_ends"}) > 0
         for: 5m
@@ -257,7 +265,8 @@ groups:
             kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",
             kind!~"registry_unavailable",
             kind!~"dead_letters_stalled",
-            kind!~"unfinished_records_deleted"
+            kind!~"unfinished_records_deleted",
+            kind!~"reload_failed|file_unusable|certificate_rejected"
           }) > 0
         for: 5m
         labels: { severity: warning }

@@ -4,11 +4,13 @@ package import Environment
 
 extension NodeProblem.Kind {
     /// A certificate, key or token file cannot be used. The node keeps its previous contents, which a restart would lose. Remedy: Correct
-    /// the file, or restore the previous one.
+    /// the file, or restore the previous one. Alert: MartletCredentialsUnusable.
     package static let reloadFailed = Self("reload_failed", .degraded, mayStop: .noNode)
-    /// A certificate, key or token file has never been usable, so what needs it does not work. Remedy: Correct the file.
+    /// A certificate, key or token file has never been usable, so what needs it does not work. Remedy: Correct the file. Alert:
+    /// MartletCredentialsUnusable.
     package static let fileUnusable = Self("file_unusable", .degraded, mayStop: .anyNode)
     /// A certificate that is in use is rejected by another node or a server, or cannot work for clients. Open connections still work, but
-    /// new ones fail. Remedy: Add the missing CA to the side that rejects it, or replace the certificate.
+    /// new ones fail. Remedy: Add the missing CA to the side that rejects it, or replace the certificate. Alert:
+    /// MartletCredentialsUnusable.
     package static let certificateRejected = Self("certificate_rejected", .degraded, mayStop: .noNode)
 }
