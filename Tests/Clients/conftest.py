@@ -26,7 +26,7 @@ from harness.store import Minio, RealStore, Seaweed, make_bucket
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "cores(count): the nodes of `new_node` and `new_cluster` have that many cores, on any machine")
     # A shell that is connected to the README's cluster must not send the tests' clients there.
-    for name in ("KAFKA_BOOTSTRAP_SERVERS", "KAFKA_CA_FILE"):
+    for name in ("KAFKA_BOOTSTRAP_SERVERS", "KAFKA_CA_FILE", "MARTLET_BOOTSTRAP", "MARTLET_TLS_CA"):
         os.environ.pop(name, None)
     # A failed assertion in these checks shows its values, as one in a test does.
     pytest.register_assert_rewrite("harness.compaction", "harness.durability", "harness.health", "harness.majority")

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from importlib.metadata import packages_distributions
 from pathlib import Path
 
 import pytest
@@ -125,6 +126,17 @@ def test_case(client): pass"""
     assert passed("rest") == ["test_listed_not", "test_case[java-2.6]"]
     (tmp_path / "quick.txt").write_text("test_sample.py::test_renamed\n")
     assert run_pytest(tmp_path, source, "-p", "harness.parts", "--part=quick")[0] == 4
+
+
+def test_the_quick_part_imports_no_library_that_only_the_other_tests_install() -> None:
+    """CI installs them all, so the quick tests themselves would not show it."""
+    folder = ROOT / "Tests/Clients"
+    extras = {name.lower() for name in re.findall(r"^([\w-]+)==", (folder / "requirements-all.txt").read_text(), re.MULTILINE)}
+    modules = [module for module, names in packages_distributions().items() if any(name.lower().replace("_", "-") in extras for name in names)]
+    assert "playwright" in modules
+    script = f"import pytest, sys; sys.modules.update(dict.fromkeys({modules})); sys.exit(pytest.main(['--part=quick', '--collect-only']))"
+    done = subprocess.run([sys.executable, "-c", script], cwd=folder, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 LEAVES_A_CONSUMER = """
