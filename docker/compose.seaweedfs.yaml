@@ -17,7 +17,8 @@ x-archive: &archive
 
 services:
   seaweedfs:
-    image: chrislusf/seaweedfs:${SEAWEEDFS_VERSION:-4.18}
+    # The broker of 4.18 deadlocks if a topic has no publisher for a minute, as while a node restarts.
+    image: chrislusf/seaweedfs:${SEAWEEDFS_VERSION:-4.48}
     restart: unless-stopped
     entrypoint: [sh, -ec]
     command:

@@ -137,7 +137,8 @@ extension NodeProblem.Kind {
     /// same `martlet archive restore` again. Alert: MartletBackgroundWorkFailing.
     package static let restoreIncomplete = Self("restore_incomplete", .degraded, mayStop: .anyNode)
     /// SeaweedMQ has stored nothing that waits for it for 120 s, or the user who set up publishing has lost a permission. Remedy: Check
-    /// SeaweedMQ's broker and filer, or the ACLs. The problem names the cause. Alert: MartletBackgroundWorkFailing.
+    /// SeaweedMQ's broker and filer, or the ACLs. The problem names the cause. Restart a broker that runs but accepts nothing. Alert:
+    /// MartletBackgroundWorkFailing.
     package static let publishingStalled = Self("publishing_stalled", .degraded, mayStop: .anyNode)
     /// Records were deleted before SeaweedMQ had stored them, so its topic may lack them. Remedy: Raise the topic's retention. Then clear
     /// the problem with `martlet topics publishing TOPIC --accept-loss --execute`. Alert: MartletBackgroundWorkFailing.

@@ -10,6 +10,12 @@ public protocol RecordPublisher: Sendable {
     /// commits, because their translation changes as records are published.
     /// - Parameter done: called on any thread, with the first failure; nil if there was none.
     func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void)
+
+    /// Reads what groups have committed at the other system's Kafka gateway, translated to the offsets of the published partitions.
+    /// - Parameters:
+    ///   - wanted: names the groups and partitions. Their offsets do not matter.
+    ///   - done: called on any thread, with the commits that were found, and the first failure.
+    func readCommits(_ wanted: [PublishedCommit], done: @escaping @Sendable ([PublishedCommit], String?) -> Void)
 }
 
 /// A consumer group's committed offset in a published partition.
@@ -22,9 +28,19 @@ public struct PublishedCommit: Hashable, Sendable {
     public var metadata = ""
     /// Milliseconds since 1970.
     public var committedAt: Int64 = 0
+    /// See ``PublishedPartition/source``.
+    public var source = ""
+    /// The commit at the gateway lies before all records whose offsets are known, so ``offset`` is only the first of these.
+    public var isEstimate = false
 
     /// The namespace of all topics of the gateway.
     public static let namespace = "kafka"
+
+    /// The gateway uses a group's id as a directory name, so an id like `../other` would lead to files that are not the group's. By
+    /// default, the filer allows names of 255 bytes.
+    public static func isCopied(group: String) -> Bool {
+        !["", ".", ".."].contains(group) && group.utf8.count <= 255 && !group.utf8.contains { $0 == UInt8(ascii: "/") || $0 < 32 }
+    }
 
     public init(group: String, topic: String, partition: Int32, offset: Int64) {
         self.group = group
@@ -58,6 +74,8 @@ public struct PublishedPartition: Hashable, Sendable {
     public var hasNewColumns = false
     /// Whether committed offsets are copied to the target. The stream then records where its records are stored.
     public var mapsOffsets = false
+    /// Tells the Kafka topic from an earlier one that had the same destination.
+    public var source = ""
 
     /// `NAMESPACE/NAME`
     public var destination: String { "\(namespace)/\(topic)" }
@@ -137,6 +155,8 @@ public enum PublishingEvent: Hashable, Sendable {
     case taken(before: Int64)
     /// The other system has all records before this offset on disk.
     case stored(before: Int64)
+    /// The other system's Kafka gateway gives the records wrong offsets until the partition has a new stream. This one continues to work.
+    case miscounted
     /// The stream failed for this reason. Records that were not stored may be lost, so resend from the last stored offset.
     case broken(String)
 }

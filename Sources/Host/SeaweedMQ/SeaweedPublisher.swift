@@ -38,6 +38,22 @@ package final class SeaweedPublisher: RecordPublisher {
             if case .failure(let error) = result { done("\(error)") } else { done(nil) }
         }
     }
+
+    package func readCommits(_ wanted: [PublishedCommit], done: @escaping @Sendable ([PublishedCommit], String?) -> Void) {
+        loop.execute { [hub, loop] in
+            EventLoopFuture.whenAllComplete(wanted.map(hub.value.offsets.gatewayCommit), on: loop).whenSuccess { results in
+                var found: [PublishedCommit] = []
+                var failure: String?
+                for result in results {
+                    switch result {
+                    case .success(let commit): if let commit { found.append(commit) }
+                    case .failure(let error): failure = failure ?? "\(error)"
+                    }
+                }
+                done(found, failure)
+            }
+        }
+    }
 }
 
 /// Forwards calls from any thread to the event loop.

@@ -47,15 +47,59 @@ struct GatewayOffsetTests {
         var commit = PublishedCommit(group: "g", topic: "t", partition: 0, offset: 9)
         (commit.metadata, commit.committedAt) = ("a\"b", 1000)
         let json = try GatewayOffsetFiles.json(of: commit, number: 7)
-        #expect(json == #"{"type":"offset","value":7,"committed_at":1000,"metadata":"a\"b"}"#)
-        #expect(!GatewayOffsetFiles.isLater(ByteBuffer(string: json), than: commit))
+        #expect(json == #"{"type":"offset","value":7,"committed_at":1000,"metadata":"a\"b","origin":"martlet"}"#)
+        var stored = map([(0, 0, 9)])
+        func keeps(_ file: String) -> Bool { GatewayOffsetFiles.keeps(ByteBuffer(string: file), insteadOf: commit, by: stored) }
+        #expect(!keeps(json) && !keeps("{"))
+        #expect(keeps(#"{"value":3,"committed_at":1001}"#) && !keeps(#"{"value":12,"committed_at":999}"#))
+        // The commit was read from the file, and lowered to the stored records.
+        #expect(keeps(#"{"value":12,"committed_at":1000}"#) && !keeps(#"{"value":9,"committed_at":1000}"#))
+        stored.generation = 2000 * 1_000_000
+        #expect(!keeps(#"{"value":3,"committed_at":1001}"#))
         commit.committedAt = 999
-        #expect(GatewayOffsetFiles.isLater(ByteBuffer(string: json), than: commit))
-        #expect(!GatewayOffsetFiles.isLater(ByteBuffer(string: "{"), than: commit))
+        #expect(keeps(json))
+    }
+
+    @Test func aCommitAtTheGatewayComesBackWithoutSkippingARecord() throws {
+        var stored = map([(5, 2, 3), (10, 5, 2), (12, 20, 2)])
+        let numbers: [Int64] = [1, 2, 4, 5, 7, 19, 21, .max]
+        #expect(numbers.map(stored.offset) == [nil, 5, 7, 10, 12, 12, 13, 14])
+
+        var wanted = PublishedCommit(group: "g", topic: "t", partition: 0, offset: -1)
+        wanted.source = "this"
+        func translate(_ number: Int64) throws -> PublishedCommit? {
+            let file = ByteBuffer(string: #"{"type":"offset","value":\#(number),"committed_at":1000,"metadata":"m"}"#)
+            return GatewayOffsetFiles.translate(try #require(GatewayOffsetFiles.decode(file)), for: wanted, by: stored)
+        }
+        let (exact, early, none) = (try #require(try translate(6)), try #require(try translate(1)), try translate(-1))
+        #expect(exact.offset == 11 && exact.metadata == "m" && exact.committedAt == 1000 && !exact.isEstimate)
+        #expect(early.offset == 5 && early.isEstimate && none == nil)
+        stored.source = "a deleted topic"
+        #expect(try translate(6) == nil)
+        (stored.source, stored.generation) = ("this", 2000 * 1_000_000)
+        #expect(try translate(6) == nil)
+    }
+
+    @Test func anIdleCommitIsCheckedOnceAMinuteAndAChangedOneAtOnce() {
+        var commit = PublishedCommit(group: "g", topic: "t", partition: 0, offset: 9)
+        let stored = map([(0, 0, 5)])
+        var offered = OfferedCommit(commit, by: stored, at: .origin)
+        var checks: [Int] = []
+        for second in stride(from: 2, through: 200, by: 2) where offered.isDue(commit, at: .origin + .seconds(second)) {
+            let isSame = offered.confirm(OfferedCommit(commit, by: stored, at: .origin + .seconds(second)))
+            if isSame { checks.append(second) }
+        }
+        #expect(checks == [2, 4, 8, 16, 32, 64, 124, 184])
+        var recreated = stored
+        recreated.generation = 1
+        let confirmed = [map([(0, 0, 7)]), recreated].map { offered.confirm(OfferedCommit(commit, by: $0, at: .origin)) }
+        #expect(confirmed == [false, false])
+        commit.offset = 10
+        #expect(offered.isDue(commit, at: .origin + .seconds(184)))
     }
 
     @Test func aGroupIdCannotLeaveItsDirectory() {
         let groups = ["billing", "a b.c", "", ".", "..", "../orders", "a\0", String(repeating: "a", count: 256)]
-        #expect(groups.filter(GatewayOffsetFiles.isDirectoryName) == ["billing", "a b.c"])
+        #expect(groups.filter(PublishedCommit.isCopied) == ["billing", "a b.c"])
     }
 }

@@ -40,6 +40,7 @@ package final class GatewayCore {
     package let transactionParticipants: TransactionParticipants
 
     package let fetchWaits = FetchWaits()
+    package let offsetSources = OffsetSources()
     package private(set) var groupAdmission: (any GroupAdmission)?
     // These need `connections`, which needs `self`.
     package private(set) lazy var clientTracer = ClientTracer(

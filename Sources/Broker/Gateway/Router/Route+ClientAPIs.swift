@@ -79,7 +79,8 @@ extension Route {
         Route { OffsetDeleteHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
         Route {
             OffsetFetchHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupAdmission)
+                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, gate: $0.groupAdmission,
+                sources: $0.offsetSources)
         },
         Route { SyncGroupHandler(coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects) },
 

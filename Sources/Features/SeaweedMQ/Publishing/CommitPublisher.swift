@@ -7,13 +7,14 @@ import KafkaProtocol
 import Node
 
 /// Copies the committed offsets of the groups that this core coordinates to SeaweedFS's Kafka gateway, for the topics that have
-/// `seaweedmq.offsets.enable`.
+/// `seaweedmq.offsets.enable`. ``ReturningGroups`` is the other direction.
 final class CommitPublisher: CoreService {
     /// The pause between two rounds.
     private static let interval: Duration = .seconds(2)
 
     private let context: CoreContext
     private let publisher: any RecordPublisher
+    private let returning: ReturningGroups
     /// The names of the target topics, by Kafka topic; nil if they may have changed.
     private var targets: [String: String]?
     /// nil while a round runs.
@@ -23,6 +24,8 @@ final class CommitPublisher: CoreService {
     init(_ context: CoreContext, publisher: any RecordPublisher) {
         self.context = context
         self.publisher = publisher
+        returning = ReturningGroups(context, publisher: publisher)
+        context.gateway.offsetSources.source = returning
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -53,7 +56,7 @@ final class CommitPublisher: CoreService {
         return nextRound
     }
 
-    private static func target(of topic: TopicRecord) -> String? {
+    static func target(of topic: TopicRecord) -> String? {
         guard TopicConfigs.seaweedmqOffsetsEnable.value(in: topic.configs) else { return nil }
         return NamespacedName(TopicConfigs.seaweedmqTopic.value(in: topic.configs))?.name
     }
@@ -65,9 +68,8 @@ final class CommitPublisher: CoreService {
     }
 
     /// The groups of a mirror still commit at its source, which may be the gateway itself.
-    private func isMirror(_ topic: String) -> Bool {
-        let image = context.gateway.metadata
-        return image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
+    static func isMirror(_ topic: String, in image: MetadataImage) -> Bool {
+        image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
     }
 
     private func collectCommits(for targets: [String: String]) -> [PublishedCommit] {
@@ -75,7 +77,7 @@ final class CommitPublisher: CoreService {
         for shard in context.gateway.coordinators.all where shard.isLeading {
             for (name, group) in shard.image.groups.inOrder where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {
                 for topic in group.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog).topics {
-                    guard let target = targets[topic.name], !isMirror(topic.name) else { continue }
+                    guard let target = targets[topic.name], !Self.isMirror(topic.name, in: context.gateway.metadata) else { continue }
                     for entry in topic.partitions where entry.offset.offset >= 0 {
                         var commit = PublishedCommit(group: name, topic: target, partition: entry.partition, offset: entry.offset.offset)
                         commit.metadata = entry.offset.metadata

@@ -32,6 +32,7 @@ struct PublishingStalls {
             .publishingStalled,
             "SeaweedMQ has stored no record of partition \(example.name)\(others) for \(limit.milliseconds / 1000) s"
                 + (example.failure.map { ": \($0)" } ?? ""),
-            remedy: "check the SeaweedMQ broker and its filer, or remove the topic's seaweedmq.topic; publishing resumes by itself")
+            remedy: "check the SeaweedMQ broker and its filer, or remove the topic's seaweedmq.topic; "
+                + "if both are running, restart the broker, which may be deadlocked")
     }
 }

@@ -164,6 +164,7 @@ final class TopicPublisher: FeatureObserver {
         }
         let position = partition.publishing.position
         let stream = PublishedStream(number: nextNumber, target: target, formerGeneration: position?.generation)
+        let source = partition.settings.topicID
         nextNumber += 1
         streams[group] = stream
         layouts.prepare(partition) { [weak self] prepared in
@@ -173,6 +174,7 @@ final class TopicPublisher: FeatureObserver {
             case .success(let format):
                 var published = target
                 published.generation = position?.generation
+                published.source = source
                 published.columns = format.rows?.columns
                 published.hasNewColumns = format.layout != position?.layout
                 let inbox = context.inbox
@@ -238,6 +240,7 @@ final class TopicPublisher: FeatureObserver {
             streams[group]?.log?.store(before: offset)
             context.engine.partition(group)?.publishing.activity.noteStored(before: offset)
             pauses[group] = nil
+        case .miscounted: streams[group]?.isDraining = true
         case .broken(let reason): failStream(group, reason)
         }
     }
@@ -276,7 +279,8 @@ private final class PublishedStream {
     var found: (generation: Int64, isEmpty: Bool)?
     /// nil until the stream's first position is logged.
     var log: PublishedLog?
-    /// The columns have changed. The stream reads no more, and ends when its records are stored, so that the next one repeats none.
+    /// The columns have changed, or the target has miscounted. The stream reads no more, and ends when its records are stored, so that the
+    /// next one repeats none.
     var isDraining = false
 
     init(number: Int, target: PublishedPartition, formerGeneration: Int64?) {

@@ -31,12 +31,13 @@ final class FilerWriter {
     }
 
     /// Creates or replaces a file, and creates its directories. If every filer fails, the error has the reason for each.
-    func write(_ content: [UInt8], as name: String, in directory: String) -> EventLoopFuture<Void> {
+    func write(_ content: [UInt8], as name: String, in directory: String, extended: [String: [UInt8]] = [:]) -> EventLoopFuture<Void> {
         let second = clock.wallTime.milliseconds / 1000
         var request = MQCreateRequest()
         request.directory = directory
         request.entry.name = name
         request.entry.content = Data(content)
+        request.entry.extended = extended.mapValues { Data($0) }
         request.entry.attributes.size = UInt64(content.count)
         request.entry.attributes.mode = 0o644
         request.entry.attributes.created = second

@@ -426,6 +426,8 @@ nonisolated struct MQCreateRequest: Sendable {
     /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
     mutating func clearAttributes() {self._attributes = nil}
 
+    var extended: Dictionary<String,Data> = [:]
+
     var content: Data = Data()
 
     var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -460,6 +462,12 @@ nonisolated struct MQGatewayCommit: Sendable {
 
   var committedAt: Int64 = 0
 
+  var value: Int64 = 0
+
+  var metadata: String = String()
+
+  var origin: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -474,6 +482,8 @@ nonisolated struct MQOffsetMap: Sendable {
   var generation: Int64 = 0
 
   var runs: [MQOffsetMap.Run] = []
+
+  var source: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -497,7 +507,7 @@ nonisolated struct MQOffsetMap: Sendable {
   init() {}
 }
 
-/// Of FetchMessage, which only tests whether a broker knows a partition.
+/// Of FetchMessage, which only tests whether a broker knows a partition, and how many records it counts.
 nonisolated struct MQFetchRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -535,6 +545,8 @@ nonisolated struct MQFetchResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  var highWaterMark: Int64 = 0
 
   var error: String = String()
 
@@ -1302,7 +1314,7 @@ nonisolated extension MQCreateRequest.Attributes: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension MQCreateRequest.Entry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = MQCreateRequest.protoMessageName + ".Entry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{2}\u{3}attributes\0\u{2}\u{5}content\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{2}\u{3}attributes\0\u{1}extended\0\u{2}\u{4}content\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1312,6 +1324,7 @@ nonisolated extension MQCreateRequest.Entry: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._attributes) }()
+      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBytes>.self, value: &self.extended) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.content) }()
       default: break
       }
@@ -1329,6 +1342,9 @@ nonisolated extension MQCreateRequest.Entry: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._attributes {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.extended.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufBytes>.self, value: self.extended, fieldNumber: 5)
+    }
     if !self.content.isEmpty {
       try visitor.visitSingularBytesField(value: self.content, fieldNumber: 9)
     }
@@ -1338,6 +1354,7 @@ nonisolated extension MQCreateRequest.Entry: SwiftProtobuf.Message, SwiftProtobu
   static func ==(lhs: MQCreateRequest.Entry, rhs: MQCreateRequest.Entry) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs._attributes != rhs._attributes {return false}
+    if lhs.extended != rhs.extended {return false}
     if lhs.content != rhs.content {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -1376,7 +1393,7 @@ nonisolated extension MQCreateResponse: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension MQGatewayCommit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "GatewayCommit"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}committed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}committed_at\0\u{1}value\0\u{1}metadata\0\u{1}origin\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1385,6 +1402,9 @@ nonisolated extension MQGatewayCommit: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.committedAt) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.value) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.metadata) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.origin) }()
       default: break
       }
     }
@@ -1394,11 +1414,23 @@ nonisolated extension MQGatewayCommit: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.committedAt != 0 {
       try visitor.visitSingularInt64Field(value: self.committedAt, fieldNumber: 1)
     }
+    if self.value != 0 {
+      try visitor.visitSingularInt64Field(value: self.value, fieldNumber: 2)
+    }
+    if !self.metadata.isEmpty {
+      try visitor.visitSingularStringField(value: self.metadata, fieldNumber: 3)
+    }
+    if !self.origin.isEmpty {
+      try visitor.visitSingularStringField(value: self.origin, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: MQGatewayCommit, rhs: MQGatewayCommit) -> Bool {
     if lhs.committedAt != rhs.committedAt {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs.metadata != rhs.metadata {return false}
+    if lhs.origin != rhs.origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1406,7 +1438,7 @@ nonisolated extension MQGatewayCommit: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension MQOffsetMap: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "OffsetMap"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{1}runs\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{1}runs\0\u{1}source\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1416,6 +1448,7 @@ nonisolated extension MQOffsetMap: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.generation) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.runs) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.source) }()
       default: break
       }
     }
@@ -1428,12 +1461,16 @@ nonisolated extension MQOffsetMap: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.runs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.runs, fieldNumber: 2)
     }
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: MQOffsetMap, rhs: MQOffsetMap) -> Bool {
     if lhs.generation != rhs.generation {return false}
     if lhs.runs != rhs.runs {return false}
+    if lhs.source != rhs.source {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1525,7 +1562,7 @@ nonisolated extension MQFetchRequest: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension MQFetchResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = "FetchResponse"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{5}error\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{4}\u{2}high_water_mark\0\u{2}\u{3}error\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1533,6 +1570,7 @@ nonisolated extension MQFetchResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.highWaterMark) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.error) }()
       default: break
       }
@@ -1540,6 +1578,9 @@ nonisolated extension MQFetchResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.highWaterMark != 0 {
+      try visitor.visitSingularInt64Field(value: self.highWaterMark, fieldNumber: 2)
+    }
     if !self.error.isEmpty {
       try visitor.visitSingularStringField(value: self.error, fieldNumber: 5)
     }
@@ -1547,6 +1588,7 @@ nonisolated extension MQFetchResponse: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 
   static func ==(lhs: MQFetchResponse, rhs: MQFetchResponse) -> Bool {
+    if lhs.highWaterMark != rhs.highWaterMark {return false}
     if lhs.error != rhs.error {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -15,6 +15,18 @@ extension MQOffsetMap {
         runs.last { $0.offset <= offset }.map { $0.number + min(offset - $0.offset, $0.count) } ?? 0
     }
 
+    /// The offset from which a consumer gets all records from this number on. If that is not known exactly, it is an earlier offset.
+    /// Nil if the number is before all runs.
+    func offset(for number: Int64) -> Int64? {
+        runs.last { $0.number <= number }.map { $0.offset + min(number - $0.number, $0.count) }
+    }
+
+    /// The number of the last stored record.
+    var lastNumber: Int64? { runs.last.map { $0.number + $0.count - 1 } }
+
+    /// Whether the map has the offsets of this Kafka topic. The maps of release 0.5.0 do not name their topic.
+    func isOf(_ topic: String) -> Bool { source.isEmpty || source == topic }
+
     /// Adds stored records. They replace earlier copies, and records whose numbers a crashed broker has used again.
     mutating func add(offset: Int64, number: Int64, count: Int64) {
         while var last = runs.popLast() {

@@ -17,6 +17,16 @@ final class PartitionStream {
         var mark: StoredMark
     }
 
+    /// A broker counts a partition's records apart from numbering them, and serves the gateway by that count. Both agree again when it has
+    /// reloaded the partition, which it does between two streams.
+    private enum BrokerCount {
+        case unchecked
+        /// The partition had only one record, for which ``GatewayOffsetFiles`` has made the broker count two.
+        case tooHigh
+        /// It is right, has been reported, or does not matter.
+        case settled
+    }
+
     private let partition: PublishedPartition
     private let hub: PublisherHub
     private let events: @Sendable (PublishingEvent) -> Void
@@ -27,6 +37,7 @@ final class PartitionStream {
     private var reported: (taken: Int64?, stored: Int64?)
     /// The stored records before this offset are in the filer's ``MQOffsetMap``.
     private var mappedBefore: Int64?
+    private var brokerCount = BrokerCount.settled
     private var timer: Scheduled<Void>?
     private var topicCheck: Scheduled<Void>?
     /// The error of the last filer poll; nil if it succeeded.
@@ -77,7 +88,10 @@ final class PartitionStream {
     private func openMap(of place: PublishTarget) -> EventLoopFuture<Void> {
         guard partition.mapsOffsets, isOpening else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        return hub.offsets.openMap(of: partition, generation: place.partition.unixTimeNs).map { own.value.records.map = $0 }
+        return hub.offsets.openMap(of: partition, at: place).map { map in
+            own.value.records.map = map
+            own.value.brokerCount = map.lastNumber == 0 ? .tooHigh : .unchecked
+        }
     }
 
     /// Opens the stream to the partition's leader. The leader's first response means that it has loaded the partition.
@@ -196,9 +210,24 @@ final class PartitionStream {
 
     private func saveMap() -> EventLoopFuture<Void> {
         let end = records.storedBefore
-        guard case .open = state, let map = records.map, end != mappedBefore else { return hub.loop.makeSucceededVoidFuture() }
+        guard case .open(let open) = state, let map = records.map, end != mappedBefore else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        return hub.offsets.save(map, of: partition).map { own.value.mappedBefore = end }
+        return hub.offsets.save(map, of: partition, at: open.place, counted: open.mark.counted).map { own.value.mappedBefore = end }
+    }
+
+    /// Compares the broker's count with the numbers that it has assigned, once per stream.
+    private func checkBrokerCount() -> EventLoopFuture<Void> {
+        let last = records.lastNumber
+        guard case .open(let open) = state, brokerCount != .settled, last >= 0 else { return hub.loop.makeSucceededVoidFuture() }
+        let own = NIOLoopBound(self, eventLoop: hub.loop)
+        let leader = open.place.leader
+        return open.place.fetchNothing(through: hub).flatMapThrowing { response in
+            let stream = own.value
+            guard response.error.isEmpty else { throw CallFailure("the broker at \(leader): \(CallFailure.plain(response.error))") }
+            guard case .open = stream.state else { return }
+            if stream.brokerCount == .tooHigh || response.highWaterMark <= last { stream.events(.miscounted) }
+            stream.brokerCount = .settled
+        }
     }
 
     private func emitProgress() {
@@ -234,6 +263,7 @@ final class PartitionStream {
         let own = NIOLoopBound(self, eventLoop: hub.loop)
         let directory = publication.place.directory
         hub.filer.list(directory, after: publication.mark.listAfter).flatMap { files in own.value.read(files) }
+            .flatMap { own.value.checkBrokerCount() }
             .flatMap { own.value.saveMap() }
             .assumeIsolated().whenComplete { result in
                 // The next poll retries. If the filer keeps failing, the `storing` timeout ends the stream.

@@ -43,10 +43,6 @@ enum AddedPartitions {
         guard target.partition.rangeStart >= target.partition.ringSize, target.partition.ringSize > 0 else {
             return hub.loop.makeSucceededFuture(true)
         }
-        var request = MQFetchRequest()
-        request.topic = target.topic
-        request.partition = target.partition
-        request.startOffset = Int64.max / 2
-        return hub.connection(to: target.leader).ask("FetchMessage", request).map { (response: MQFetchResponse) in response.error.isEmpty }
+        return target.fetchNothing(through: hub).map(\.error.isEmpty)
     }
 }

@@ -16,6 +16,15 @@ struct PublishTarget: Sendable {
         }.joined(separator: "-")
         return "\(topic.directory)/v\(RecordTimes.name(partition.unixTimeNs))/\(range)"
     }
+
+    /// Fetches past the partition's end, to learn what its leader knows of it.
+    func fetchNothing(through hub: PublisherHub) -> EventLoopFuture<MQFetchResponse> {
+        var request = MQFetchRequest()
+        request.topic = topic
+        request.partition = partition
+        request.startOffset = Int64.max / 2
+        return hub.connection(to: leader).ask("FetchMessage", request)
+    }
 }
 
 extension MQTopic {

@@ -14,6 +14,7 @@ final class PublishedHistory: Sendable {
     private struct State {
         var topics: [PublishedPartition: Topic] = [:]
         var commits: [PublishedCommit] = []
+        var gatewayCommits: [PublishedCommit] = []
         var commitFailure: String?
         var random: SeededRandom
     }
@@ -43,6 +44,15 @@ final class PublishedHistory: Sendable {
         state.withLock { state in
             if state.commitFailure == nil { state.commits = commits }
             return state.commitFailure
+        }
+    }
+
+    /// Replaces what groups have committed at the other system's gateway.
+    func commitAtGateway(_ commits: [PublishedCommit]) { state.withLock { $0.gatewayCommits = commits } }
+
+    func gatewayCommits(of wanted: [PublishedCommit]) -> [PublishedCommit] {
+        state.withLock { $0.gatewayCommits }.filter { found in
+            wanted.contains { $0.group == found.group && $0.topic == found.topic && $0.partition == found.partition }
         }
     }
 
@@ -95,6 +105,10 @@ struct SimulatedPublisher: RecordPublisher {
 
     func copy(_ commits: [PublishedCommit], done: @escaping @Sendable (String?) -> Void) {
         lane.run { [history] in done(history.copy(commits)) }
+    }
+
+    func readCommits(_ wanted: [PublishedCommit], done: @escaping @Sendable ([PublishedCommit], String?) -> Void) {
+        lane.run { [history] in done(history.gatewayCommits(of: wanted), nil) }
     }
 
     private final class Stream: PublishingStream {

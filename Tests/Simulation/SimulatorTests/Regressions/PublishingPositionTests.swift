@@ -76,6 +76,30 @@ struct PublishingPositionTests {
         #expect(history.commits.map { "\($0.group) \($0.topic)-\($0.partition) \($0.offset)" } == ["g a-0 2"])
     }
 
+    @Test func aGroupFetchesTheLaterOfItsCommitsHereAndAtTheGateway() throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.traffic.isArchived = true }
+        cluster.world.queue.isCalm = true
+        try cluster.createPartition(on: [1], configs: ["seaweedmq.topic": "kafka/a", "seaweedmq.offsets.enable": "true"])
+        let history = try #require(cluster.world.published)
+        try cluster.run(for: .seconds(2))
+        try cluster.commitOffset(2)
+        try cluster.run(until: "the offset is copied") { !history.commits.isEmpty }
+        let own = try #require(history.commits.first)
+        func fetch(afterCommitting offset: Int64, later: Int64, isEstimate: Bool = false) throws -> Int64? {
+            var commit = own
+            (commit.offset, commit.committedAt, commit.isEstimate) = (offset, own.committedAt + later, isEstimate)
+            history.commitAtGateway([commit])
+            return try cluster.fetchOffset()
+        }
+        #expect(try fetch(afterCommitting: 7, later: -1) == 2)
+        #expect(try fetch(afterCommitting: 0, later: 1, isEstimate: true) == 2)
+        #expect(try fetch(afterCommitting: 7, later: 1) == 7)
+        // The first fetch, as of a lag monitor, does not hide the next commit there.
+        #expect(try fetch(afterCommitting: 5, later: 2) == 5)
+        try cluster.commitOffset(9)
+        #expect(try cluster.fetchOffset() == 9)
+    }
+
     @Test func recordsAndOffsetsStopWhileTheOwnerLacksAPermission() throws {
         let cluster = try ScriptedCluster(nodes: 1) { ($0.traffic.isArchived, $0.traffic.guests) = (true, 1) }
         cluster.world.queue.isCalm = true
@@ -141,6 +165,17 @@ extension ScriptedCluster {
         link.ask(commit, 2...2, as: "test", world) { response, _ in pending.result = response }
         link.flush(world)
         try run(until: "the offset is committed") { pending.result?.topics.first?.partitions.first?.errorCode == ErrorCode.none }
+    }
+
+    fileprivate func fetchOffset() throws -> Int64? {
+        var fetch = OffsetFetchRequest()
+        fetch.groupId = "g"
+        fetch.topics = [.with { ($0.name, $0.partitionIndexes) = (world.topics[0].name, [0]) }]
+        let (link, pending) = (try connect(to: 1), Pending<OffsetFetchResponse>())
+        link.ask(fetch, 2...2, as: "test", world) { response, _ in pending.result = response }
+        link.flush(world)
+        try run(until: "the offset is fetched") { pending.result != nil }
+        return pending.result?.topics.first?.partitions.first?.committedOffset
     }
 
     fileprivate func configurePublishing(_ name: String, _ value: String) throws {

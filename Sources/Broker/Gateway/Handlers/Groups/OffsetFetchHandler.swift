@@ -22,6 +22,7 @@ struct OffsetFetchHandler: RequestHandler {
     let accessControl: AccessControl
     let coordinatorClient: CoordinatorClient
     let gate: (any GroupAdmission)?
+    let sources: OffsetSources
 
     private typealias Group = OffsetFetchResponse.OffsetFetchResponseGroup
     private typealias RequestedGroup = OffsetFetchRequest.OffsetFetchRequestGroup
@@ -80,9 +81,18 @@ struct OffsetFetchHandler: RequestHandler {
                     done(response)
                 }
             }
-            guard let gate, gate.isActive, let topics = named.topics else { return fetch() }
+            func updateAndFetch() {
+                guard let source = sources.source else { return fetch() }
+                source.update(named) { result in
+                    switch result {
+                    case .success(let code): if code.isNone { fetch() } else { done(Self.failure(named, code, version)) }
+                    case .failure(let error): done(Self.failure(named, Self.code(for: error, of: named.groupId, request), version))
+                    }
+                }
+            }
+            guard let gate, gate.isActive, let topics = named.topics else { return updateAndFetch() }
             gate.pass(request, of: named.groupId, reading: topics.map(\.name), moves: false) { passes in
-                if passes { fetch() } else { done(Self.failure(named, .coordinatorLoadInProgress, version)) }
+                if passes { updateAndFetch() } else { done(Self.failure(named, .coordinatorLoadInProgress, version)) }
             }
         } done: { groups in
             request.respond(version >= 8 ? .with { $0.groups = groups } : Self.old(groups[0], version))

@@ -15,6 +15,6 @@ struct Topics: ParsableCommand {
             """,
         subcommands: [
             CreateTopics.self, ListTopics.self, DescribeTopics.self, AlterTopic.self, ReassignPartitions.self, ListReassignments.self,
-            TopicPublishing.self, DeleteRecords.self, DeleteTopics.self,
+            TopicPublishing.self, CheckMove.self, DeleteRecords.self, DeleteTopics.self,
         ], aliases: ["topic"])
 }
