@@ -125,6 +125,7 @@ def isolated_subscriber(new_node: Callable[..., Node], queue: SeaweedQueue) -> N
             Confluent(node.address).produce("orders", number % 2, [Record(value, key=sent[-1][0], timestamp=sent[-1][2])])
         until("the records are published", lambda: figure(node, "martlet_seaweedmq_waiting_records", "orders") == 0, pause=0.3)
         if numbers[0] == 0:
+            queue.avoid_cleanup(10)
             node.stop()
             node.start()
     assert sorted(queue.subscribe("kafka", "orders", len(sent))) == sorted(sent)

@@ -75,6 +75,7 @@ def check_move(node: Node, queue: SeaweedQueue) -> None:
     gateway.end()
 
     # The restarted node offers the group's old commit again, in the same rounds as those of the other group.
+    queue.avoid_cleanup(10)
     node.stop()
     node.start()
     for offset, number in ((2, 2), (11, 7)):

@@ -41,6 +41,7 @@ class SeaweedQueue:
         }
         self.master = f"127.0.0.1:{master}"
         self.processes: dict[str, subprocess.Popen] = {}
+        self.started: dict[str, float] = {}
         self.ports = {"broker": self.broker_port, "agent": self.agent_port, "second": second}
         self.second_broker = f"127.0.0.1:{second}"
 
@@ -70,10 +71,17 @@ class SeaweedQueue:
     def start_one(self, name: str) -> None:
         with (self.directory / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(self.commands[name], cwd=self.directory, stdout=log, stderr=log)
+        self.started[name] = time.monotonic()
         end = time.monotonic() + 90
         while not (self._filer_answers() if name == "filer" else self._listens(self.ports[name])):
             assert self.processes[name].poll() is None and time.monotonic() < end, self.log(name)[-2000:]
             time.sleep(0.1)
+
+    def avoid_cleanup(self, seconds: float) -> None:
+        """Once a minute, the broker of 4.18 deadlocks if a topic has lost its publisher. Waits until that is not due for this long."""
+        due = -(time.monotonic() - self.started["broker"] - 2) % 60
+        if due < seconds + 2:
+            time.sleep(due)
 
     def log(self, name: str) -> str:
         return (self.directory / f"{name}.log").read_text(errors="replace")
