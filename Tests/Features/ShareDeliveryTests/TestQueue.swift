@@ -15,7 +15,6 @@ final class TestQueue {
     var logStart: Int64 = 0
     var window: RecordWindow
     var readsPerFetch = Int.max
-    var trustedRecords = 0
     /// Whether acknowledgements, redrives and moves of backlogs wait for ``commitPending()``.
     var delaysCommits = false
     var onCommit: (DeliveryCommand.Action) -> Void = { _ in }
@@ -108,7 +107,6 @@ final class TestQueue {
             if !delaysCommits { try commitPending() }
         }
         var allowance = FetchAllowance(records: max, bytes: .max, isStrict: isStrict)
-        allowance.trustedRecords = trustedRecords
         let taken = dispatcher.acquire(from: [window], below: .max, for: holder(worker), within: &allowance, state, at: time)
         return taken.ranges.flatMap(\.offsets)
     }

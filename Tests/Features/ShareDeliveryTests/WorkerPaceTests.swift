@@ -25,16 +25,9 @@ import Testing
         #expect(try queue.fetch(by: 2, max: 100).count == 100, "a strict limit is the worker's choice")
     }
 
-    @Test func aTrustedWorkerGetsWhatItAsksForUntilItsSpeedIsKnown() throws {
-        queue.trustedRecords = 500
-        #expect(try poll { $0 * 100 } == 500)
-        #expect(try poll { $0 * 100 } == 150)
-    }
-
-    @Test func noNewWorkerIsTrustedAfterALockHasExpired() throws {
-        queue.trustedRecords = 500
-        #expect(try poll { $0 * 100 } == 500)
-        #expect(try poll(by: 2) { $0 * 100 } == 4)
+    @Test func aNewWorkerStartsLowerAfterALockHasExpired() throws {
+        #expect(try poll { $0 * 1000 } == 32)
+        #expect(try poll(by: 2) { $0 * 1000 } == 4)
     }
 
     @Test func aLateAcknowledgementShowsHowSlowAWorkerIs() throws {

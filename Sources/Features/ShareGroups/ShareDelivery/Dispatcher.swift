@@ -326,7 +326,7 @@ package struct Dispatcher {
     /// A worker with a strict limit has chosen its own pace.
     private func pacedRoom(for holder: LockHolder, _ allowance: FetchAllowance) -> Int {
         guard !allowance.isStrict else { return allowance.records }
-        return paces.limit(of: holder.session, trusted: allowance.trustedRecords) - allowance.acquiredCount
+        return paces.limit(of: holder.session) - allowance.acquiredCount
     }
 
     /// Locks the ready records of one batch.

@@ -68,8 +68,6 @@ package struct FetchAllowance: Sendable {
     package var isStrict: Bool
     /// The size from which an acquired range is not extended by a further batch.
     package var rangeSize: Int
-    /// How many records the worker may get before ``WorkerPaces`` knows its speed.
-    package var trustedRecords = 0
     /// A record that is due for its last delivery is only reserved, because the member may have records from other nodes.
     package var reservesLastDelivery = false
     /// The first batch is sent even if it exceeds `bytes`.

@@ -30,6 +30,7 @@ struct WorkerPaces {
         }
     }
 
+    /// Holds for every client. One that could renew its locks or set a strict limit does neither by default.
     private static let firstLimit = 32
     private static let cautiousLimit = 4
     /// A few quick records say little about many.
@@ -46,12 +47,7 @@ struct WorkerPaces {
     private var startingLimit: Int { hasSeenExpiry ? Self.cautiousLimit : Self.firstLimit }
 
     /// How many records one fetch may acquire.
-    /// - Parameter trusted: what the worker may get while its speed is unknown.
-    func limit(of session: UInt64, trusted: Int) -> Int {
-        let pace = paces[session]
-        let limit = pace?.limit ?? startingLimit
-        return hasSeenExpiry || pace?.isKnown == true ? limit : max(limit, trusted)
-    }
+    func limit(of session: UInt64) -> Int { paces[session]?.limit ?? startingLimit }
 
     /// Call it when a session that holds no records acquires some.
     mutating func begin(_ session: UInt64, at now: Instant) {

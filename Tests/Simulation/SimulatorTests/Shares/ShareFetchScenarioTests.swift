@@ -33,7 +33,7 @@ import Testing
     }
 
     @Test(arguments: [(Int16(1), false), (1, true), (2, false), (2, true)])
-    func onlyAWorkerThatCannotRenewItsLocksStartsWithFewRecords(version: Int16, isForwarded: Bool) throws {
+    func aWorkerOfAnyVersionStartsWithFewRecords(version: Int16, isForwarded: Bool) throws {
         let cluster = try ScriptedCluster(nodes: isForwarded ? 3 : 1) { $0.hasSingleAddress = isForwarded }
         try cluster.createQueue(records: 0)
         let batch = KeyedBatch(changes: (0..<60).map { .init(key: "k", value: "\($0)") }, timestamp: SimulatedClock.epoch)
@@ -41,7 +41,7 @@ import Testing
         try cluster.run(for: .seconds(1))
         let worker = try ScriptedWorker(cluster, on: isForwarded ? 2 : 1)
         (worker.version, worker.isStrict) = (version, false)
-        #expect(try worker.fetch(max: 50).count == (version == 1 ? 32 : 50))
+        #expect(try worker.fetch(max: 50).count == 32)
     }
 
     @Test(arguments: [false, true]) func anAppendOrAReleaseEndsTheWaitForTheMinimumBytes(isRelease: Bool) throws {

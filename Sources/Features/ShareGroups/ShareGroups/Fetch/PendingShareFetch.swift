@@ -69,8 +69,6 @@ final class PendingShareFetch: LongPoll {
         var allowance = FetchAllowance(
             records: Int(message.maxRecords), bytes: connection.coreConnections.responsesAreFull ? 0 : bytes,
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
-        // From version 2 on, a slow worker can renew its locks or set a strict limit, so it starts with what it asks for, as in Kafka.
-        if exchange.request.version >= 2 { allowance.trustedRecords = allowance.records }
         // A client that sees only one broker has no responses to join.
         let metadata = shares.cluster.metadata
         let seesSeveralNodes = metadata.nodes.count > 1 && connection.forwarding == nil && !connection.isForwarded

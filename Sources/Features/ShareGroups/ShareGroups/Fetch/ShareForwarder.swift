@@ -65,8 +65,7 @@ struct ShareForwarder {
                 $0.partitions = [.with { $0.partitionIndex = partition.index }]
             }
         }
-        // The leader paces a new worker by the version of its requests.
-        send(message, version: exchange.request.version) { response in
+        send(message) { response in
             if let response, response.errorCode == .shareSessionLimitReached {
                 let failure = ShareFailure(response.errorCode, response.errorMessage)
                 return done(partitions.map { _ in Result<Acquisition, ShareFailure>.failure(failure) })
@@ -96,12 +95,10 @@ struct ShareForwarder {
     }
 
     /// - Parameter done: not called if the client's connection closes first.
-    private func send<Message: RequestMessage>(
-        _ message: Message, version: Int16 = ShareForwarder.version, done: @escaping (Message.Response?) -> Void
-    ) {
+    private func send<Message: RequestMessage>(_ message: Message, done: @escaping (Message.Response?) -> Void) {
         guard let forwarding = exchange.request.connection.forwarding else { return done(nil) }
         let channel = forwarding.shareChannel(of: exchange.holder.session, to: node)
-        channel.send(message, version: version, clientID: exchange.request.clientID) { done($0.response) }
+        channel.send(message, version: Self.version, clientID: exchange.request.clientID) { done($0.response) }
     }
 }
 
