@@ -40,8 +40,11 @@ private struct OracleComparison {
         }
         if let old = try (test["old"]?.string).map(parse) {
             let moved = test["moved"]?.items?.compactMap(\.string) ?? []
-            try compareVerdict(schema.incompatibilities(with: old, .backward), test["backward"]?.boolean, moved: moved)
-            try compareVerdict(schema.incompatibilities(with: old, .forward), test["forward"]?.boolean, moved: moved)
+            for (direction, key, writer) in [(CompatibilityDirection.backward, "backward", "old"), (.forward, "forward", "text")] {
+                let oneofs = (test[writer]?.string ?? "").matches(of: #/oneof \w+ \{.*?;\}/#).map(\.output)
+                let leaves = moved.contains { name in oneofs.contains { $0.contains(" \(name)=") } }
+                try compareVerdict(schema.incompatibilities(with: old, direction), test[key]?.boolean, moved: moved, leavesOneof: leaves)
+            }
         }
         for document in test["documents"]?.members ?? [] {
             let problem = failure { try schema.validate(after: ArraySlice(document.name.utf8)) }
@@ -62,13 +65,16 @@ private struct OracleComparison {
         }
     }
 
-    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?, moved: [String]) {
+    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?, moved: [String], leavesOneof: Bool) {
         if expected == nil { return count("\(found.isEmpty ? "compatible" : "incompatible") without a reference verdict") }
         if expected == true, !found.isEmpty, found.allSatisfy({ moved.contains(where: $0.path.hasSuffix) && $0.code.hasPrefix("FIELD_") }) {
             return count("incompatible, where 7.0 overlooks the new type of a field that changes its oneof")
         }
         if expected == true, !found.isEmpty, found.allSatisfy({ $0.code == "ONEOFS_MERGED" }) {
             return count("incompatible, where 7.0 overlooks that two oneofs are merged")
+        }
+        if leavesOneof, expected != found.isEmpty, found.allSatisfy({ $0.code == "ONEOF_FIELD_REMOVED" }) {
+            return count("another verdict, where 7.0 follows a field's oneof by its name")
         }
         compare(found.isEmpty ? "compatible" : "incompatible", found.isEmpty, expected, "\(found)")
     }

@@ -117,10 +117,14 @@ final class ProtoCompatibility {
             "\(allowed), or \(Self.newNumber)")
     }
 
+    /// Fields may exclude each other for the reader only if they did for the writer. A oneof's name is not in a record, so renaming or
+    /// splitting a oneof, or moving a field out of it, loses nothing.
     private func compareOneofs(_ read: ProtoSchema.Message, _ written: ProtoSchema.Message) {
         let oneofs = Dictionary(grouping: read.fields.filter { $0.oneof != nil }) { $0.oneof ?? "" }
-        for field in written.fields {
-            guard let oneof = field.oneof, oneofs[oneof] != nil, read[field.number]?.oneof != oneof else { continue }
+        // A oneof may be deleted as a whole. If the reader keeps any of its fields, or its name, it needs all the alternatives.
+        let kept = Set(written.fields.filter { read[$0.number] != nil }.compactMap(\.oneof)).union(oneofs.keys)
+        for field in written.fields where read[field.number] == nil {
+            guard let oneof = field.oneof, kept.contains(oneof) else { continue }
             report(
                 "ONEOF_FIELD_REMOVED", "\(read.name).\(field.name)",
                 "the field is \(direction.choose("removed from", "added to")) the oneof \(oneof), which \(direction.reader) would see as not set",
