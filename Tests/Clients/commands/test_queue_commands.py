@@ -163,6 +163,27 @@ def test_consume_succeeds_while_an_open_transaction_holds_records_back(martlet: 
     producer.abort_transaction(DEADLINE)
 
 
+def test_consume_outlasts_a_quota_that_throttles_it_for_longer_than_its_timeout(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+    queue = Queue(node)
+    assert len(queue.consume()) == 6
+    node.martlet("quotas", "set", "--client-id", "martlet", "consumer_byte_rate=1000")
+    # The first record uses up the burst of 10 s, and 3 s more. Released records are held, so no acknowledgement waits for the throttle.
+    for value in ("x" * 13000, "y" * 2000):
+        node.martlet("produce", queue.name, stdin=value + "\n")
+    words = ["consume", queue.name, "--share-group", queue.name, "--acknowledge", "release", "--max", "2", "--format", r"%o\n", "--timeout", "2"]
+    done = subprocess.run([binary(), *words, "--bootstrap", node.address], capture_output=True, text=True, timeout=DEADLINE, check=False)
+    assert (done.returncode, done.stdout.split()) == (0, ["6", "7"]), done.stderr
+
+
+def test_consume_succeeds_while_more_records_are_blocked_than_one_response_lists(martlet: Node) -> None:
+    queue = Queue(martlet, "share.ordering=key", "share.retry.backoff.ms=10m")
+    assert len(queue.consume("--max", "6", "--acknowledge", "release")) == 6
+    martlet.martlet("produce", queue.name, "-K:", stdin="".join(f"k{number % 6}:later\n" for number in range(1200)) + "free:v6\n")
+    said = martlet.martlet("consume", queue.name, "--share-group", queue.name)
+    assert "v6" in said and "later" not in said and "lag is still 1206" in said
+
+
 def test_start_offsets_are_exported_imported_and_copied(martlet: Node) -> None:
     queue, imported, plain = Queue(martlet), fresh("imported"), fresh("plain")
     queue.consume("--max", "2")

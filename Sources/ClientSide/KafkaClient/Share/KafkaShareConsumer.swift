@@ -22,6 +22,8 @@ public actor KafkaShareConsumer {
     public private(set) var assignment: [TopicPartition] = []
     /// How long the consumer may hold a record without renewing it; nil before the first fetch.
     public private(set) var lockDuration: Duration?
+    /// Until when a quota holds back further records, because of those that have arrived.
+    package private(set) var throttledUntil = ContinuousClock.now
 
     private let client: KafkaClient
     /// A separate client for the sessions, because fetches wait on the nodes and would block other requests.
@@ -300,6 +302,7 @@ public actor KafkaShareConsumer {
         let isProgress = problem == nil || hasRecords
         if isProgress { failingSince = nil }
         if let problem { note(problem) }
+        if hasRecords { throttledUntil = max(throttledUntil, .now + .milliseconds(response.throttleTimeMs)) }
         session.pausedUntil = .now + max(.milliseconds(response.throttleTimeMs), isProgress ? .zero : client.options.retryBackoff)
     }
 

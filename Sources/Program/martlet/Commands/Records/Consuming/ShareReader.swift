@@ -10,10 +10,6 @@ final class ShareReader: Sendable {
         case accept, release, reject
     }
 
-    /// How long to wait for unfinished records that may be deliverable, such as those held back by an open transaction or a blocked key.
-    /// It is longer than the 5 s for which a node skips tiered storage after a failed read.
-    private static let patience: Duration = .seconds(6)
-
     private let client: KafkaClient
     private let group: String
     private let outcome: AcknowledgeType
@@ -45,7 +41,7 @@ final class ShareReader: Sendable {
         let consumer = try KafkaShareConsumer(client, group: group, topics: topics, options: options)
         var isDone = false
         var lastRecord = ContinuousClock.now
-        var readableSince: ContinuousClock.Instant?
+        var drain = DrainCheck(client, group: group, topics: topics, notesLag: outcome != .release)
         let wanted = printer.left
         // These are released at the end. Otherwise they would come back at once, and fail at the delivery limit.
         var held: [ShareRecord] = []
@@ -54,19 +50,19 @@ final class ShareReader: Sendable {
                 let records = try await consumer.poll(wait: .milliseconds(200), limit: isLimited ? printer.left : nil)
                 if records.isEmpty {
                     if follows { continue }
-                    isDone = try await isDrained(await consumer.assignment, of: topics, idle: .now - lastRecord, &readableSince)
+                    let idle = ContinuousClock.now - max(lastRecord, await consumer.throttledUntil)
+                    if idle > .zero { isDone = try await drain.isDrained(await consumer.assignment, idle: idle) }
                     continue
                 }
                 try await printer.print(records.map(\.record))
                 if outcome == .release { held += records } else { await consumer.acknowledge(records, as: outcome) }
                 isDone = printer.left == 0
-                lastRecord = .now
-                readableSince = nil
                 do throws(KafkaClientError) { try await consumer.commit() } catch {
                     let problem = "some printed records may be delivered again: \(error)"
                     if isDone { throw KafkaClientError.invalid(problem) }
                     Console.note(problem)
                 }
+                lastRecord = .now
             }
             if !held.isEmpty {
                 await consumer.acknowledge(held, as: .release)
@@ -81,40 +77,5 @@ final class ShareReader: Sendable {
             Console.note("a new share group starts at the end by default; `martlet groups reset-offsets --to-earliest` moves it back")
         }
         if !isDone, !follows { throw ExitCode(130) }
-    }
-
-    /// Whether this member can expect no more records for now. It says what remains.
-    ///
-    /// - Parameter readableSince: since when the undelivered records are known to be readable.
-    /// - Throws: if records have been out of reach for the whole timeout.
-    private func isDrained(
-        _ assigned: [TopicPartition], of topics: [String], idle: Duration, _ readableSince: inout ContinuousClock.Instant?
-    )
-        async throws -> Bool
-    {
-        let all = try await ShareGroupAdmin(client, group: group).partitions().filter { topics.contains($0.topic) }
-        if assigned.isEmpty || all.outage != nil {
-            guard idle > client.options.retryTimeout else { return false }
-            throw KafkaClientError.invalid("records may be missing: \(all.outage ?? "group \(group) has assigned no partitions")")
-        }
-        if all.contains(where: \.mayHaveUndelivered) {
-            // Probe when the wait begins, and again when it ends.
-            guard readableSince.map({ .now - $0 > Self.patience }) ?? (idle > .seconds(1)) else { return false }
-            if let obstacle = try await BacklogProbe(client: client, group: group).obstacle(in: assigned) {
-                readableSince = nil
-                guard idle > client.options.retryTimeout else { return false }
-                throw KafkaClientError.invalid("records are missing: \(obstacle)")
-            }
-            guard readableSince != nil else {
-                readableSince = .now
-                return false
-            }
-        }
-        // A fetch of this member may have acquired them a moment ago.
-        if all.contains(where: { $0.acquired > 0 }), idle < .seconds(1) { return false }
-        if let lag = all.lag, lag > 0, outcome != .release {
-            Console.note("the group's lag is still \(lag): those records wait, or belong to other members")
-        }
-        return true
     }
 }
