@@ -33,8 +33,13 @@ static void take_sample(int signal, siginfo_t *info, void *context) {
 }
 
 martlet_profile *martlet_profile_cpu(int *error) {
-    *error = martlet_profile_begin(&profile);
+    *error = martlet_profile_claim(&profile);
     if (*error != 0) return NULL;
+    *error = martlet_profile_begin(&profile);
+    if (*error != 0) {
+        martlet_profile_free(&profile);
+        return NULL;
+    }
     const struct sigaction action = {.sa_sigaction = take_sample, .sa_flags = SA_SIGINFO | SA_RESTART};
     if (sigaction(SIGPROF, &action, NULL) == 0 && set_timer(MARTLET_CPU_SAMPLE_MICROSECONDS) == 0) return &profile;
     *error = errno;

@@ -11,13 +11,15 @@ enum { WINDOW_BYTES = 4096, PROBES_MAX = 32 };
 
 static const size_t table_bytes = MARTLET_STACKS_MAX * sizeof(stack_entry);
 
+int martlet_profile_claim(martlet_profile *profile) {
+    return __atomic_exchange_n(&profile->is_claimed, true, __ATOMIC_SEQ_CST) ? EBUSY : 0;
+}
+
 int martlet_profile_begin(martlet_profile *profile) {
-    if (__atomic_exchange_n(&profile->is_claimed, true, __ATOMIC_SEQ_CST)) return EBUSY;
     void *entries = mmap(NULL, table_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (entries == MAP_FAILED) {
-        __atomic_store_n(&profile->is_claimed, false, __ATOMIC_SEQ_CST);
-        return ENOMEM;
-    }
+    if (entries == MAP_FAILED) return ENOMEM;
+    // Few entries are used, and huge pages would make all of them resident. A kernel without huge pages rejects the advice.
+    madvise(entries, table_bytes, MADV_NOHUGEPAGE);
     profile->entries = entries;
     __atomic_store_n(&profile->is_running, true, __ATOMIC_SEQ_CST);
     return 0;
@@ -33,15 +35,29 @@ bool martlet_profile_enter(martlet_profile *profile) {
 void martlet_profile_leave(martlet_profile *profile) { __atomic_sub_fetch(&profile->recorders, 1, __ATOMIC_SEQ_CST); }
 
 void martlet_profile_stop(martlet_profile *profile) {
+    if (profile->finish == NULL) return;
     __atomic_store_n(&profile->is_running, false, __ATOMIC_SEQ_CST);
     while (__atomic_load_n(&profile->recorders, __ATOMIC_SEQ_CST) > 0) sched_yield();
     profile->finish();
 }
 
-martlet_stack martlet_profile_stack(const martlet_profile *profile, size_t index) { return profile->entries[index].totals; }
+martlet_stack martlet_profile_stack(const martlet_profile *profile, size_t index) {
+    const stack_entry *entry = &profile->entries[index];
+    return (martlet_stack){
+        .count = __atomic_load_n(&entry->totals.count, __ATOMIC_RELAXED),
+        .bytes = __atomic_load_n(&entry->totals.bytes, __ATOMIC_RELAXED),
+        .live_count = __atomic_load_n(&entry->totals.live_count, __ATOMIC_RELAXED),
+        .live_bytes = __atomic_load_n(&entry->totals.live_bytes, __ATOMIC_RELAXED),
+        .depth = __atomic_load_n(&entry->totals.depth, __ATOMIC_ACQUIRE),
+        .frames = entry->frames,
+    };
+}
 
 void martlet_profile_free(martlet_profile *profile) {
-    munmap(profile->entries, table_bytes);
+    if (profile->finish != NULL) {
+        if (profile->entries != NULL) munmap(profile->entries, table_bytes);
+        profile->entries = NULL;
+    }
     __atomic_store_n(&profile->is_claimed, false, __ATOMIC_SEQ_CST);
 }
 
@@ -91,8 +107,7 @@ static stack_entry *find_entry(martlet_profile *profile, const uintptr_t *frames
         uint64_t found = 0;
         if (__atomic_compare_exchange_n(&entry->hash, &found, hash, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) {
             memcpy(entry->frames, frames, depth * sizeof *frames);
-            entry->totals.frames = entry->frames;
-            entry->totals.depth = depth;
+            __atomic_store_n(&entry->totals.depth, depth, __ATOMIC_RELEASE);
             return entry;
         }
         if (found == hash) return entry;

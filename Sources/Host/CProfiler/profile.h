@@ -11,17 +11,20 @@ typedef struct {
 } stack_entry;
 
 struct martlet_profile {
-    /// From the start until the profile is freed.
+    /// From a request for the profile until it is freed.
     bool is_claimed;
     bool is_running;
     /// The threads between `martlet_profile_enter` and `martlet_profile_leave`.
     int recorders;
     stack_entry *entries;
-    /// Turns the source of the samples off, after the last one has been recorded.
+    /// Turns the source of the samples off, after the last one has been recorded. NULL if it samples until the process ends.
     void (*finish)(void);
 };
 
-/// Returns 0 or an errno.
+/// Returns 0 or EBUSY.
+int martlet_profile_claim(martlet_profile *profile);
+
+/// Creates the table, and accepts samples. Returns 0 or an errno.
 int martlet_profile_begin(martlet_profile *profile);
 
 /// Whether the profile is running. If so, it does not stop before `martlet_profile_leave`.

@@ -57,6 +57,8 @@ package final class AdminServer: Sendable {
     /// Binds the socket and starts serving.
     /// - Throws: ``ListenError``, and what the configuration's `secure` throws.
     package static func start(_ configuration: Configuration, logger: Logger) async throws -> AdminServer {
+        // A memory profile shows only what was allocated after this. If it fails, the profile's page says why.
+        _ = Profiler.memorySampling
         let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let secure = try configuration.secure?(threads)
         let router = AdminRouter(configuration, loop: threads.next())

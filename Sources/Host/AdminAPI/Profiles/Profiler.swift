@@ -5,7 +5,7 @@ import Glibc
 struct Profiler: Sendable {
     enum Kind: Sendable {
         case cpu
-        /// The allocations while the profile runs.
+        /// The memory in use, and the allocations while the profile runs.
         case memory
     }
 
@@ -20,9 +20,14 @@ struct Profiler: Sendable {
     /// The address of the C profile, which is thread-safe.
     private let handle: UInt
 
+    /// Its first use starts the sampling of memory, which lasts as long as the process. 0, or the errno that prevents it.
+    static let memorySampling = startSamplingMemory()
+
+    private static func startSamplingMemory() -> Int32 { martlet_sample_memory() }
+
     init(_ kind: Kind) throws(Failure) {
-        var code: Int32 = 0
-        guard let profile = kind == .cpu ? martlet_profile_cpu(&code) : martlet_profile_memory(&code) else {
+        var code: Int32 = kind == .memory ? Self.memorySampling : 0
+        guard code == 0, let profile = kind == .cpu ? martlet_profile_cpu(&code) : martlet_profile_memory(&code) else {
             switch code {
             case EBUSY: throw .busy
             case ENOTSUP: throw .unsupported
@@ -42,7 +47,7 @@ struct Profiler: Sendable {
         var samples: [PprofProfile.Sample] = []
         for index in 0..<Int(MARTLET_STACKS_MAX) {
             let stack = martlet_profile_stack(profile, index)
-            guard stack.count > 0 else { continue }
+            guard stack.count > 0 || stack.live_count > 0 else { continue }
             let values =
                 kind == .cpu ? [stack.count, stack.count * period] : [stack.count, stack.bytes, stack.live_count, stack.live_bytes]
             let frames = Array(UnsafeBufferPointer(start: stack.frames, count: stack.depth))
