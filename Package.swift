@@ -190,7 +190,9 @@ layers["Host"] = [
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),
     module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", nioHTTP1, nioSSL, httpClient], exclude: readme),
     module("SeaweedMQ", ["HTTPFetch", nioHTTP2, nioHPACK, protobuf, metrics], exclude: ["Messages/messages.proto", "README.md"]),
-    module("AdminAPI", ["Node", "Platform", "CConsoleFiles", "CProfiler", nioHTTP1, metrics], exclude: readme, flags: settingsSmall),
+    module(
+        "AdminAPI", ["Node", "Platform", "DisplayText", "CConsoleFiles", "CProfiler", nioHTTP1, metrics], exclude: readme,
+        flags: settingsSmall),
     tests("AdminAPITests", ["AllFeatures", "AdminAPI"]),
     tests("NameResolutionTests", ["NameResolution"]),
     tests("ObjectStorageTests", ["ObjectStorage"]),

@@ -5,6 +5,7 @@ import concurrent.futures
 import gzip
 import json
 import pathlib
+import re
 import tarfile
 import urllib.error
 import urllib.request
@@ -16,14 +17,14 @@ from harness.batches import batch
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.isolation import run_isolated
-from harness.node import Node, binary
+from harness.node import Node, binary, free_ports
 from harness.roots import run
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
 
-NODE_FILES = {"status.json", "settings.txt", "log.txt", "metrics.txt", "raft.json", "cpu.pprof", "memory.pprof"}
+NODE_FILES = {"status.json", "settings.txt", "dynamic-settings.txt", "log.txt", "metrics.txt", "raft.json", "cpu.pprof", "memory.pprof"}
 
 
 def fields(message: bytes) -> dict[int, list]:
@@ -85,6 +86,23 @@ def test_profiles_name_the_functions_that_serve_a_producer(new_node: Callable[..
         until("of two concurrent profiles one is rejected", lambda: statuses() == [200, 409])
 
 
+def test_a_memory_profile_shows_what_was_allocated_before_the_request(new_node: Callable[..., Node]) -> None:
+    node = new_node()
+
+    def memory() -> int:
+        return int(re.findall(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[0]) << 10
+
+    before = memory()
+    node.martlet("bench", "groups", "--members", "0", "--offset-groups", "20000", "--offsets", "600000", "--seconds", "1", "--lists", "1")
+    status, body = download(node, "heap?seconds=1")
+    assert status == 200, body
+    in_use, allocated = (sum(values[name] for _, values in samples(body)) for name in ("inuse_space", "alloc_space"))
+    grown = memory() - before
+    # The allocator keeps freed memory, and a few dozen samples make a rough estimate.
+    assert grown / 5 < in_use < 2 * memory() and allocated < in_use, (grown, in_use, allocated)
+    assert any("GroupCoordinator." in name for stack, values in samples(body) if values["inuse_space"] for name in stack)
+
+
 def unpacked(file: pathlib.Path) -> dict[str, bytes]:
     with tarfile.open(file) as archive:
         return {member.name.removeprefix("martlet-bundle/"): archive.extractfile(member).read() for member in archive}
@@ -117,6 +135,24 @@ def test_a_bundle_has_every_node_and_no_secret_and_says_what_it_lacks(new_cluste
     collect("partial", addresses[:2], *token, status=1)
     files = unpacked(tmp_path / "partial")
     assert "node-2/cpu.pprof" in files and b"node 3 is missing" in files["problems.txt"]
+
+
+def test_a_bundle_has_the_dynamic_settings_and_no_query_of_a_url(new_node: Callable[..., Node], tmp_path: pathlib.Path) -> None:
+    # No provider listens there, so the node logs the URL.
+    url = f"http://127.0.0.1:{free_ports(1)[0]}/keys"
+    oauth = {"jwks.endpoint.url": f"{url}?api_key=s3cret", "expected.audience": "martlet"}
+    node = new_node({"sasl.enabled.mechanisms": "OAUTHBEARER", "log-level": "debug"} | {f"sasl.oauthbearer.{key}": value for key, value in oauth.items()})
+    node.martlet("topics", "create", "orders", "--config", "retention.ms=7654321")
+    node.martlet("cluster", "configure", "log.retention.ms=1234567")
+    node.martlet("cluster", "configure", "--node", "1", "max.connections=777")
+    node.martlet("groups", "configure", "workers", "--config", "share.ordering=key")
+    node.martlet("debug", "bundle", "--seconds", "1", "--file", str(tmp_path / "bundle"), "--admin", f"127.0.0.1:{node.admin_port}")
+    files = unpacked(tmp_path / "bundle")
+    expected = {"all nodes: log.retention.ms=1234567", "node 1: max.connections=777", "topic orders: retention.ms=7654321", "group workers: share.ordering=key"}
+    assert expected <= set(files["node-1/dynamic-settings.txt"].decode().splitlines())
+    assert f"{url}?[hidden], from".encode() in files["node-1/settings.txt"]
+    assert not [name for name, content in files.items() if b"s3cret" in content]
+    assert node.says(f"{url}?[hidden] cannot be read") and "s3cret" not in node.log.read_text()
 
 
 def test_a_bundle_finds_the_default_admin_port_with_tls() -> None:

@@ -61,7 +61,7 @@ import Testing
         for path in ["/", "/metrics", "/status", "/debug/connections", "/debug/raft", "/debug/groups/g", "/log-level", "/nothing"] {
             #expect(await node.ask(path).status == 401, "\(path)")
         }
-        for path in ["/debug/settings", "/debug/logs", "/debug/pprof/profile", "/debug/pprof/heap"] {
+        for path in ["/debug/settings", "/debug/configs", "/debug/logs", "/debug/pprof/profile", "/debug/pprof/heap"] {
             #expect(await node.ask(path).status == 401, "\(path)")
         }
         #expect(await node.ask("/", token: "secret").status == 200)

@@ -61,10 +61,14 @@ struct SecuritySettingsTests {
         "delegation.token.secret.key=hush", "delegation.token.master.key=hush", "password.encoder.secret=hush", "ssl.key.password=hush",
         "sasl.oauthbearer.client.credentials.client.secret=hush", "sasl.oauthbearer.assertion.private.key.passphrase=hush",
         "ssl.keystore.key=hush", "confluent.basic.auth.user.info=me:hush", "sasl.oauthbearer.token.endpoint.url=https://me:hush@idp/token",
+        "sasl.oauthbearer.jwks.endpoint.url=https://idp/keys?api_key=hush", "sasl.oauthbearer.jwks.endpoint.url=HTTP://idp/keys#hush",
+        "archive.endpoint=https://idp?mail=a@b&key=hush", "archive.endpoint=https://me:hush?x@idp", "archive.endpoint=http://me:hush,/@idp",
+        "archive=s3://me:hush@bucket",
     ])
     func secretsAreNotShown(line: String) {
         #expect(!setting(line).shownValue.contains("hush") && setting(line).shownValue.contains("[hidden]"))
         #expect(setting("peers=1@a:1,2@b:1").shownValue == "1@a:1,2@b:1")
+        #expect(setting("archive.endpoint=https://me:x@idp:1/a?b=c").shownValue == "https://[hidden]@idp:1/a?[hidden]")
     }
 
     @Test func aListenerMayHaveItsOwnLimitsForAuthentication() throws {

@@ -11,6 +11,7 @@ enum AdminPage: String {
     case connections = "/debug/connections"
     case raft = "/debug/raft"
     case settings = "/debug/settings"
+    case dynamicSettings = "/debug/configs"
     case logs = "/debug/logs"
     case cpuProfile = "/debug/pprof/profile"
     case memoryProfile = "/debug/pprof/heap"
@@ -32,9 +33,10 @@ enum AdminPage: String {
         /debug/connections   client connections
         /debug/raft          unhealthy Raft groups; ?all lists every Raft group
         /debug/settings      the settings that the node was started with, without secrets
+        /debug/configs       the dynamic settings of nodes, topics and groups, without secrets
         /debug/logs          the last lines of the log
         /debug/pprof/profile a CPU profile for pprof; ?seconds=10 sets its length
-        /debug/pprof/heap    the same for allocations
+        /debug/pprof/heap    the memory in use, and the allocations during that time
         /log-level           debug, info, warning or error; PUT changes it
         """
 

@@ -50,7 +50,8 @@ extension AdminRouter {
         }
         guard page.methods.contains(request.method) else { return reply(.takesOnly(page.methods)) }
         // Probes, metrics and the status remain, so that an operator can see what is wrong.
-        if [.group, .connections, .settings, .logs].contains(page), let shortfall = stage.running?.node.gateway.securityShortfall {
+        let isRevealing = [.group, .connections, .settings, .dynamicSettings, .logs].contains(page)
+        if isRevealing, let shortfall = stage.running?.node.gateway.securityShortfall {
             return reply(.text(.serviceUnavailable, shortfall.refusal))
         }
         switch page {
@@ -64,6 +65,7 @@ extension AdminRouter {
         case .connections: showConnections(reply)
         case .raft: showRaft(all: request.query == "all", reply)
         case .settings: reply(.text(.ok, settings.joined(separator: "\n")))
+        case .dynamicSettings: whileRunning(reply) { reply(.text(.ok, DynamicSettingsPage.text(of: $0.gateway.metadata.current))) }
         case .logs: reply(AdminResponse(.ok, "text/plain; charset=utf-8", ByteBuffer(string: recentLog.text)))
         case .cpuProfile: ProfilePage.respond(.cpu, query: request.query, on: loop, reply)
         case .memoryProfile: ProfilePage.respond(.memory, query: request.query, on: loop, reply)

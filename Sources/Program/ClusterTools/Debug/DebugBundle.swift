@@ -1,3 +1,4 @@
+import DisplayText
 import Environment
 import Foundation
 import HTTPFetch
@@ -27,6 +28,8 @@ package struct DebugBundle {
         let path: String
         /// How long the node needs for it.
         var seconds = 0
+        /// Whether it can have the URLs of settings. Releases up to 0.5.0 do not hide their queries.
+        var hasURLs = false
     }
 
     private typealias Fetched = (page: Page, result: Result<ByteBuffer, HTTPCall.Failure>)
@@ -54,9 +57,9 @@ package struct DebugBundle {
     /// Collects from all nodes at once, so that their profiles cover the same time.
     package mutating func addNodes(at addresses: [HostPort], seconds: Int, _ access: Access) async {
         let pages = [
-            Page(file: "status.json", path: "/status"), Page(file: "settings.txt", path: "/debug/settings"),
-            Page(file: "log.txt", path: "/debug/logs"), Page(file: "metrics.txt", path: "/metrics"),
-            Page(file: "raft.json", path: "/debug/raft"),
+            Page(file: "status.json", path: "/status"), Page(file: "settings.txt", path: "/debug/settings", hasURLs: true),
+            Page(file: "dynamic-settings.txt", path: "/debug/configs"), Page(file: "log.txt", path: "/debug/logs", hasURLs: true),
+            Page(file: "metrics.txt", path: "/metrics"), Page(file: "raft.json", path: "/debug/raft"),
             Page(file: "cpu.pprof", path: "/debug/pprof/profile?seconds=\(seconds)", seconds: seconds),
             Page(file: "memory.pprof", path: "/debug/pprof/heap?seconds=\(seconds)", seconds: seconds),
         ]
@@ -112,6 +115,7 @@ package struct DebugBundle {
         let response: HTTPCall.Response
         do throws(HTTPCall.Failure) { response = try await request.send() } catch { return .failure(error) }
         switch response.status {
+        case 200 where page.hasURLs: return .success(ByteBuffer(string: String(buffer: response.body).hidingURLSecrets))
         case 200: return .success(response.body)
         case 401: return .failure(.other("it requires its admin.token: pass that with --admin-token-file"))
         case 404: return .failure(.other("its release has no such page"))

@@ -30,13 +30,14 @@ extension ListenerSettings {
             throw ConfigurationError(setting, allowed: "an address like https://login.example.com/keys, or file:///etc/martlet/keys.json")
         }
         if case .server(let server, _, isSecure: false) = place, !server.host.isLoopbackHost {
-            warnings.append("\(setting.key)=\(address): anyone who can tamper with that connection can authenticate as any user; use https")
+            warnings.append(
+                "\(setting.key)=\(setting.shownValue): anyone who can tamper with that connection can authenticate as any user; use https")
         }
         let least = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoff, of: listener)
         let most = try read(BrokerConfigs.saslOAuthBearerJWKSEndpointRetryBackoffMax, of: listener)
         let module = try settings["\(own)\(Self.module)"].map { setting throws(ConfigurationError) in try Self.moduleOptions(setting) }
         return TokenKeyOptions(
-            tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: address,
+            tokens: ProviderTokens(try tokenRules(of: listener)), place: place, address: setting.shownValue,
             authorities: module?[BrokerConfigs.sslTruststoreLocation.name],
             authoritiesPassword: module?[BrokerConfigs.sslTruststorePassword.name],
             bearerTokenFile: try bearerTokenFile(of: listener, for: place),

@@ -11,7 +11,7 @@ package struct TokenKeyOptions {
 
     package let tokens: ProviderTokens
     package let place: Place
-    /// The configured URL, for log messages.
+    /// The configured URL without its secrets, for log messages.
     package let address: String
     /// A file with the CAs that may issue the provider's certificate; nil for the system's trusted CAs.
     package var authorities: String?

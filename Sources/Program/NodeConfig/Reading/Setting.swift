@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 
 /// Where a setting was read.
 package enum SettingSource: Hashable, CustomStringConvertible {
@@ -43,10 +44,7 @@ package struct Setting: Hashable {
     package var shownValue: String {
         // Nobody knows which settings of Kafka's plug-ins hold secrets. That includes the parameters of config providers.
         if isSecret || isOfPlugIn || ConfigProviders.isOwn(key) && key.contains(".param.") { return "[hidden]" }
-        let value = unresolvedValue ?? value
-        // A regular expression is compiled at run time, which would slow every start of a node.
-        guard value.contains("@") else { return value }
-        return value.replacing(#/://[^/,]*@/#, with: "://[hidden]@")
+        return (unresolvedValue ?? value).hidingURLSecrets
     }
 
     /// Whether it configures one of Kafka's plug-ins, and so has no effect here.

@@ -19,8 +19,9 @@ struct CollectBundle: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bundle", abstract: "Collect the profiles, status, settings, metrics and recent log of every node into one file.",
         discussion: """
-            It reads them from the nodes' admin ports. The file has no records and no secrets, but it names hosts, topics, groups and \
-            users. If something is missing, the command still writes the file, says what it lacks, and exits with status 1.
+            It reads them from the nodes' admin ports. The settings include the dynamic ones of nodes, topics and groups. The file has \
+            no records and no secrets, but it names hosts, topics, groups and users. If something is missing, the command still writes \
+            the file, says what it lacks, and exits with status 1.
 
             EXAMPLES
               martlet debug bundle
