@@ -9,7 +9,7 @@ package enum Signals {
     }
 
     /// Returns a stream that delivers the first SIGTERM or SIGINT from now on. A second one ends the process at once.
-    static func watchTermination() async -> AsyncStream<Void> {
+    package static func watchTermination() async -> AsyncStream<Void> {
         let (signals, arrivals) = AsyncStream.makeStream(of: Void.self)
         for number in [SIGTERM, SIGINT] {
             // Dispatch installs its own handler when it registers the source. Ignoring the signal until then could lose it.

@@ -14,6 +14,8 @@ from harness.node import ROOT, binary
 from harness.ports import free_port
 from harness.records import Record
 from harness.shell import Shell
+from harness.terminal import Terminal
+from harness.waiting import until
 from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps
@@ -25,8 +27,8 @@ class LocalCluster:
     def __init__(self, directory):
         self.directory, self.base = directory, free_port(above=range(1, 30))
 
-    def run(self, script: str, *words: object, status: int = 0) -> str:
-        """Runs a script; returns all that it printed."""
+    def run(self, script: str, *words: object, status: int | None = 0) -> str:
+        """Runs a script; returns all that it printed. With `status=None`, any exit status will do."""
         command = [str(ROOT / "cluster" / script), "--dir", str(self.directory), *map(str, words)]
         environment = os.environ | {"MARTLET_BIN": binary()}
         # Into a file: the nodes go on, and would keep a pipe open.
@@ -34,7 +36,7 @@ class LocalCluster:
             done = subprocess.run(command, stdout=said, stderr=said, stdin=subprocess.DEVNULL, env=environment, timeout=100)
             said.seek(0)
             text = said.read()
-        assert done.returncode == status, f"{script} {words}: status {done.returncode}\n{text}"
+        assert status in (None, done.returncode), f"{script} {words}: status {done.returncode}\n{text}"
         return text
 
     def up(self, *options: str) -> str:
@@ -115,3 +117,18 @@ def test_the_failover_benchmark_reports_no_result_without_a_failover(local: Loca
     shell, address = Shell(local.directory), f"127.0.0.1:{local.port(1)}"
     assert "was not killed within" in shell.error("bench", "failover", "--bootstrap", address, "--wait", "0.2")
     assert "bench-failover" not in shell.run("topics", "list", "--bootstrap", address).stdout
+
+
+def test_ctrl_c_during_the_failover_leaves_three_nodes_and_no_topic_or_group(local: LocalCluster) -> None:
+    local.up()
+    terminal = Terminal(ROOT, dict(os.environ))
+    try:
+        for moment in ("starting a producer", "killing node", "starting node . again"):
+            terminal.start(f"cluster/failover --dir {local.directory}")
+            terminal.expect(moment)
+            terminal.interrupt()
+            for kind in ("topics", "groups"):
+                assert "bench-failover" not in terminal.run(f"{binary()} {kind} list --bootstrap 127.0.0.1:{local.port(1)}")
+            until("the cluster is healthy", lambda: "all is well" in local.run("status", status=None), pause=0.3)
+    finally:
+        terminal.close()

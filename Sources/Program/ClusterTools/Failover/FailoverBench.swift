@@ -41,6 +41,7 @@ package final class FailoverBench: Sendable {
     private let load: FailoverLoad
     private let failureWait: Duration
     private let phase = Mutex(Phase.joining)
+    private let isInterrupted = Atomic(false)
 
     /// - Parameter failureWait: how long to wait for the coordinator to be killed.
     package init(bootstrap: [BrokerAddress], options: ClientOptions, failureWait: Duration) {
@@ -57,6 +58,7 @@ package final class FailoverBench: Sendable {
     /// - Parameters:
     ///   - announce: called with the coordinator's id when it is time to kill that node.
     ///   - warn: called if the topic or the group cannot be deleted.
+    /// - Throws: `CancellationError` after ``interrupt()``.
     package func run(announce: @escaping @Sendable (Int32) -> Void, warn: (String) -> Void) async throws -> Report {
         let nodes = try await client.cluster().brokers.count
         guard nodes >= 3 else { throw CommandRefusal("a failover needs three running nodes, and this cluster has \(nodes)") }
@@ -73,6 +75,9 @@ package final class FailoverBench: Sendable {
         return try result.get()
     }
 
+    /// Ends the measurement without a result. ``run(announce:warn:)`` still deletes the topic and the group.
+    package func interrupt() { isInterrupted.store(true, ordering: .relaxed) }
+
     private func measure(_ announce: @escaping @Sendable (Int32) -> Void) async throws -> Report {
         try await withThrowingTaskGroup(of: Report?.self) { tasks in
             for member in 0..<Self.members {
@@ -88,6 +93,11 @@ package final class FailoverBench: Sendable {
                 return nil
             }
             tasks.addTask { try await self.observe(announce) }
+            // An interruption fails this task, which cancels the others.
+            tasks.addTask {
+                try await self.reach(.ended)
+                return nil
+            }
             var report: Report?
             for try await result in tasks { report = result ?? report }
             guard let report else { throw KafkaClientError.invalid("cancelled") }
@@ -124,7 +134,10 @@ package final class FailoverBench: Sendable {
 
     /// Needs no time limit: the task that begins the phase has one, and its failure cancels the others.
     private func reach(_ awaited: Phase) async throws {
-        while phase.withLock({ $0 < awaited }) { try await Task.sleep(for: FailoverLoad.interval) }
+        while phase.withLock({ $0 < awaited }) {
+            if isInterrupted.load(ordering: .relaxed) { throw CancellationError() }
+            try await Task.sleep(for: FailoverLoad.interval)
+        }
     }
 
     /// Waits until the producer and every member have succeeded once more.

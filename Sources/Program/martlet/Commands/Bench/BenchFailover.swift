@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterTools
+import NodeServer
 
 struct BenchFailover: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -26,9 +27,18 @@ struct BenchFailover: AsyncParsableCommand {
     func run() async throws {
         let options = try await cluster.checkedClient()
         let bench = FailoverBench(bootstrap: try cluster.addresses(), options: options, failureWait: .seconds(wait))
+        let termination = await Signals.watchTermination()
+        let signals = Task { for await _ in termination { bench.interrupt() } }
+        defer { signals.cancel() }
         Console.note("starting a producer, and the group \(bench.name) with \(FailoverBench.members) members")
-        // cluster/failover reads the node's id from this line.
-        let report = try await bench.run(announce: { Console.note("node \($0) is the coordinator: kill it now") }, warn: Console.note)
+        let report: FailoverBench.Report
+        do {
+            // cluster/failover reads the node's id from this line.
+            report = try await bench.run(announce: { Console.note("node \($0) is the coordinator: kill it now") }, warn: Console.note)
+        } catch is CancellationError {
+            Console.note("interrupted, so there is no result")
+            throw ExitCode(130)
+        }
         if output == .json { try Console.json(report) } else { Self.print(report) }
         if report.lostRecords > 0 { throw ExitCode.failure }
     }
