@@ -203,11 +203,9 @@ def test_the_console_writes_text_into_a_topic_with_a_schema_only_on_request(shop
     assert shop.api.post("produce", topic=shop.topic(), key="k", value="{}").endswith("offset 0")
 
 
-def test_produce_warns_by_an_outside_registry_or_by_the_records_alone(shop: Shop) -> None:
-    filled, empty = shop.customers(1), shop.topic()
-    assert shop.producer.flush(DEADLINE) == 0
+def test_produce_and_consume_warn_by_an_outside_registry(shop: Shop) -> None:
+    empty = shop.topic()
     shop.client.register_schema(f"{empty}-value", Schema('"string"', "AVRO"))
-    assert "have a schema" in shop.node.martlet("produce", filled, "--value", "{}")
     assert "have a schema" in shop.node.martlet("produce", empty, "--value", "{}", "--schema-registry", shop.registry.url)
     assert "has no schema id" in shop.consume(empty, "--schema-registry", shop.registry.url).stderr
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from harness.acls import CONFIG, acls, add_users
+from harness.admin import Metrics
 from harness.console import TOKEN, Api
 from harness.node import Node, binary
 from harness.records import fresh
@@ -73,8 +74,21 @@ def test_records_show_a_schema_whose_subject_has_another_name(node: Node) -> Non
     run(node, "produce", topic, "--key", "2", "--key-subject", subject, "--value", "b")
     done = run(node, "consume", topic, "-K:")
     assert done.stdout == "1:a\n2:b\n" and f"the key at offset 0 of {topic}-0 has no schema id" in done.stderr
-    said = run(node, "produce", topic, "--key", "3", "--value", "c").stderr
-    assert f"the keys of {topic} have a schema" in said and "values" not in said
+    said = Api(node, token=TOKEN).call("produce", {"topic": topic, "key": "3", "value": "c"}, status=400)
+    assert f"the keys of {topic} have a schema" in said
+
+
+def test_produce_fetches_nothing_and_takes_no_binary_value_for_a_schema_id(new_node: Callable[..., Node]) -> None:
+    """A fetch would wait for the user's quota."""
+    node = new_node(REGISTRY)
+    node.martlet("topics", "create", "counts", "--partitions", "1")
+    run(node, "produce", "counts", "--file", "-", stdin=(7).to_bytes(8).decode())
+    assert run(node, "produce", "counts", "--key", "k", "--value", "text").stderr == "1 record sent to counts\n"
+    register(node, "counts-key", '"long"')
+    said = run(node, "produce", "counts", "--key", "k", "--value", "text").stderr
+    assert "the keys of counts have a schema" in said and "values" not in said
+    metrics = Metrics(node)
+    assert (metrics.sum("martlet_requests_total", api="Produce"), metrics.sum("martlet_requests_total", api="Fetch")) == (3, 0)
 
 
 def test_max_last_and_a_group_count_what_the_filter_selects(node: Node) -> None:

@@ -2,7 +2,9 @@ import Browsing
 import ClusterTools
 import KafkaClient
 
-/// Warns once for each topic whose keys or values have a schema, before `produce` writes plain text there.
+/// Warns once for each topic whose keys or values have a subject in the registry, before `produce` writes plain text there.
+///
+/// It reads no records. A fetch can wait for a quota or for tiered storage, and binary data can look like a schema id.
 struct PlainTextWarner {
     private let client: KafkaClient
     private let outside: OutsideRegistryOptions
@@ -21,7 +23,10 @@ struct PlainTextWarner {
         unchecked[topic] = open.filter { !plain.contains($0) }
         do {
             let parts = try await withSideClient(of: client) { [outside] side in
-                try await PlainTextCheck(side, registry: outside.cache(side)).partsWithSchema(among: plain, of: topic)
+                var found: [RecordPart] = []
+                guard let registry = try await outside.cache(side) else { return found }
+                for part in plain where try await registry.hasSubject(for: part, of: topic) { found.append(part) }
+                return found
             }
             for part in parts {
                 let name = part.rawValue
