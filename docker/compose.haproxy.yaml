@@ -4,7 +4,7 @@
 #   docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml cp martlet-1:/etc/martlet/tls/ca.pem .
 #   kcat -b 127.0.0.1:9092 -X security.protocol=SSL -X ssl.ca.location=ca.pem -L
 #
-# Pass both files to every command. Without TLS, add compose.plaintext.yaml. In a package, leave out --build: see compose.yaml.
+# Pass both files to every command. Without TLS, see compose.plaintext.yaml. In a package, leave out --build: see compose.yaml.
 #
 # Further optional variables for docker/.env:
 #   MARTLET_BALANCER_PORT   HAProxy's published port, which is also advertised to its clients (default: 9092)

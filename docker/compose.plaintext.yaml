@@ -7,7 +7,7 @@
 #   docker/bin/martlet cluster configure security.downgrade.enable=true      # only if the cluster runs with TLS
 #   docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up --build --wait
 #
-# In a package, leave out --build: see compose.yaml.
+# If you forgot the first command, the docker/up above repairs the cluster. In a package, leave out --build: see compose.yaml.
 
 x-settings: &settings
   MARTLET_SET_listener_security_protocol_map: HOST:PLAINTEXT,DOCKER:PLAINTEXT,BALANCED:PLAINTEXT

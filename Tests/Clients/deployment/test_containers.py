@@ -106,6 +106,7 @@ def check_the_wrapper(terminal: Terminal, topic: str, outside: Path) -> None:
     terminal.run(f"martlet produce {topic} --value last")
     terminal.run(f"martlet consume {topic} --group {topic} --follow | (head -n 1; exec <&-; martlet produce {topic} --value more </dev/null)", status=None)
     until("the consumer has ended with its pipe", has_no_member)
+    assert terminal.run(f"martlet consume {topic} --group {topic} 2>/dev/null | cat") == "more\n"
 
     for redirection in ("", ">/dev/null"):
         terminal.start(f"martlet topics delete {topic} {redirection}")

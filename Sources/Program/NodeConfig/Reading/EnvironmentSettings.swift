@@ -83,6 +83,9 @@ package enum Variables {
     /// `docker/bin/martlet` sets this variable if it runs on a terminal that it cannot pass to the container.
     package static let terminal = "MARTLET_TERMINAL"
 
+    /// `docker/bin/martlet` sets this variable to the descriptor on which it confirms the output that has left the container.
+    package static let outputReceipts = "MARTLET_OUTPUT_RECEIPTS"
+
     /// Whether Kubernetes sets this variable for a Service, or Docker for a linked container.
     static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
         name.contains(#/_SERVICE_(HOST$|PORT$|PORT_)|_PORT_\d+_(TCP|UDP|SCTP)/#)

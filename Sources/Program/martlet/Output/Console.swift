@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterTools
 import DisplayText
 import Foundation
+import NodeConfig
 
 /// Standard output.
 enum Console {
@@ -21,6 +22,7 @@ enum Console {
     }
 
     private static let layout = "\n\t"
+    private static let receipts = Variables.ofProcess[Variables.outputReceipts].flatMap { Int32($0) }
 
     static func line(_ text: String) { write(Data((text.plain(keeping: layout) + "\n").utf8)) }
 
@@ -46,9 +48,29 @@ enum Console {
     static func failure(writing bytes: Data) -> Failure? {
         do {
             try FileHandle.standardOutput.write(contentsOf: bytes)
+            if let receipts { try awaitReceipts(for: bytes.count, from: FileHandle(fileDescriptor: receipts)) }
             return nil
         } catch {
             return Failure(cause: error)
+        }
+    }
+
+    /// Docker accepts a container's output even if nobody reads it, and a consumer would then commit those records. Each receipt is a line
+    /// with a number of bytes that were passed on. The receipts end when the reader has closed the pipe.
+    private static func awaitReceipts(for count: Int, from receipts: FileHandle) throws {
+        var unconfirmed = count
+        var line: [UInt8] = []
+        while unconfirmed > 0 {
+            guard let byte = try receipts.read(upToCount: 1)?.first else { throw NSError(domain: NSPOSIXErrorDomain, code: Int(EPIPE)) }
+            guard byte == UInt8(ascii: "\n") else {
+                line.append(byte)
+                continue
+            }
+            guard let confirmed = UInt32(String(decoding: line, as: UTF8.self)) else {
+                throw NSError(domain: NSPOSIXErrorDomain, code: Int(EBADMSG))
+            }
+            unconfirmed -= Int(confirmed)
+            line = []
         }
     }
 
