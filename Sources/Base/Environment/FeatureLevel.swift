@@ -110,4 +110,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let publishingPositions = FeatureLevel(15)
     /// Nodes report to each other which nodes they hear, and so find broken links.
     public static let linkReports = FeatureLevel(16)
+    /// A recovery point names the groups of the topics that it does not cover, and a restore can hold all topics.
+    public static let uncoveredGroups = FeatureLevel(16)
 }

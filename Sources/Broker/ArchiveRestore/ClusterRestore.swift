@@ -73,7 +73,9 @@ package struct ClusterRestore: ArchiveProcedure {
                 "keep the consumers stopped: before feature level \(FeatureLevel.restoreInProgress), they do not wait for their offsets")
             return nil
         }
-        let pending = PendingRestore(id: restoreID, archiveID: plan.inventory.owner?.archiveID ?? "", isReadOnly: request.isReadOnly)
+        var pending = PendingRestore(id: restoreID, archiveID: plan.inventory.owner?.archiveID ?? "", isReadOnly: request.isReadOnly)
+        pending.holdsAll =
+            target.pending?.holdsAll == true || target.mayHoldAll && plan.newTopics.contains(where: plan.content.isEmptiedForGroups)
         try cluster.record(pending)
         do {
             try cluster.awaitReadiness(of: target.nodes)

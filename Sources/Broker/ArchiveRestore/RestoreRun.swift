@@ -41,7 +41,7 @@ struct RestoreRun {
 
     private var request: RestoreRequest { plan.request }
     /// A topic's own cluster has its offsets, and a copy there needs none.
-    private var restored: [PlannedTopic] { readable.filter { $0.usesArchive && !$0.isCopy } }
+    private var restored: [PlannedTopic] { readable.filter { $0.usesArchive && !$0.isCopy || needsGroups($0) } }
     private var executor: PlanExecutor { PlanExecutor(plan: plan, context: context) }
 
     init(_ plan: RestorePlan, pending: PendingRestore?, newArchiveID: String, _ context: RestoreContext) {
@@ -91,7 +91,8 @@ struct RestoreRun {
             return failures.isEmpty && !request.isDryRun ? .releasingConsumers(restored) : .finished
         case .releasingConsumers(let topics):
             if pending != nil { try context.cluster.record(nil) }
-            return !request.isReadOnly && context.target.knowsOwners && !topics.isEmpty ? .flushing(topics) : .finished
+            let isOwner = topics.contains(where: \.usesArchive) || !topics.isEmpty && plan.inventory.owner?.clusterID == clusterID
+            return !request.isReadOnly && context.target.knowsOwners && isOwner ? .flushing(topics) : .finished
         case .flushing(let topics):
             do {
                 _ = try context.cluster.flush(within: Self.flushTimeMax)
@@ -124,6 +125,16 @@ struct RestoreRun {
         }
     }
 
+    /// Whether no earlier run has restored the topic's offsets.
+    private func isUnfinished(_ topic: PlannedTopic) -> Bool {
+        topic.state == .new || !request.isReadOnly && plan.inventory.handover?.topics[Handover.key(of: topic.restore.entry.topic)] != nil
+    }
+
+    /// Whether the groups of a topic without tiered storage have yet to be placed at its start.
+    private func needsGroups(_ topic: PlannedTopic) -> Bool {
+        plan.content.isEmptiedForGroups(topic) && (isUnfinished(topic) || pending?.holdsAll == true)
+    }
+
     private func reportOwner() {
         if request.isReadOnly { context.report("read-only: the archive keeps its owner, and the restored topics never change it") }
         guard plan.changesOwner else { return }
@@ -143,7 +154,7 @@ struct RestoreRun {
         for (number, topic) in plan.topics.enumerated() where topic.kind == state {
             let progress = "\(number + 1) of \(plan.topics.count), \(topic.name.plain()):"
             do {
-                if !request.isDryRun, topic.usesArchive { extents[topic.name] = try executor.awaitRecords(of: topic) }
+                if !request.isDryRun, topic.usesArchive || needsGroups(topic) { extents[topic.name] = try executor.awaitRecords(of: topic) }
                 context.report("\(progress) \(topic.state == .conflict ? "not restored" : topic.outcome(isDryRun: request.isDryRun))")
                 readable.append(topic)
             } catch {
@@ -155,14 +166,14 @@ struct RestoreRun {
 
     private mutating func restoreOffsets(of topics: [PlannedTopic]) throws {
         let held = try executor.topics(heldBy: pending)
-        let waiting = request.isReadOnly ? [:] : plan.inventory.handover?.topics ?? [:]
-        let unfinished = topics.filter { $0.state == .new || waiting[$0.restore.entry.topic.id] != nil }
+        let emptied = pending?.holdsAll == true ? topics.filter { !$0.usesArchive }.map(\.name) : []
         let offsets = OffsetsRestore(
-            topics: topics, content: plan.content, extents: extents, cluster: context.cluster, pending: pending, held: held,
-            unfinished: Set(unfinished.map(\.name)), takesDeliveries: context.target.takesDeliveries
+            topics: topics, content: plan.content, extents: extents, cluster: context.cluster, pending: pending, held: held.union(emptied),
+            unfinished: Set(topics.filter(isUnfinished).map(\.name)), takesDeliveries: context.target.takesDeliveries
         ).run(isDryRun: request.isDryRun)
         let groups = "\(offsets.restoredGroups) group\(offsets.restoredGroups == 1 ? "" : "s")"
         context.report("committed offsets of \(groups) \(request.isDryRun ? "would be restored" : "restored")")
+        for line in offsets.restarting { context.report(line) }
         for group in offsets.redelivering.sorted() {
             context.report(
                 "share group \(group.plain()) gets only its start offsets back, so finished records after them are delivered again")

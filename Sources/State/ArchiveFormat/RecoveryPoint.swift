@@ -32,7 +32,7 @@ package struct RecoveryPoint: Equatable, Sendable {
         }
     }
 
-    /// What one group has committed for one topic.
+    /// What one group has committed for one topic. For one of the other topics, it has no offsets, and says only that the group reads it.
     package struct GroupOffsets: Equatable, Sendable {
         package var group: String
         package var topic: String
@@ -44,6 +44,12 @@ package struct RecoveryPoint: Equatable, Sendable {
             self.group = group
             self.topic = topic
             self.offsets = offsets
+        }
+
+        package var withoutOffsets: Self {
+            var entry = self
+            entry.offsets = []
+            return entry
         }
     }
 

@@ -76,9 +76,14 @@ package struct ArchivedOffsets {
     package func offsets(of entry: ArchiveInventory.Entry, excluding excluded: String? = nil) -> Handover.TopicOffsets {
         let topic = entry.topic
         let handover = inventory.handover
-        let saved = handover?.topics[topic.id]
+        let saved = handover?.topics[Handover.key(of: topic)]
         let isOwners = topic.clusterID == inventory.source?.clusterID
         var found = saved ?? Handover.TopicOffsets()
+        // The offset files of an archived topic have its other groups.
+        let readers = inventory.groups(ofUncovered: topic, excluding: excluded).filter { $0.isShareGroup || !topic.isArchived }
+        let known = Set(found.newest.map(\.group))
+        found.newest += readers.filter { !known.contains($0.group) }
+        guard topic.isArchived else { return found }
         if case .found(let point, _, let offsets) = inventory.point(for: topic, excluding: excluded) {
             found.atPoint += offsets
             // A new group may be in the point before it has a file.

@@ -45,12 +45,18 @@ struct RestoreContent {
         return topic.restore.point == nil ? found.newest : found.atPoint
     }
 
+    /// Whether a topic comes back without its records, and has groups that must not skip its new ones.
+    func isEmptiedForGroups(_ topic: PlannedTopic) -> Bool {
+        !topic.restore.entry.topic.isArchived && topic.kind == .records && !topic.isCopy && !offsets(of: topic).isEmpty
+    }
+
     /// What the target has to restore when it has become the owner.
     var handover: Handover {
         var handover = Handover()
         handover.manifestEpochs = inventory.waitingManifestEpochs(for: options.target)
-        for entry in inventory.entries where entry.standing == .current && entry.topic.isArchived {
-            handover.topics[entry.topic.id] = archived.offsets(of: entry, excluding: options.excludedCluster)
+        for entry in inventory.entries where entry.standing == .current {
+            let offsets = archived.offsets(of: entry, excluding: options.excludedCluster)
+            if entry.topic.isArchived || !offsets.newest.isEmpty { handover.topics[Handover.key(of: entry.topic)] = offsets }
         }
         return handover
     }

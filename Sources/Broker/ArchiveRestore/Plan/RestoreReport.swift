@@ -26,7 +26,12 @@ package struct RestoreReport {
         if new.contains(where: { $0.restore.parts.contains { $0.cut != nil } }) {
             report("--latest would keep those records, but transactions could then be incomplete")
         }
+        if !new.isEmpty {
+            report("restart all clients: the topics get new ids, and producer ids and transactional ids are not restored")
+            report("a group that first read a topic after the recovery point starts there as a new group does")
+        }
         guard restoresAll else { return }
+        report("the archive has no delegation tokens, no passwords in settings, and no settings of single nodes or from their files")
         let chosen = Set(plan.map(\.restore.entry.topic.id))
         for entry in inventory.entries where entry.topic.isArchived && !chosen.contains(entry.topic.id) {
             let why = entry.standing == .deleted ? "it was deleted" : "another topic has its name"

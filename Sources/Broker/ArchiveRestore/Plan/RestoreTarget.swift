@@ -13,6 +13,8 @@ package struct RestoreTarget: Sendable {
     let takesOriginOptions: Bool
     /// Whether the cluster's feature level lets it record a `PendingRestore`.
     let holdsConsumers: Bool
+    /// Whether a restore may hold all topics: the feature level allows it, and the cluster has none besides the registry's.
+    let mayHoldAll: Bool
     /// Whether the cluster's feature level allows a schema registry.
     let servesSchemas: Bool
     /// Whether the cluster's feature level lets a share group get more than its start offsets back.
@@ -37,6 +39,7 @@ package struct RestoreTarget: Sendable {
         self.isOutdated = isOutdated
         takesOriginOptions = featureLevel >= Int(FeatureLevel.archiveManifest.rawValue)
         holdsConsumers = featureLevel >= Int(FeatureLevel.restoreInProgress.rawValue)
+        mayHoldAll = featureLevel >= Int(FeatureLevel.uncoveredGroups.rawValue) && topics.keys.allSatisfy { $0 == RegistryTopic.name }
         servesSchemas = featureLevel >= Int(FeatureLevel.schemaRegistry.rawValue)
         takesDeliveries = featureLevel >= Int(FeatureLevel.archivedDeliveries.rawValue)
         archiveID = BrokerConfigs.archiveID.value(in: settings)

@@ -26,6 +26,8 @@ struct OffsetsRestore {
         var overtaken: [String] = []
         /// The share groups that get only their start offsets in some partition, although the archive has more.
         var redelivering: Set<String> = []
+        /// For each topic, the groups that start at its first record because the archive has no offsets of theirs.
+        var restarting: [String] = []
     }
 
     /// By topic and partition.
@@ -36,8 +38,22 @@ struct OffsetsRestore {
         var isShareGroup = [String: Bool]()
         var outcome = Outcome()
         for topic in topics {
-            for committed in content.offsets(of: topic) {
+            let entries = content.offsets(of: topic)
+            let unplaced = Set(entries.map(\.group)).subtracting(entries.filter { !$0.offsets.isEmpty }.map(\.group))
+            if !unplaced.isEmpty {
+                let names = unplaced.sorted().map { $0.plain() }.joined(separator: ", ")
+                outcome.restarting.append(
+                    "\(topic.name.plain()): the archive has no offsets in it, so these groups start at its first record: \(names)")
+            }
+            // Without an offset, a group would start at the end, and skip what producers have written since the restore.
+            let emptyAtPoint = topic.restore.parts.indices.filter { topic.restore.parts[$0].recoveryEnd == 0 }.map { Int32($0) }
+            for committed in entries {
                 isShareGroup[committed.group] = committed.isShareGroup
+                for partition in unplaced.contains(committed.group) ? Array(0..<topic.restore.partitionCount) : emptyAtPoint
+                where byGroup[committed.group]?[topic.name]?[partition] == nil {
+                    let first = RecoveryPoint.Offset(partition: partition, offset: 0, metadata: "")
+                    byGroup[committed.group, default: [:]][topic.name, default: [:]][partition] = first
+                }
                 for offset in committed.offsets {
                     // Producers may have appended records since the topic was created.
                     let parts = topic.restore.parts
@@ -49,7 +65,7 @@ struct OffsetsRestore {
                 }
             }
         }
-        guard !isDryRun else { return Outcome(restoredGroups: byGroup.count) }
+        guard !isDryRun else { return Outcome(restoredGroups: byGroup.count, restarting: outcome.restarting) }
         for (group, offsets) in byGroup.sorted(by: { $0.key < $1.key }) {
             do {
                 try restore(offsets, of: group, isShareGroup: isShareGroup[group] ?? false, &outcome)

@@ -80,7 +80,7 @@ struct PlanExecutor {
         // A lost handover stays lost for the topics that this run has left out.
         let isComplete = request.topics.isEmpty && !plan.topics.contains { $0.state == .conflict }
         guard var handover = stored, handover.loss == nil || isComplete else { return }
-        for topic in topics { handover.topics[topic.restore.entry.topic.id] = nil }
+        for topic in topics { handover.topics[Handover.key(of: topic.restore.entry.topic)] = nil }
         if request.topics.isEmpty { handover.manifestEpochs = [] }
         if handover != stored || handover.loss != nil {
             try handover.write(for: context.target.clusterID, at: context.clock.wallTime, in: context.store)

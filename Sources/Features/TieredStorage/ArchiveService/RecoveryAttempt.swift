@@ -27,6 +27,8 @@ final class RecoveryAttempt {
     private let published: RecoveryPoint?
     private let done: (RecoveryPoint?) -> Void
     private let topics: [TopicRecord]
+    /// The other topics, for which the point has only the names of their groups.
+    private let uncoveredNames: Set<String>
     private let transactionShards: [RecoveryMark]
     private let groupShards: [RecoveryMark]
     private let partitions: [RecoveryMark]
@@ -59,11 +61,13 @@ final class RecoveryAttempt {
         let image = context.gateway.metadata
         let all = image.topicNamesInOrder.compactMap { image.topics[$0] }
         topics = all.filter(\.uploadsRecords)
+        let others = all.filter { !$0.uploadsRecords && $0.origin?.isReadOnly != true }
+        uncoveredNames = context.replication.featureLevel >= FeatureLevel.uncoveredGroups ? Set(others.map(\.name)) : []
         transactionShards = (image.transactionShards?.groups ?? []).map { RecoveryMark(group: $0) }
         groupShards = (image.shards?.groups ?? []).map { RecoveryMark(group: $0) }
         partitions = topics.flatMap(\.partitions).map { RecoveryMark(group: $0.group) }
         point.clusterID = "\(image.clusterID)"
-        point.otherTopics = all.filter { !$0.uploadsRecords && $0.origin?.isReadOnly != true }.map(\.idInArchive)
+        point.otherTopics = others.map(\.idInArchive)
     }
 
     func begin() {
@@ -154,11 +158,14 @@ final class RecoveryAttempt {
     /// One shard after another, so that the responses do not fill the queues between the nodes.
     private func collectOffsets(of shards: ArraySlice<RecoveryMark>) {
         guard let shard = shards.first?.group, let leader = leaders[shard] else { return confirm() }
-        send(RecoveryOffsetsCall(attempt: number, shard: shard, topics: topics.map(\.name)), to: leader) { attempt, response in
+        let names = topics.map(\.name) + uncoveredNames.sorted()
+        send(RecoveryOffsetsCall(attempt: number, shard: shard, topics: names), to: leader) { attempt, response in
             guard let bytes = response ?? nil else { return attempt.fail("\(attempt.name(of: shard)) does not send its offsets") }
             do throws(ArchiveObjectError) {
-                let offsets = try RecoveryPoint(decoding: bytes).offsets
-                attempt.point.offsets += offsets
+                let entries = try RecoveryPoint(decoding: bytes).offsets
+                // The partitions have reported the share groups of the covered topics.
+                let offsets = entries.filter { !$0.isShareGroup && !attempt.uncoveredNames.contains($0.topic) }
+                attempt.point.offsets += offsets + entries.filter { attempt.uncoveredNames.contains($0.topic) }.map(\.withoutOffsets)
                 if !offsets.isEmpty { attempt.point.groupShards.append(shard.rawValue) }
             } catch {
                 return attempt.fail("the offsets of \(attempt.name(of: shard)) cannot be read: \(error)")

@@ -157,6 +157,15 @@ package struct ArchiveInventory: Sendable {
         return .uncovered
     }
 
+    /// The groups that read a topic which the recovery point does not cover. Their entries have no offsets.
+    package func groups(ofUncovered topic: ClusterManifest.Topic, excluding excluded: String?) -> [RecoveryPoint.GroupOffsets] {
+        for item in published where item.clusterID != excluded || item.ownerEpoch != owner?.epoch {
+            guard let point = item.point, !point.topics.contains(where: { $0.id == topic.id }) else { break }
+            if point.otherTopics.contains(topic.id) { return (item.offsets[topic.name] ?? []).map(\.withoutOffsets) }
+        }
+        return []
+    }
+
     /// Set if the cluster manifest of an owner that has come as far as a recovery point is lost.
     package var manifestLoss: String? {
         guard let newest = published.first,

@@ -20,7 +20,7 @@ package struct Handover: Equatable, Sendable {
         package init() {}
     }
 
-    /// By the id in the names of a topic's objects.
+    /// By ``key(of:)``.
     package var topics: [String: TopicOffsets] = [:]
     /// The owner epochs of the cluster manifests whose settings, users, ACLs and quotas wait to be restored, the newest first.
     package var manifestEpochs: [UInt32] = []
@@ -31,6 +31,9 @@ package struct Handover: Equatable, Sendable {
     private static let emptyNote = "empty"
 
     package init() {}
+
+    /// The id in the names of a topic's objects. A topic without tiered storage has none that outlasts its restore.
+    package static func key(of topic: ClusterManifest.Topic) -> String { topic.isArchived ? topic.id : "name/\(topic.name)" }
 
     private static func file(of cluster: String) -> RecordedFile { RecordedFile("recovery/handover/\(cluster)", as: .handover) }
 

@@ -4,11 +4,14 @@ package import Environment
 /// A restore that has begun and not finished: the cluster setting `archive.restore`, as `ID:ARCHIVE-ID:read` or `ID:ARCHIVE-ID:write`.
 ///
 /// Its topics have its id in `archive.origin`, so deleting the setting releases them all at once. Since `FeatureLevel.restoreInProgress`.
+/// Since `FeatureLevel.uncoveredGroups`, the setting may end with `:all`.
 package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
     package var id: UInt32
     /// Empty for an archive of Martlet 0.2.0.
     package var archiveID: String
     package var isReadOnly: Bool
+    /// Whether it also holds the topics without tiered storage, which have no `archive.origin`. Only in a cluster without other topics.
+    package var holdsAll = false
 
     package init(id: UInt32, archiveID: String, isReadOnly: Bool) {
         self.id = id
@@ -19,8 +22,9 @@ package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
     /// - Returns: nil if the text is malformed.
     package init?(_ text: String) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count == 3, let id = UInt32(parts[0]) else { return nil }
+        guard parts.count == 3 || parts.dropFirst(3) == ["all"], let id = UInt32(parts[0]) else { return nil }
         self.init(id: id, archiveID: String(parts[1]), isReadOnly: parts[2] == "read")
+        holdsAll = parts.count > 3
     }
 
     /// - Returns: nil if no restore is pending.
@@ -31,14 +35,15 @@ package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
         self.init(text)
     }
 
-    package var description: String { "\(id):\(archiveID):\(isReadOnly ? "read" : "write")" }
+    package var description: String { "\(id):\(archiveID):\(isReadOnly ? "read" : "write")\(holdsAll ? ":all" : "")" }
 
     /// The member id with which the restore commits offsets. It is no secret: the commit needs the usual ACLs.
     package var memberID: String { "martlet-restore-\(id)" }
 
     /// Whether consumers must wait for a topic's offsets. That includes a topic that does not exist, because the restore may create it.
     package func holds(_ topic: TopicRecord?) -> Bool {
-        topic.map { TopicConfigs.archiveOrigin.value(in: $0.configs).hasSuffix(":restore=\(id)") } ?? true
+        guard let topic, !holdsAll || topic.name == RegistryTopic.name else { return true }
+        return TopicConfigs.archiveOrigin.value(in: topic.configs).hasSuffix(":restore=\(id)")
     }
 
     /// Checks that a node sees the archive that the command sees, and may use it. Blocks.

@@ -147,21 +147,23 @@ package struct TopicRestore: Sendable {
 
     // MARK: - Settings
 
-    /// The settings that decide which records are deleted.
-    private static let deleting = [
+    /// The settings that decide which records are deleted, which are accepted, and how they are stored.
+    private static let essential = [
         TopicConfigs.cleanupPolicy.definition, TopicConfigs.deleteRetentionMilliseconds.definition,
         TopicConfigs.localRetentionBytes.definition, TopicConfigs.localRetentionMilliseconds.definition,
         TopicConfigs.minCompactionLagMilliseconds.definition, TopicConfigs.retentionBytes.definition,
-        TopicConfigs.retentionMilliseconds.definition,
+        TopicConfigs.retentionMilliseconds.definition, TopicConfigs.maxMessageBytes.definition, TopicConfigs.compressionType.definition,
+        TopicConfigs.messageTimestampType.definition, TopicConfigs.messageTimestampAfterMaxMilliseconds.definition,
+        TopicConfigs.messageTimestampBeforeMaxMilliseconds.definition,
     ].map(\.config)
 
-    /// The settings that the topic needs in addition to its own, so that the new cluster deletes no record that the old one kept.
+    /// The settings that the topic needs in addition to its own, so that the new cluster keeps and accepts what the old one did.
     /// - Parameter defaults: the values that the new cluster gives to a topic without settings.
     package func protectingConfigs(against defaults: [String: String], at now: WallTime) -> [String: String] {
         let topic = entry.topic
         var added: [String: String] = [:]
         guard entry.isUndescribed else {
-            for config in Self.deleting where topic.configs[config.name] == nil {
+            for config in Self.essential where topic.configs[config.name] == nil {
                 let former = topic.inheritedConfigs[config.name] ?? config.defaultValue
                 if former != defaults[config.name] { added[config.name] = former }
             }

@@ -71,6 +71,8 @@ package struct ShareMembership: Equatable, Sendable {
     private(set) var footprint = 0
 
     var state: GroupState { members.isEmpty ? .empty : .stable }
+    /// The topics in which the group has delivery state.
+    package var topicNames: [String] { topics.values.filter { !$0.isDeleting }.map(\.name).sorted() }
     var topicsInOrder: [(key: KafkaUUID, value: ShareTopic)] { topics.sorted { $0.key < $1.key } }
     var subscribedNames: Set<Name> { subscriptions.keys.reduce(into: []) { $0.formUnion($1.names) } }
 
