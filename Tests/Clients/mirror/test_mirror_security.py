@@ -205,6 +205,25 @@ def test_a_promotion_waits_until_the_source_shows_its_transactional_ids(link: Li
     assert link.name in link.target.run("transactions", "list").stdout
 
 
+def test_the_acls_for_purges_and_group_settings_are_named(link: Link, source: Node, tmp_path: pathlib.Path) -> None:
+    source.martlet("users", "set", "modest", stdin=f"{SECRET}\n")
+    acls.acls(source, "add", "modest", "--topic", link.name, "--allow", "Read,Write,DescribeConfigs")
+    acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "Describe")
+    link.source.run("groups", "configure", link.name, "--config=share.isolation.level=read_committed")
+    link.source.run("consume", link.name, "--share-group", link.name)
+    link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "modest", SECRET).java)), address=f"localhost:{source.login_port}")
+    link.wait_until_copied(link.name)
+    purge = ["topics", "delete-records", f"{link.name}:0", "--before-offset", "1", "--execute"]
+    link.target.run(*purge, status=1)
+    assert "lacks Delete" in link.finding("partition-stalled")
+    assert "DescribeConfigs on the group" in link.finding("group-not-copied")
+    assert "does not list the groups that have settings" in " ".join(link.run("promote", status=1).split())
+    acls.acls(source, "add", "modest", "--topic", link.name, "--allow", "Delete")
+    acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "DescribeConfigs")
+    link.target.run(*purge)
+    assert "does not list the groups" not in " ".join(link.promote().split())
+
+
 def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link: Link, source: Node, target: Node) -> None:
     acls.add_users(target)
     words = ["mirror", "create", "mine", "--from", source.address, "--topics", ".*", "--user", "mallory"]

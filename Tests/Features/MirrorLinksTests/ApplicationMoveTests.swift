@@ -69,6 +69,18 @@ extension LinkedPair {
         #expect(try pair.offset(on: mirror) == 3)
     }
 
+    @Test(arguments: [false, true]) func aGroupDoesNotWaitForTheChangelogOfAnother(isOwnerKnown: Bool) throws {
+        try pair.create("g-stats-totals-changelog", on: source)
+        try runOnSource()
+        if isOwnerKnown {
+            try pair.join(on: source, group: "g-stats", topic: "t")
+        } else {
+            try follow("group-partly-mirrored", "--exclude-topics")
+        }
+        #expect(try pair.blockers().isEmpty)
+        #expect(try pair.join(on: mirror).errorCode == .none)
+    }
+
     @Test func aGroupWaitsForATopicThatItReadsUnlessThatIsExcluded() throws {
         try runOnSource()
         try pair.commit(0, on: source, topic: "t")

@@ -41,9 +41,7 @@ import Testing
         try pair.link()
         var growth = CreatePartitionsRequest.with { $0.timeoutMs = 1000 }
         growth.topics = [.with { ($0.name, $0.count, $0.assignments) = ("orders", 3, nil) }]
-        let trim = DeleteRecordsRequest.with { $0.topics = [.with { ($0.name, $0.partitions) = ("orders", [.init()]) }] }
         #expect(try pair.ask(growth, version: 2, on: mirror).results[0].errorCode == .invalidPartitions)
-        #expect(try pair.ask(trim, version: 1, on: mirror).topics[0].partitions[0].errorCode == .policyViolation)
         #expect(try pair.ask(alter("retention.ms", to: "5"), version: 1, on: mirror).responses[0].errorCode == .invalidConfig)
         #expect(try pair.ask(alter("min.insync.replicas", to: "2"), version: 1, on: mirror).responses[0].errorCode == .none)
         _ = try pair.ask(

@@ -78,8 +78,9 @@ struct FindingCode {
     static let topicIDDiffers = Self("topic-id-differs", .note)
     /// A topic is not copied while a restore from tiered storage is in progress. Remedy: Finish the restore.
     static let restorePending = Self("restore-pending", .warning)
-    /// A topic has settings or values that Martlet does not support. Remedy: Check that its applications do not depend on them.
-    static let settingNotCopied = Self("setting-not-copied", .note)
+    /// A topic has settings or values that Martlet does not support. It blocks a planned promotion without `--ignore-clients`. Remedy:
+    /// Delete them on the source. If its applications do not depend on them and nothing else blocks, add `--ignore-clients`.
+    static let settingNotCopied = Self("setting-not-copied", .warning)
     /// The source has a schema registry's topic, which the link does not copy. Remedy: To use this cluster's registry, run `martlet schemas
     /// import` before consumers move.
     static let schemasNotCopied = Self("schemas-not-copied", .note)
@@ -89,11 +90,11 @@ struct FindingCode {
 
     // MARK: - ACLs, quotas and users
 
-    /// ACLs are not copied. It is a blocker if the source rejects the request, and a note if it has no authorizer. Remedy: Allow the link's
-    /// user Describe on the source cluster, or fix the reported cause.
+    /// ACLs are not copied. It is a blocker if the source rejects the request, and a note if it has no authorizer. Remedy: Run `martlet
+    /// mirror update --acls`, allow the link's user Describe on the source cluster, or fix the reported cause.
     static let aclsNotCopied = Self("acls-not-copied", .warning)
-    /// Quotas are not copied. It is a blocker if the source rejects the request, and a note if its security is disabled. Remedy: Allow the
-    /// link's user DescribeConfigs on the source cluster, or fix the reported cause.
+    /// Quotas are not copied. It is a blocker if the source rejects the request, and a note if its security is disabled. Remedy: Run
+    /// `martlet mirror update --quotas`, allow the link's user DescribeConfigs on the source cluster, or fix the reported cause.
     static let quotasNotCopied = Self("quotas-not-copied", .warning)
     /// This cluster does not enforce the copied ACLs. Remedy: Enable the authorizer on all nodes.
     static let aclsNotEnforced = Self("acls-not-enforced", .warning)
@@ -127,15 +128,19 @@ struct FindingCode {
     /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Follow the
     /// advice in the message, or accept that with `martlet mirror move-group`.
     static let queueUnfinished = Self("queue-unfinished", .warning)
-    /// A group's offsets are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the reported cause, or
-    /// run `martlet mirror update --exclude-groups`.
+    /// The source does not list the groups that have settings, so a group that has never run may lack its settings here. Remedy: Allow the
+    /// link's user DescribeConfigs on the source cluster and its groups.
+    static let groupSettingsHidden = Self("group-settings-hidden", .warning)
+    /// A group's offsets or settings are not copied, or it uses `group.protocol=streams`. It blocks a planned promotion, unless the group
+    /// has moved. Remedy: Remove the reported cause, accept it with `martlet mirror move-group`, or run `martlet mirror update
+    /// --exclude-groups`.
     static let groupNotCopied = Self("group-not-copied", .warning)
     /// A group has not gone back to the source yet. Remedy: Stop its consumers here, and start them on the source once the status shows the
     /// group as idle.
     static let groupReturning = Self("group-returning", .warning)
-    /// A group cannot move, because it also reads topics that are not mirrored, or keeps Kafka Streams' state in them. It blocks a planned
-    /// promotion, unless the group has moved. Remedy: Add them with `martlet mirror update --topics`. If the group no longer reads one,
-    /// name that in `--exclude-topics`.
+    /// A group cannot move, because topics that it reads, or that hold its dead letters or Kafka Streams' state, are not mirrored. It
+    /// blocks a planned promotion, unless the group has moved. Remedy: Add them with `martlet mirror update --topics`. If the group does
+    /// not use one, put its full name in `--exclude-topics`.
     static let groupPartlyMirrored = Self("group-partly-mirrored", .warning)
     /// The link has not seen a group that you move. Remedy: Check its name in `martlet mirror status`.
     static let groupUnknown = Self("group-unknown", .warning)

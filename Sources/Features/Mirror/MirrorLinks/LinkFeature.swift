@@ -58,10 +58,12 @@ package struct LinkFeature: NodeFeature {
 
 private struct LinkedTopicRules: SharedPart {
     func restrict(_ policy: inout TopicPolicies.Policy, of topic: TopicRecord, in image: MetadataImage) {
-        guard let phase = image.mirrors[topic.id]?.phase else { return }
+        guard let state = image.mirrors[topic.id] else { return }
+        let phase = state.phase
         if image.mirrors.hasLinks, phase.followsSource { policy.forwardsWrites = true }
-        // A mirror follows the log start of its source.
-        if !phase.acceptsWrites { policy.allowsDeleteRecords = false }
+        // A mirror follows the log start of its source, so it passes a deletion on like a write.
+        let forwards = phase.followsSource && image.mirrors.link(state.link)?.settings.forwardsWrites == true
+        if !phase.acceptsWrites, !forwards { policy.allowsDeleteRecords = false }
     }
 
     /// A client that arrives before a link has found its topic must not take the topic's name.

@@ -9,6 +9,11 @@ package enum TopicsOption {
     /// `martlet mirror update` replaces a list of expressions, so a remedy must repeat the current ones.
     package static func adding(_ names: [String], to expressions: [String]) -> String { argument(expressions + names.map(expression)) }
 
+    /// Whether an expression names exactly this topic, as one that a remedy has added does.
+    package static func names(_ topic: String, in expressions: [String]) -> Bool {
+        expressions.contains(topic) || expressions.contains(expression(topic))
+    }
+
     /// Matches only this topic or group. A bare comma would separate two expressions, and a leading hyphen would begin another option.
     private static func expression(_ name: String) -> String {
         name.enumerated().map { (position: Int, character: Character) -> String in

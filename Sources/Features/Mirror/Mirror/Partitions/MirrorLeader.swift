@@ -16,6 +16,7 @@ final class MirrorLeader: PartitionSource {
     var isAwake = false
     private let copier: PartitionCopier
     private let forwarder: WriteForwarder
+    private let deletions: DeletionForwarder
     private let positions: PositionsPastEnd
     private var writeBack: WriteBack?
     private var divergent: DivergentRecords?
@@ -29,6 +30,7 @@ final class MirrorLeader: PartitionSource {
         self.partition = partition
         copier = PartitionCopier(partition)
         forwarder = WriteForwarder(partition)
+        deletions = DeletionForwarder(partition)
         positions = PositionsPastEnd(partition)
         lagSavedAt = partition.now
         partition.log.attach(self)
@@ -89,6 +91,10 @@ final class MirrorLeader: PartitionSource {
     func holds(_ batch: AppendBatch) -> Bool { forwarder.holds(batch) }
 
     func forward(_ batch: AppendBatch, done: @escaping WriteForwarder.Completion) { forwarder.forward(batch, done: done) }
+
+    func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
+        deletions.forward(before: offset, isFollowing: copier.isFollowing, done: done)
+    }
 
     func entriesApplied() { if needsEntries { partition.wake() } }
 
@@ -297,7 +303,7 @@ final class MirrorLeader: PartitionSource {
         report.sourceEndOffset = partition.sourceEnd ?? progress?.sourceEnd ?? -1
         report.copiedBytes = copier.copiedBytes
         report.forwardedRecords = forwarder.forwardedRecords
-        if let (text, since) = partition.trouble ?? (log.isMirror ? forwarder.denial : nil) {
+        if let (text, since) = partition.trouble ?? (log.isMirror ? forwarder.denial ?? deletions.denial : nil) {
             report.trouble = text
             report.troubleAge = partition.now - since
         }

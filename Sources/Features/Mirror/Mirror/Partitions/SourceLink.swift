@@ -13,6 +13,7 @@ final class SourceLink {
         let backlog: SourceFetcher
         let overdue: SourceFetcher
         let producer: SourceProducer
+        let deletions: SourceDeletions
 
         var fetchers: [SourceFetcher] { [live, backlog, overdue] }
     }
@@ -37,7 +38,8 @@ final class SourceLink {
     func broker(_ id: Int32) -> Broker? {
         if let known = brokers.first(where: { $0.id == id }) { return known }
         guard let control = client.channel(to: id), let live = client.channel(to: id, for: .fetch),
-            let backlog = client.channel(to: id, for: .backlog), let overdue = client.channel(to: id, for: .overdue)
+            let backlog = client.channel(to: id, for: .backlog), let overdue = client.channel(to: id, for: .overdue),
+            let deletion = client.channel(to: id, for: .deletion)
         else { return nil }
         let produce = (0..<SourceProducer.channelsMax).compactMap { client.channel(to: id, for: .forward($0)) }
         brokers.append(
@@ -46,7 +48,8 @@ final class SourceLink {
                 live: SourceFetcher(live, role: .live, link: self, host: host),
                 backlog: SourceFetcher(backlog, role: .backlog, link: self, host: host),
                 overdue: SourceFetcher(overdue, role: .overdue, link: self, host: host),
-                producer: SourceProducer(produce, timeout: host.pacing.transferTimeout)))
+                producer: SourceProducer(produce, timeout: host.pacing.transferTimeout),
+                deletions: SourceDeletions(deletion, timeout: host.pacing.transferTimeout)))
         return brokers.last
     }
 
@@ -57,12 +60,16 @@ final class SourceLink {
         for broker in brokers {
             broker.producer.flush()
             broker.queries.flush()
+            broker.deletions.flush()
             for fetcher in broker.fetchers { fetcher.flush() }
         }
     }
 
     func close() {
-        for broker in brokers { broker.producer.failWaiting() }
+        for broker in brokers {
+            broker.producer.failWaiting()
+            broker.deletions.failWaiting()
+        }
         client.close()
     }
 

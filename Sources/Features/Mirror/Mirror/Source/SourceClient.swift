@@ -7,7 +7,7 @@ package import KafkaProtocol
 package final class SourceClient {
     /// A broker serves a connection's requests one at a time, so work that must not wait for other work has a connection of its own.
     package enum Purpose: Hashable, Sendable {
-        case control, fetch, backlog, overdue, produce
+        case control, fetch, backlog, overdue, produce, deletion
         /// One of the connections for the writes of several producers.
         case forward(Int)
     }

@@ -131,8 +131,8 @@ struct LinkFindings {
             if !group.unmirroredTopics.isEmpty { remedy = remedyForMissingTopics(of: group) }
             return MirrorFinding(.groupWaiting, "group \(group.name) cannot start here yet: \(group.detail)", remedy: remedy)
         case _ where group.hasFailed:
-            let text = "the offsets of group \(group.name) are not copied: \(group.detail)"
-            let remedy = "Remove the cause, or run \(advice.excluding(group: group.name))"
+            let text = "group \(group.name) is not copied completely: \(group.detail)"
+            let remedy = "Remove the cause. To accept that, run \(override). To leave it out, run \(advice.excluding(group: group.name))"
             return MirrorFinding(.groupNotCopied, text, remedy: remedy)
         case .returning:
             let remedy = "Stop its consumers here, and start them on the source once `martlet mirror status \(link)` shows it as idle"
@@ -154,7 +154,8 @@ struct LinkFindings {
 
     private func remedyForMissingTopics(of group: LinkGroupStatus) -> String {
         guard !group.topics.isEmpty else { return "Follow the advice for these topics in `martlet mirror status \(link)`" }
-        return "Run \(advice.adding(topics: group.unmirroredTopics)). If it no longer reads one, add that to the link's --exclude-topics"
+        let topics = group.unmirroredTopics
+        return "Run \(advice.adding(topics: topics)). If it does not use them, run \(advice.excluding(topics: topics))"
     }
 
     // MARK: - Promotion

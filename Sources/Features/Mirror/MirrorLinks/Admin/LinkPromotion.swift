@@ -68,6 +68,10 @@ struct LinkPromotion {
                         }
                         findings += words.partlyMirrored(groups.groups, clients == .blocker ? .blocker : .warning)
                         findings += target.isWhole ? session.topics.findings : topics.flatMap { session.topics.findings(of: $0.name) }
+                        for index in findings.indices where clients == .blocker && findings[index].code == FindingCode.settingNotCopied.text
+                        {
+                            findings[index].severity = .blocker
+                        }
                         findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
@@ -75,7 +79,10 @@ struct LinkPromotion {
                                 MirrorFinding(.linkReverting, "the link is going back to the source", remedy: remedy))
                         }
                         findings += session.access.findings
-                        checkPermissions(topics, progress, clients: clients) { [findings] in done(topics, findings + $0) }
+                        checkPermissions(topics, progress, clients: clients) { [findings] denials in
+                            let access = OmittedAccess(client: target.source.client, link: target.link, image: context.image)
+                            access.check { done(topics, findings + denials + $0) }
+                        }
                     }
                 }
             }

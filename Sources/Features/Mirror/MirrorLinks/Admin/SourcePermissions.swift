@@ -21,9 +21,10 @@ struct SourcePermissions {
 
     /// - Parameter clients: the severity of groups that are hidden.
     func check(topics: [String], needsWrite: Bool, clients: MirrorFinding.Severity, done: @escaping Done) {
-        let parts = Collector<[MirrorFinding]>(count: 2) { done($0.flatMap { $0 }) }
+        let parts = Collector<[MirrorFinding]>(count: 3) { done($0.flatMap { $0 }) }
         checkTopics(topics, needsWrite: needsWrite) { parts.set(0, $0) }
         checkGroups(clients) { parts.set(1, $0) }
+        checkGroupSettings { parts.set(2, $0) }
     }
 
     /// - Parameter severity: of ids that are hidden.
@@ -86,6 +87,19 @@ struct SourcePermissions {
             findings.append(MirrorFinding(.topicsHidden, text, remedy: "On the source, allow the link's user Describe on all topics"))
         }
         return findings
+    }
+
+    private func checkGroupSettings(done: @escaping Done) {
+        guard !settings.groups.isEmpty, settings.importedNamespace == nil else { return done([]) }
+        GroupSettingsCopier.list(on: client) { result in
+            switch result {
+            case .failure(let failure): done([unchecked(failure)])
+            case .success(let found):
+                let text = "the source does not list the groups that have settings, so those of groups that have never run are not copied"
+                let remedy = "On the source, allow the link's user DescribeConfigs on the cluster and on all groups"
+                done(found.isDenied ? [MirrorFinding(.groupSettingsHidden, text, remedy: remedy)] : [])
+            }
+        }
     }
 
     private func checkGroups(_ severity: MirrorFinding.Severity, done: @escaping Done) {

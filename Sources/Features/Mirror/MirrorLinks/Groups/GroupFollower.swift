@@ -39,6 +39,8 @@ final class GroupFollower {
     private var known = NameTable<Known>()
     private var arrivals = NameTable<Arrival>()
     private var takenOver: Set<Name> = []
+    /// The groups that have settings on the source.
+    private var configured: Set<String> = []
     private var shards: [RaftGroupID] = []
     private var failure: (reason: String, since: Instant)?
     private var rounds = 0
@@ -101,7 +103,7 @@ final class GroupFollower {
         var entry = known[outcome.status.name] ?? Known(since: context.now)
         var outcome = outcome
         let old = entry.outcome?.status
-        if outcome.status.hasFailed {
+        if !outcome.isCompared {
             if outcome.status.topics.isEmpty { outcome.status.topics = old?.topics ?? [] }
             outcome.status.state = hasMoved(outcome.status.name) ? .moved : old?.state ?? .idle
         }
@@ -122,7 +124,7 @@ final class GroupFollower {
                 let owns = { [self] (name: String) in !isStopped && (group != nil || !takenOver.contains(Name(name))) }
                 done(
                     GroupPass(
-                        source: source, link: link, image: context.image, store: store, isArrival: group != nil,
+                        source: source, link: link, image: context.image, store: store, isArrival: group != nil, configured: configured,
                         observe: { [self] name, remote in owns(name) ? observe(remote, of: name) : nil }, owns: owns))
             }
         }
@@ -158,7 +160,7 @@ final class GroupFollower {
             known = NameTable()
             return MirroredGroupStore.read(nil, on: context.gateway) { finish($0.shards, nil) }
         }
-        SourceGroups(client: source.client).list { [self] listed, listFailure in
+        list(withSettings: isComplete) { [self] listed, listFailure in
             takenOver = Set(arrivals.names.map(Name.init))
             preparePass(for: nil) { [self] pass in
                 guard let pass else { return finish([], "the controller is unavailable") }
@@ -172,6 +174,20 @@ final class GroupFollower {
         }
     }
 
+    private func list(withSettings: Bool, done: @escaping (NameTable<SourceGroup.Kind>, SourceFailure?) -> Void) {
+        SourceGroups(client: source.client).list { [self] listed, failure in
+            guard withSettings, failure == nil, source.link?.settings.importedNamespace == nil else { return done(listed, failure) }
+            GroupSettingsCopier.list(on: source.client) { [self] result in
+                switch result {
+                case .failure(let failure): done(listed, failure)
+                case .success(let found):
+                    configured = Set(found.names)
+                    done(listed, nil)
+                }
+            }
+        }
+    }
+
     private var hasWork: Bool {
         let hasRemaining = context.image.mirrors.ledger(of: source.name).groups.values.contains(.remaining)
         return source.link?.isReverting == true
@@ -180,7 +196,7 @@ final class GroupFollower {
 
     /// A listing omits the groups whose coordinator is changing, so this adds all that are known otherwise. It forgets the rest.
     private func groups(of pass: GroupPass, listed: NameTable<SourceGroup.Kind>, isListComplete: Bool) -> [String] {
-        var all = Set(listed.names.map(Name.init)).union(pass.image.mirrors.ledger(of: source.name).groups.keys)
+        var all = Set((listed.names + configured).map(Name.init)).union(pass.image.mirrors.ledger(of: source.name).groups.keys)
         for (name, entry) in known where isHeld(entry) || entry.watch?.last.kind != nil || (!isListComplete && entry.watch != nil) {
             all.insert(Name(name))
         }

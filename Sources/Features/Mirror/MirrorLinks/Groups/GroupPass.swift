@@ -17,12 +17,15 @@ struct GroupPass {
         /// Whether the group belongs to the source again, or exists in neither cluster.
         var losesPlace = false
         var isQueueInexact = false
+        /// Whether the state in ``status`` is known.
+        var isCompared = false
 
         init(_ plan: GroupPlan) {
             status = plan.status
             obstacle = plan.obstacle
             losesPlace = plan.returns
             isQueueInexact = plan.isQueueInexact
+            isCompared = true
         }
 
         init(_ name: String, failure: String) {
@@ -40,6 +43,8 @@ struct GroupPass {
     let image: MetadataImage
     let store: MirroredGroupStore
     let isArrival: Bool
+    /// The groups that the source lists as having settings.
+    let configured: Set<String>
     /// Adds an observation to the group's watch. Nil if another pass has taken the group over.
     let observe: (String, SourceGroup) -> CommitWatch?
     /// False once another pass has taken the group over.
@@ -82,8 +87,19 @@ struct GroupPass {
                     let facts = GroupFacts(
                         name: group.name, link: link, image: image, catalog: catalog, watch: watch, now: start,
                         quiet: context.limits.groupQuiet)
-                    addQueuePositions(to: facts) { found.set(position, $0) }
+                    addSettings(to: facts) { found.set(position, $0) }
                 }
+            }
+        }
+    }
+
+    private func addSettings(to facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>) {
+        var facts = facts
+        facts.hasLocalMembers = store.groups[facts.name]?.hasMembers ?? false
+        GroupSettingsCopier(source: source).copy(facts, isListed: configured.contains(facts.name), isArrival: isArrival) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let facts): addQueuePositions(to: facts, done: done)
             }
         }
     }
@@ -119,7 +135,6 @@ struct GroupPass {
     private func addLocalState(to facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>) {
         guard let local = store.groups[facts.name] else { return done(.success(facts)) }
         var facts = facts
-        facts.hasLocalMembers = local.hasMembers
         if let topics = local.shareTopics { return addStartOffsets(in: topics, to: facts, done: done) }
         let now = context.node.environment.clock.wallTime.milliseconds
         // Otherwise an offset that has long been unchanged would expire right after the promotion.

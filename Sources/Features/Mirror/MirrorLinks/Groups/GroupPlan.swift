@@ -79,6 +79,10 @@ struct GroupFacts {
     var stateEnds = SourceEnds.Offsets()
     /// Empty unless it is a share group that has stopped on the source.
     var queuePositions = SourceQueue.Positions()
+    /// The values of its settings on the source; nil if they were not read.
+    var settings: [String: String]?
+    /// Why its settings here differ from those on the source.
+    var settingsProblem: String?
 
     var source: SourceGroup { watch.last }
 
@@ -88,12 +92,16 @@ struct GroupFacts {
     }
 
     /// The topics that the group would lack here. Offsets outlast a subscription, so they count only if that is unknown. The operator
-    /// can exclude a topic that the group reads, but not one that holds its state.
+    /// can exclude a topic that the group reads with any expression, but one that seems to hold its state only by its full name.
     var unmirroredTopics: [String] {
-        let read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
+        var read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
+        let deadLetters = ShareDeliveryConfigs.deadLetterTopic.value(in: settings ?? image.groupConfigs[name] ?? [:])
+        if source.kind == .share, catalog.contains(deadLetters) { read.append(deadLetters) }
         var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
         if !missing.isEmpty { missing = LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(missing) }
-        let state: [String] = catalog.stateTopics(of: name).filter { !catalog.isPresent($0, in: image) }
+        let state: [String] = catalog.stateTopics(of: name).filter {
+            !catalog.isPresent($0, in: image) && !TopicsOption.names($0, in: link.settings.excludedTopics)
+        }
         return Set(missing).union(state).sorted()
     }
 
@@ -174,7 +182,7 @@ struct GroupPlan {
             status.state = .onSource
             status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
-        if facts.link.isReverting { planReturn(progress) }
+        if facts.link.isReverting { planReturn(progress) } else if !hasMoved { judgeDifferences(isArrival: isArrival) }
         invariant(obstacle != nil || !source.isRunning, "a group that runs on the source must not start here")
         invariant(exports.keys.allSatisfy { imports[$0] == nil }, "an offset must be copied in one direction only")
     }
@@ -257,6 +265,19 @@ struct GroupPlan {
         // The group may have read the topic here before it was held for another one.
         if state.groupRule == .remaining, let current, current.offset > value.offset { return }
         if value != current || facts.renewed.contains(key) { imports[key] = value }
+    }
+
+    /// Names what the group's clients would find different here. Its offsets are copied all the same.
+    private mutating func judgeDifferences(isArrival: Bool) {
+        if let problem = facts.settingsProblem {
+            obstacle = obstacle.map { "\(problem), and \($0)" } ?? problem
+            status.detail = obstacle ?? problem
+            status.hasFailed = true
+        } else if facts.source.kind == .streams, !isArrival, status.topics.contains(where: facts.isHeld) {
+            // An instance that arrives here has changed its protocol, so nothing holds it.
+            status.detail = "it uses group.protocol=streams, which Martlet does not support. Start it here with group.protocol=classic"
+            status.hasFailed = true
+        }
     }
 
     private mutating func judgeMoved() {

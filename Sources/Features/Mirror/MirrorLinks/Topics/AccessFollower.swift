@@ -103,8 +103,8 @@ final class AccessFollower {
         }
     }
 
-    private func copyAcls(done: @escaping Done) {
-        let request = DescribeAclsRequest.with {
+    static var allAcls: DescribeAclsRequest {
+        .with {
             // 1 stands for any.
             $0.resourceTypeFilter = 1
             $0.patternTypeFilter = 1
@@ -114,6 +114,10 @@ final class AccessFollower {
             $0.principalFilter = nil
             $0.hostFilter = nil
         }
+    }
+
+    private func copyAcls(done: @escaping Done) {
+        let request = Self.allAcls
         let text = "this cluster does not enforce the copied ACLs"
         let unenforced = MirrorFinding(.aclsNotEnforced, text, remedy: "Enable the authorizer on all nodes")
         let notes = context.node.authorization(in: context.image) == nil ? [unenforced] : []

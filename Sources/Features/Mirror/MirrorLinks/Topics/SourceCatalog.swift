@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import HashTreeCollections
 import KafkaProtocol
 import Mirror
 
@@ -13,14 +14,24 @@ struct SourceCatalog {
     /// By each group id that their names could begin with.
     private var statesByGroup: [String: [String]] = [:]
 
-    init(_ topics: [SourceTopic]) {
+    /// - Parameter groups: those that are known to exist. `billing-stats-totals-changelog` belongs to `billing-stats` if that is one of
+    ///   them, and then not to `billing`.
+    init(_ topics: [SourceTopic], groups: Set<String> = []) {
         ids = Dictionary(topics.filter { $0.partitionCount > 0 }.map { ($0.name, $0.id) }) { first, _ in first }
         for name in ids.keys.sorted() {
             guard let suffix = Self.stateSuffixes.first(where: { name.hasSuffix($0) }) else { continue }
             let stem = name.dropLast(suffix.count)
-            for index in stem.indices where stem[index] == "-" { statesByGroup[String(stem[..<index]), default: []].append(name) }
+            for index in stem.indices.reversed() where stem[index] == "-" {
+                let group = String(stem[..<index])
+                statesByGroup[group, default: []].append(name)
+                if groups.contains(group) { break }
+            }
         }
     }
+
+    var hasStateTopics: Bool { !statesByGroup.isEmpty }
+
+    func contains(_ name: String) -> Bool { ids[name] != nil }
 
     /// The internal topics of the Kafka Streams application with this group id. It commits no offsets in its changelogs.
     func stateTopics(of group: String) -> [String] { statesByGroup[group] ?? [] }
@@ -45,11 +56,13 @@ struct SourceCatalog {
 
 /// Reads a source's catalog at most once per topic interval, so that waiting consumers do not each list all its topics.
 final class SourceCatalogCache {
+    private let link: String
     private let client: SourceClient
     private let context: LinkContext
     private var latest: (catalog: SourceCatalog, at: Instant)?
 
-    init(client: SourceClient, context: LinkContext) {
+    init(link: String, client: SourceClient, context: LinkContext) {
+        self.link = link
         self.client = client
         self.context = context
     }
@@ -59,9 +72,21 @@ final class SourceCatalogCache {
     func read(done: @escaping (Result<SourceCatalog, SourceFailure>) -> Void) {
         if let latest, context.now - latest.at < context.limits.topicInterval { return done(.success(latest.catalog)) }
         SourceTopics(client: client).list { [self] result in
-            let catalog = result.map(SourceCatalog.init)
-            if case .success(let found) = catalog { latest = (found, context.now) }
-            done(catalog)
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let topics):
+                func finish(_ catalog: SourceCatalog) {
+                    latest = (catalog, context.now)
+                    done(.success(catalog))
+                }
+                let catalog = SourceCatalog(topics)
+                guard catalog.hasStateTopics else { return finish(catalog) }
+                // With an incomplete list, a group only waits for more topics. The group rounds report the failure.
+                SourceGroups(client: client).list { [self] listed, _ in
+                    let placed = context.image.mirrors.ledger(of: link).groups.keys.map(\.text)
+                    finish(SourceCatalog(topics, groups: Set(listed.names).union(placed)))
+                }
+            }
         }
     }
 }

@@ -162,7 +162,8 @@ struct TopicPlan: Sendable {
         }
         if !omitted.isEmpty {
             let text = "topic \(topic) has settings or values that Martlet does not support: \(Phrase.list(omitted.sorted()))"
-            findings.append(MirrorFinding(.settingNotCopied, text))
+            let remedy = "Delete them on the source. If no application depends on them, add --ignore-clients once nothing else blocks"
+            findings.append(MirrorFinding(.settingNotCopied, text, remedy: remedy))
         }
         return configs
     }

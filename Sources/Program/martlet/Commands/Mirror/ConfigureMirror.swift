@@ -14,8 +14,9 @@ struct CreateMirror: AsyncParsableCommand {
             Records keep their offsets. New topics that match are mirrored too. Until promotion, writes are forwarded to the source.
 
             With ACLs on the source, the link's user needs Read and DescribeConfigs on the topics, and Describe on the cluster and on all \
-            topics, groups and transactional ids. Forwarding needs Write on the topics, `revert` needs Read on the groups, and --quotas \
-            needs DescribeConfigs on the cluster. Moving a share group that has a lag from Kafka needs ClusterAction.
+            topics, groups and transactional ids. Forwarding needs Write on the topics, and Delete for Kafka Streams' repartition \
+            topics. `revert` needs Read on the groups. Group settings need DescribeConfigs on the groups, and like --quotas on the \
+            cluster. Moving a share group that has a lag from Kafka needs ClusterAction.
 
             EXAMPLES
               martlet mirror create old --from kafka.example.com:9092 --command-config old.properties --topics 'orders.*'

@@ -25,7 +25,8 @@ struct PromoteMirror: AsyncParsableCommand {
     @Argument(help: "The link.") var link: String
     @Option(help: topicsHelp) var topics: [String] = []
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
-    @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster.") var ignoreClients = false
+    @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster, or settings are not copied.")
+    var ignoreClients = false
     @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions

@@ -31,6 +31,8 @@ package protocol PartitionSource: AnyObject {
     /// Whether a producer's batch must wait. See ``StorageEngine/isBusy(for:in:)``.
     func holds(_ batch: AppendBatch) -> Bool
     func forward(_ batch: AppendBatch, done: @escaping (Result<AppendOutcome, StorageError>) -> Void)
+    /// Has the source delete its records below the offset, or all for -1. `done` gets the source's new log start offset.
+    func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void)
     /// Called during replay.
     func entriesApplied()
 }

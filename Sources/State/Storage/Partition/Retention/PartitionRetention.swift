@@ -60,9 +60,22 @@ package struct PartitionRetention {
 
     /// See ``StorageEngine/deleteRecords(before:in:done:)``.
     func deleteRecords(before offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
+        guard partition.rules.hasSource, let source = partition.leadership?.source else {
+            return advanceLogStart(to: offset, followsSource: false, done: done)
+        }
+        source.deleteRecords(before: offset) { [self] result in
+            guard case .success(let start) = result else { return done(result) }
+            guard !partition.isRemoved else { return done(.failure(.notLeader(leader: nil))) }
+            // The copy would follow by itself, but the client must not see the records after the response.
+            advanceLogStart(to: min(start, partition.highWatermark), followsSource: true) { done($0.map { _ in start }) }
+        }
+    }
+
+    /// - Parameter followsSource: the offset is the source's, and so means nothing once the partition is promoted.
+    private func advanceLogStart(to offset: Int64, followsSource: Bool, done: @escaping (Result<Int64, StorageError>) -> Void) {
         do throws(StorageError) {
             _ = try partition.requireLeadership()
-            if partition.rules.hasSource { throw .notReady(.promotion) }
+            if partition.rules.hasSource != followsSource { throw .notReady(.promotion) }
             let start = partition.logStart
             let end = partition.highWatermark
             let target = offset == -1 ? end : offset

@@ -1,0 +1,167 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Mirror
+
+/// Decides how the settings of a group follow the source, until the group moves.
+struct GroupSettingsPlan: Sendable {
+    struct Setting: Sendable {
+        var value: String
+        /// False for a value that the source's brokers supply.
+        var isOwn: Bool
+    }
+
+    /// These decide when a member or its records are given up, so they are copied even if they are only the source's defaults.
+    private static let essential: Set<String> = [
+        "share.record.lock.duration.ms", "share.delivery.count.limit", "share.session.timeout.ms",
+        "consumer.session.timeout.ms",
+    ]
+
+    let link: String
+    let group: String
+    /// Nil if the source has only settings under that name.
+    let kind: SourceGroup.Kind?
+    let settings: [String: Setting]
+    /// Martlet omits most settings that are not set.
+    var isSourceMartlet = false
+    let node: NodeID
+    var staticConfigs: [String: String] = [:]
+    var limits = MetadataLimits()
+
+    /// Whether a client of the group could notice the setting.
+    private func matters(_ name: String) -> Bool {
+        // This one only chooses the coordinator's thread.
+        guard !name.hasSuffix(".assignor.offload.enable") else { return false }
+        if name.hasPrefix("consumer.") { return kind == .consumer || kind == nil }
+        return !name.hasPrefix("streams.") && (kind == .share || kind == nil)
+    }
+
+    /// - Returns: what is not copied, and why; nil if nothing that matters.
+    func decide(in image: MetadataImage) -> MetadataDecision<String?> {
+        guard image.mirrors.link(link) != nil, !image.mirrors.hasMoved(group, from: link) else { return MetadataDecision([], nil) }
+        let current = image.groupConfigs[group] ?? [:]
+        var wanted = current
+        // A group that the source does not have may be a new one, which its owner has configured here.
+        if kind != nil { wanted = isSourceMartlet ? [:] : current.filter { settings[$0.key] == nil } }
+        var problems: [String] = []
+        for (name, setting) in settings.sorted(by: { $0.key < $1.key }) {
+            guard setting.isOwn || kind != nil && matters(name) && Self.essential.contains(name) else { continue }
+            guard let definition = GroupConfigs.definition(name, in: image, node: node, staticConfigs: staticConfigs) else {
+                if matters(name) { problems.append("Martlet does not support \(name)=\(setting.value), so delete it on the source") }
+                continue
+            }
+            guard setting.isOwn || setting.value != definition.defaultValue else { continue }
+            do throws(ConfigProblem) {
+                wanted[name] = try definition.normalized(setting.value)
+            } catch {
+                if matters(name) { problems.append("\(error.answer). Change it on the source, or widen its bounds here") }
+            }
+        }
+        var operations = Set(wanted.keys).union(current.keys).filter { wanted[$0] != current[$0] }.sorted().map {
+            ConfigOperation(name: $0, verb: wanted[$0] == nil ? .delete : .set, value: wanted[$0])
+        }
+        var commands: [MetadataCommand] = []
+        if !operations.isEmpty {
+            // A change of the dead-letter settings drops an owner that it does not name.
+            let owner = ShareDeliveryConfigs.deadLetterOwner.name
+            if let kept = wanted[owner], kept == current[owner] { operations.append(ConfigOperation(name: owner, verb: .set, value: kept)) }
+            let alteration = ConfigAlteration(resource: .group(group), operations: operations, replacesAll: false)
+            let decision = image.alterConfigs([alteration], node: node, staticConfigs: staticConfigs, limits: limits)
+            if case let error?? = decision.value.first { problems.append(error.message ?? "\(error.kind)") }
+            commands = decision.commands
+        }
+        return MetadataDecision(commands, problems.isEmpty ? nil : "its settings are not copied: \(Phrase.list(problems, shown: 3))")
+    }
+}
+
+/// Reads the settings of groups from the source, and stores them here.
+struct GroupSettingsCopier {
+    /// Kafka's resource type for a group's settings.
+    private static let resourceType: Int8 = 32
+
+    let source: LinkSource
+
+    /// The groups that have settings on the source, even if they have never run.
+    /// - Parameter done: gets none if the source has no such list, or withholds it. ``SourcePermissions`` reports the latter.
+    static func list(on client: SourceClient, done: @escaping SourceGroups.Done<(names: [String], isDenied: Bool)>) {
+        client.sendToAny(ListConfigResourcesRequest.with { $0.resourceTypes = [resourceType] }, versions: 1...1) { result in
+            switch result {
+            case .failure(let failure): done(failure.kind == .unsupported ? .success(([], false)) : .failure(failure))
+            case .success(let response):
+                done(.success((response.configResources.map(\.resourceName), response.errorCode == .clusterAuthorizationFailed)))
+            }
+        }
+    }
+
+    /// - Parameters:
+    ///   - isListed: whether the source lists the group as one with settings.
+    ///   - done: gets the facts with the settings, once those are stored.
+    func copy(_ facts: GroupFacts, isListed: Bool, isArrival: Bool, done: @escaping SourceGroups.Done<GroupFacts>) {
+        let kind = facts.source.kind
+        let dependsOnSettings = kind == .share || kind == .consumer
+        // Kafka 3 logs an error for each of these requests, and has only classic groups.
+        guard dependsOnSettings || isListed || isArrival && kind == nil, follows(facts, isArrival: isArrival) else {
+            return done(.success(facts))
+        }
+        var resource = DescribeConfigsRequest.DescribeConfigsResource()
+        resource.resourceType = Self.resourceType
+        resource.resourceName = facts.name
+        resource.configurationKeys = nil
+        source.client.sendToAny(DescribeConfigsRequest.with { $0.resources = [resource] }, versions: 1...4) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let response):
+                let code = response.results.first?.errorCode ?? .unknownServerError
+                guard !code.isNone else { return store(response.results[0], facts, done: done) }
+                var facts = facts
+                // A source that has no group settings calls the request invalid.
+                if code != .invalidRequest, dependsOnSettings || isListed {
+                    let advice = code == .groupAuthorizationFailed ? ". Allow the link's user DescribeConfigs on the group" : ""
+                    facts.settingsProblem = "its settings cannot be read, because the source responds with \(code)\(advice)"
+                }
+                done(.success(facts))
+            }
+        }
+    }
+
+    /// Whether the source's settings count. They do not for a group that runs here, or that reads only other topics.
+    private func follows(_ facts: GroupFacts, isArrival: Bool) -> Bool {
+        let link = facts.link
+        guard link.settings.importedNamespace == nil, !link.isReverting, !facts.hasLocalMembers,
+            !facts.image.mirrors.hasMoved(facts.name, from: link.name)
+        else { return false }
+        let topics: [String] = facts.source.offsets.keys.map(\.topic) + facts.watch.subscription + facts.source.shareTopics
+        return isArrival || (topics.isEmpty ? link.addsTopics : topics.contains(where: facts.isHeld))
+    }
+
+    private func store(
+        _ described: DescribeConfigsResponse.DescribeConfigsResult, _ facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>
+    ) {
+        var settings: [String: GroupSettingsPlan.Setting] = [:]
+        for config in described.configs {
+            settings[config.name] = config.value.map { .init(value: $0, isOwn: config.configSource == ConfigSource.group.rawValue) }
+        }
+        let context = source.context
+        let plan = GroupSettingsPlan(
+            link: source.name, group: facts.name, kind: facts.source.kind, settings: settings, isSourceMartlet: facts.link.isSourceMartlet,
+            node: context.node.id, staticConfigs: context.node.staticConfigs, limits: context.node.limits.metadata)
+        func finish(_ problem: String?) {
+            var facts = facts
+            facts.settings = plan.settings.mapValues(\.value)
+            facts.settingsProblem = problem
+            done(.success(facts))
+        }
+        let expected = plan.decide(in: context.image)
+        guard !expected.commands.isEmpty else { return finish(expected.value) }
+        context.decide({ plan.decide(in: $0) }) { result in
+            switch result {
+            case .failure(let error): finish("its settings cannot be stored: \(error.message)")
+            case .success(let problem):
+                source.log(.info, "group \(facts.name) has got its settings from the source")
+                finish(problem)
+            }
+        }
+    }
+}
