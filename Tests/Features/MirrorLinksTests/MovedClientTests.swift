@@ -80,6 +80,14 @@ import Testing
         #expect(mirror.image.groupConfigs["g"] == [Self.lock: "20000"])
     }
 
+    @Test func anUnrelatedGroupOfTheSameNameKeepsItsSettings() throws {
+        try pair.commit(0, on: mirror, topic: "t")
+        set(Self.isolation, to: "read_committed", on: source)
+        try pair.link()
+        #expect(try pair.blockers().isEmpty)
+        #expect(mirror.image.groupConfigs["g"] == nil)
+    }
+
     @Test(arguments: [false, true]) func aSettingThatIsRejectedHereHoldsTheGroupAndBlocksThePromotion(isAccepted: Bool) throws {
         try startQueue()
         set(Self.lock, to: "900000", on: source)

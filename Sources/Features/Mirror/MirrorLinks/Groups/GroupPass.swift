@@ -95,6 +95,7 @@ struct GroupPass {
 
     private func addSettings(to facts: GroupFacts, done: @escaping SourceGroups.Done<GroupFacts>) {
         var facts = facts
+        facts.existsLocally = store.groups[facts.name] != nil
         facts.hasLocalMembers = store.groups[facts.name]?.hasMembers ?? false
         GroupSettingsCopier(source: source).copy(facts, isListed: configured.contains(facts.name), isArrival: isArrival) { result in
             switch result {

@@ -69,6 +69,7 @@ struct GroupFacts {
     /// When the source was asked.
     var now: Instant
     var quiet: Duration
+    var existsLocally = false
     var hasLocalMembers = false
     /// Whether something has recently committed here without being a member.
     var commitsLocally = false

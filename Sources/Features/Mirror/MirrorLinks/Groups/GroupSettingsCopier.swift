@@ -133,7 +133,7 @@ struct GroupSettingsCopier {
             !facts.image.mirrors.hasMoved(facts.name, from: link.name)
         else { return false }
         let topics: [String] = facts.source.offsets.keys.map(\.topic) + facts.watch.subscription + facts.source.shareTopics
-        return isArrival || (topics.isEmpty ? link.addsTopics : topics.contains(where: facts.isHeld))
+        return isArrival || (topics.isEmpty ? link.addsTopics && !facts.existsLocally : topics.contains(where: facts.isHeld))
     }
 
     private func store(
