@@ -139,14 +139,17 @@ layers["Consensus"] = [
 
 layers["State"] = [
     module("GroupAssignment", exclude: readme),
+    module("Placement", ["Environment"], exclude: readme),
     module("RecordLog", ["Environment", "KafkaRecords", algorithms], exclude: readme),
     module("ArchiveFormat", ["RecordLog"], exclude: readme),
     module("Coordination", ["KafkaProtocol", "Replication"], exclude: readme),
-    module("ClusterMetadata", ["Authentication", "Authorization", "Quotas", "Coordination", "ArchiveFormat"], exclude: readme),
+    module(
+        "ClusterMetadata", ["Authentication", "Authorization", "Quotas", "Coordination", "ArchiveFormat", "Placement"], exclude: readme),
     module("GroupCoordinator", ["KafkaMessages", "Coordination", "GroupAssignment"], exclude: readme),
     module("TransactionCoordinator", ["Coordination"], exclude: readme),
     module("Storage", ["Replication", "RecordLog"], exclude: readme),
     tests("GroupAssignmentTests", ["GroupAssignment", "Environment"]),
+    tests("PlacementTests", ["Placement"]),
     tests("StorageTests", ["Storage"]),
     tests("ArchiveFormatTests", ["ArchiveFormat", "SimulatedDisk"]),
     tests("RecordLogTests", ["RecordLog", "Platform", "SimulatedDisk"]),
@@ -157,7 +160,7 @@ layers["State"] = [
 ]
 
 layers["Broker"] = [
-    module("ClusterHealth", ["Environment"], exclude: readme),
+    module("ClusterHealth", ["Placement"], exclude: readme),
     module("PeerCalls", ["KafkaMessages", "ClusterMetadata", "TransactionCoordinator", "Storage"], exclude: readme),
     module("Gateway", ["ClusterHealth", "GroupCoordinator", "PeerCalls", "AdminProtocol", "RecordFormats"], exclude: readme),
     module("FeatureInterfaces", ["Gateway"]),

@@ -107,6 +107,30 @@ groups:
           summary: "A reassignment or decommission is stuck at node {{ $labels.affected_node }}."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletPlacementBlocked
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="placement_blocked"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Healing, balancing or a decommission cannot proceed."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletRackRisk
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"rack_majority|rack_missing"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster may not survive the loss of a rack ({{ $labels.kind }})."
+          description: martlet cluster status shows the details and what to do.
+
+      - alert: MartletDiskFilling
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="disk_filling"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of node {{ $labels.affected_node }} is filling."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletNodeDrained
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="node_drained"}) > 0
         for: 1h
@@ -246,6 +270,9 @@ groups:
             kind!~"node_drained",
             kind!~"node_leaving",
             kind!~"move_stuck",
+            kind!~"rack_majority|rack_missing",
+            kind!~"placement_blocked",
+            kind!~"disk_filling",
             kind!~"disk_full",
             kind!~"limit_reached",
             kind!~"certificate_ends",

@@ -46,6 +46,16 @@ extension NodeProblem.Kind {
     /// A reassignment waits for a node that is down, or has made no progress for 120 s. Or no node can take a leaving node's replicas.
     /// Remedy: Start or add a node, or reassign the partitions. Alert: MartletMoveStuck.
     package static let moveStuck = Self("move_stuck", .degraded, mayStop: .noNode)
+    /// The loss of one rack would stop partitions or the metadata, although the cluster has three racks or more. Remedy: Run `martlet
+    /// cluster balance`. Alert: MartletRackRisk.
+    package static let rackMajority = Self("rack_majority", .warning, mayStop: .anyNode)
+    /// A node has no rack, although other nodes have one. Remedy: Set its `broker.rack`, and restart it. Alert: MartletRackRisk.
+    package static let rackMissing = Self("rack_missing", .warning, mayStop: .anyNode)
+    /// Healing, balancing or a decommission cannot proceed. Remedy: Remove the cause that the problem names. Alert: MartletPlacementBlocked.
+    package static let placementBlocked = Self("placement_blocked", .warning, mayStop: .anyNode)
+    /// A node's replicas take 80% of the space that it can use, or less than 2% of its volume is free. Remedy: Run `martlet cluster
+    /// balance`, add a node, enlarge the disk or shorten the retention. Alert: MartletDiskFilling.
+    package static let diskFilling = Self("disk_filling", .warning, mayStop: .anyNode)
     /// Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has space. Remedy:
     /// Enlarge the disk, delete topics or shorten their retention. Alert: MartletDiskFull.
     package static let diskFull = Self("disk_full", .unavailable, mayStop: .affectedNode)

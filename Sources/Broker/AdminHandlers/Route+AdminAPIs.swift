@@ -93,6 +93,12 @@ extension AdminRoute {
             localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, meter: $0.shared.quotas, refusals: $0.shared.refusals,
             featureParts: $0.shared.featureParts, health: $0.shared.health, cluster: $0.cluster, accessControl: $0.accessControl)
     }
+
+    package static let balanceCluster = AdminRoute {
+        BalanceClusterHandler(
+            cluster: $0.cluster, accessControl: $0.accessControl, controllerClient: $0.controllerClient,
+            survey: MoveSurvey(runtime: $0.runtime, peerClient: $0.shared.peerClient))
+    }
 }
 
 extension ConfigAlterer {

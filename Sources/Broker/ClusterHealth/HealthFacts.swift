@@ -20,6 +20,7 @@ package struct HealthFacts: Sendable {
         package var id: NodeID
         package var state: State
         package var contact: Contact
+        package var rack: String?
         /// The node's own status report; nil if it was not requested or not returned.
         package var report: NodeReport?
         /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.

@@ -6,10 +6,14 @@ import Environment
 package struct HealthVerdict: Sendable, Equatable {
     /// Causes come before their effects: first the nodes, then the Raft groups that depend on them.
     package let problems: [HealthProblem]
+    /// Nil if the facts lack the voters.
+    package let survival: Survival?
 
     package init(_ facts: HealthFacts) {
         let down = facts.downNodes
-        problems = NodeRules(facts: facts, down: down).problems + ReplicationRules(facts, down: down).problems
+        let survivalRules = SurvivalRules(facts, down: down)
+        problems = NodeRules(facts: facts, down: down).problems + ReplicationRules(facts, down: down).problems + survivalRules.problems
+        survival = survivalRules.survival
     }
 
     /// Whether the cluster is healthy: it would survive the loss of any one node as configured, and nothing is stuck.

@@ -101,6 +101,8 @@ package final class NodeCore: CoreBody {
             },
             isHome ? ControllerTimerStep(context.gateway) : nil,
             steering,
+            isHome ? ConditionWatch(context) : nil,
+            isHome ? Balancer(context) : nil,
 
             ResponseStep(context.gateway),
 

@@ -40,6 +40,17 @@ extension ManageLinks: AdminOperation {
     package static let name = "ManageLinks"
 }
 
+/// Plans, starts or cancels the balancing of the cluster. Any node serves it.
+extension BalanceCluster: AdminOperation {
+    package typealias Reply = BalanceClusterReply
+    package static let name = "BalanceCluster"
+
+    /// The values of `action`.
+    package enum Action: Int8, Sendable {
+        case plan, start, cancel
+    }
+}
+
 extension MartletAdminRequest: RequestMessage {
     public typealias Response = MartletAdminResponse
     public static let apiKey = MartletAdmin.treatedAs

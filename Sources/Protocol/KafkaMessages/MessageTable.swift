@@ -24,6 +24,8 @@ public enum MessageTable {
         MessageCodec("AlterUserScramCredentialsResponse", AlterUserScramCredentialsResponse.self),
         MessageCodec("ApiVersionsRequest", ApiVersionsRequest.self),
         MessageCodec("ApiVersionsResponse", ApiVersionsResponse.self),
+        MessageCodec("BalanceCluster", BalanceCluster.self),
+        MessageCodec("BalanceClusterReply", BalanceClusterReply.self),
         MessageCodec("CallRegistry", CallRegistry.self),
         MessageCodec("CallRegistryReply", CallRegistryReply.self),
         MessageCodec("ConsumerGroupDescribeRequest", ConsumerGroupDescribeRequest.self),

@@ -1,5 +1,6 @@
 import Environment
 import KafkaProtocol
+import Placement
 
 extension MetadataImage {
     /// Applies a committed command. It never fails: a command that no longer applies, for example to a deleted topic, changes nothing.
@@ -63,6 +64,7 @@ extension MetadataImage {
             quotasVersion = version
         case .setToken(let id, let token): tokens[id] = token
         case .mirror(let change): change.replay(on: &self)
+        case .placement(let change): placement.replay(change)
         case .noteUncleanElection: hasHadUncleanElection = true
         case .allocateProducerIDs(_, let next): nextProducerID = max(nextProducerID, next)
         }
@@ -90,10 +92,14 @@ extension MetadataImage {
         let left = collisions[key, default: 1] - 1
         collisions[key] = left == 0 ? nil : left
         partitionCount -= topic.partitions.count
-        for partition in topic.partitions {
-            firstReplicas[partition.group] = nil
-            moves[partition.group] = nil
-        }
+        for partition in topic.partitions { forget(partition) }
+    }
+
+    mutating func forget(_ partition: PartitionRecord) {
+        firstReplicas[partition.group] = nil
+        moves[partition.group] = nil
+        placement.manual[partition.group] = nil
+        placement.totals.remove(partition.replicas)
     }
 
     private mutating func extend(_ id: KafkaUUID, with partitions: [PartitionRecord]) {
@@ -110,14 +116,17 @@ extension MetadataImage {
             if firstReplicas[partition.group] == nil { firstReplicas[partition.group] = partition.replicas }
             if moves[partition.group] == nil { moves[partition.group] = partition.replicas }
             topic.partitions[Int(move.partition)].replicas = move.replicas
+            placement.totals.remove(partition.replicas)
+            placement.totals.add(move.replicas)
         }
         topics[name] = topic
     }
 
     private mutating func count(_ partitions: [PartitionRecord]) {
         partitionCount += partitions.count
-        for partition in partitions where partition.group >= nextGroup {
-            nextGroup = RaftGroupID(partition.group.rawValue + 1)
+        for partition in partitions {
+            nextGroup = max(nextGroup, RaftGroupID(partition.group.rawValue + 1))
+            placement.totals.add(partition.replicas)
         }
     }
 

@@ -42,6 +42,7 @@ package struct MetadataImage: Sendable {
     package internal(set) var firstReplicas = TreeDictionary<RaftGroupID, [NodeID]>()
     /// The partitions with a reassignment in progress, and their replicas before it.
     package internal(set) var moves = TreeDictionary<RaftGroupID, [NodeID]>()
+    package internal(set) var placement = PlacementState()
     /// The placement of the group coordinator's shards; nil until the controller has placed them.
     package internal(set) var shards: ShardPlacement?
     /// The placement of the transaction coordinator's shards; nil below `FeatureLevel.transactions`.

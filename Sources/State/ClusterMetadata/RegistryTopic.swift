@@ -1,5 +1,6 @@
 import Environment
 package import KafkaProtocol
+import Placement
 
 /// The topic that holds the state of the built-in schema registry. It is not `_schemas`, which an outside registry may use beside it.
 package enum RegistryTopic {
@@ -24,13 +25,12 @@ package enum RegistryTopic {
 
     /// The topic grows to three replicas with the cluster, because no operator has chosen its replication factor. Once it
     /// has been reassigned, it grows only together with the coordinators, so that an operator can lower the factor to remove nodes.
-    static func growth(in image: MetadataImage, onto targets: [NodeID]) -> [MetadataCommand] {
-        guard targets.count >= 3, let topic = image.topics[name], let partition = topic.partitions.first,
-            partition.replicas.count < 3, partition.replicas.allSatisfy(targets.contains),
+    static func growth(in image: MetadataImage, among nodes: [PlacementNode]) -> [MetadataCommand] {
+        guard let topic = image.topics[name], let partition = topic.partitions.first, partition.replicas.count < 3,
             image.firstReplicas[partition.group] == nil || (image.shards?.replicas.count ?? 0) < 3
         else { return [] }
-        var replicas = partition.replicas
-        while replicas.count < 3, let other = image.successor(of: nil, in: replicas, among: targets, [:]) { replicas.append(other) }
+        let running = nodes.filter { $0.isUp && $0.fate == .stays }
+        guard let replicas = ReplicaPlanner(running).resize([partition.replicas], to: 3).first, replicas.count == 3 else { return [] }
         return [.moveReplicas(topic: topic.id, [ReplicaMove(partition: 0, replicas: replicas)])]
     }
 

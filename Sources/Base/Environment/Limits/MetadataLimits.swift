@@ -19,6 +19,8 @@ public struct MetadataLimits: Sendable {
     /// How long a node may be unresponsive, with its connections still open, before it is no longer advertised to clients. Until then,
     /// clients wait for responses that never arrive. Setting: tuning.
     public var silenceMax: Duration = .seconds(1)
+    /// How long a node must be down before healing replaces its replicas. Setting: operational.
+    public var healDelay: Duration = .seconds(900)
     /// Topics that one Metadata request may create automatically. Further topics are reported as unknown. Setting: tuning.
     public var autoCreatedPerRequestMax = 1000
     /// Bytes of one setting's value. A longer one is refused (`INVALID_CONFIG`).

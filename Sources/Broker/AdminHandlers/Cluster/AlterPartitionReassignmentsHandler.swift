@@ -59,10 +59,12 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
         }
         // A partition that is assigned to the whole cluster keeps its replicas.
         let staying = moves.indices.filter { cluster.meansWholeCluster(moves[$0].replicas ?? [], in: request) }
+        let isManual = !message.isPlanned
+        let conditions = cluster.conditions
         controllerClient.perform { image -> MetadataDecision<[OperationError?]> in
             var moves = moves
             for index in staying { moves[index].replicas = image.partition(moves[index].topic, moves[index].partition)?.replicas }
-            return image.movePartitions(moves, changesFactor: changesFactor)
+            return image.movePartitions(moves, changesFactor: changesFactor, isManual: isManual, conditions: conditions)
         } done: { result in
             var response = AlterPartitionReassignmentsResponse()
             response.allowReplicationFactorChange = changesFactor

@@ -9,7 +9,7 @@ import Storage
 ///
 /// - v1: throttle time. v2: flexible. v3: a top-level error code.
 /// - v4: size and free bytes of the volume (KIP-827).
-/// - v5: whether the directory is cordoned (KIP-1066). It is while the node is being decommissioned, and so gets no new replicas.
+/// - v5: whether the directory is cordoned (KIP-1066). It is also while the node is being decommissioned.
 /// - On request: the progress of compaction and of publishing (`IncludeCompaction` and `IncludePublishing`, Martlet extensions).
 struct DescribeLogDirsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...5
@@ -62,7 +62,8 @@ struct DescribeLogDirsHandler: RequestHandler {
         directory.totalBytes = space.total
         directory.usableBytes = space.usable
         directory.topics = topics
-        directory.isCordoned = cluster.metadata.state(of: localNode.id) == .leaving
+        directory.isCordoned =
+            cluster.metadata.state(of: localNode.id) == .leaving || !cluster.settings[BrokerConfigs.cordonedLogDirs].isEmpty
         request.respond(DescribeLogDirsResponse.with { $0.results = [directory] })
     }
 }

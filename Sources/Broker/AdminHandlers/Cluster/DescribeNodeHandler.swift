@@ -5,6 +5,7 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import Placement
 import Quotas
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
@@ -90,10 +91,17 @@ struct DescribeNodeHandler: AdminHandler {
                 $0.remedy = problem.remedy
             }
         }
+        let conditions = cluster.conditions
         response.nodeStates = image.nodesInOrder.map { record in
             .with {
                 $0.nodeId = record.id.rawValue
                 $0.state = image.state(of: record.id).rawValue
+                $0.rack = record.rack
+                $0.isCordoned = conditions.isCordoned(record.id, in: image)
+                guard let disk = conditions.disks[record.id] else { return }
+                $0.volumeBytes = disk.volumeBytes
+                $0.storedBytes = disk.storedBytes
+                $0.roomBytes = disk.roomBytes
             }
         }
         let findings = SecurityFindings(image)

@@ -33,13 +33,13 @@ struct CreatePartitionsHandler: RequestHandler {
         let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
         var wanted = message.topics.filter { times[$0.name] == 1 && $0.name != RegistryTopic.name }.map { increase(of: $0, request) }
-        let offline = cluster.offlineNodes
+        let conditions = cluster.conditions
         let limits = localNode.limits.metadata
         let validateOnly = message.validateOnly
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
         controllerClient.perform { [wanted] image in
-            image.createPartitions(wanted, limits: limits, offline: offline, validateOnly: validateOnly)
+            image.createPartitions(wanted, limits: limits, conditions: conditions, validateOnly: validateOnly)
         } done: { [wanted] result in
             charge.settle(result) { $0.count }
             var response = CreatePartitionsResponse()

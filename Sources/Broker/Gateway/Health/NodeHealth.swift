@@ -10,6 +10,9 @@ package final class NodeHealth: Sendable {
     /// The most partitions that are listed as failing compaction.
     private static let compactionFailuresMax = 100
 
+    /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.
+    package static let diskRoomMin: Int64 = 2 << 20
+
     /// The version of the program.
     package let release: String
     package let cores: CoreHealth
@@ -67,7 +70,10 @@ package final class NodeHealth: Sendable {
             return id == node ? .init(id, state: state, contact: .responds, report: ownReport(image)) : .init(id, state: state)
         }
         let security = SecurityFindings(image)
-        for index in facts.nodes.indices { facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id) }
+        for index in facts.nodes.indices {
+            facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id)
+            facts.nodes[index].rack = image.nodes[facts.nodes[index].id]?.rack
+        }
         facts.brokenLinks = presence.brokenLinks.all.map { ($0.lower, $0.higher) }
         facts.hasController = liveCluster.leader(of: .metadata) != nil
         facts.metadataVoters = image.shards?.replicas ?? []

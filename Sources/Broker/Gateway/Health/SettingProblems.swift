@@ -7,9 +7,6 @@ import Quotas
 
 /// The features' problems, and those that follow from comparing the node's settings and limits with the metadata and the disk.
 struct SettingProblems: ProblemSource {
-    /// A batch is rejected if it does not fit above the reserve, so the disk is full while a little room is still left.
-    private static let diskRoomMin: Int64 = 2 << 20
-
     let localNode: LocalNode
     let liveCluster: LiveCluster
     let featureParts: [any SharedPart]
@@ -18,7 +15,7 @@ struct SettingProblems: ProblemSource {
         let image = inputs.image
         var problems = featureParts.flatMap { $0.localProblems(in: image) }
         if let warning = localNode.security.flatMap({ SecurityFindings.anonymousSuperUser($0, in: image) }) { problems.append(warning) }
-        if let diskRoomBytes = inputs.diskRoomBytes, diskRoomBytes < Self.diskRoomMin {
+        if let diskRoomBytes = inputs.diskRoomBytes, diskRoomBytes < NodeHealth.diskRoomMin {
             let reserve = roundedSize(localNode.limits.journal.freeBytesReserve)
             problems.append(
                 .init(

@@ -82,7 +82,7 @@ package final class ClusterState {
 
     /// A snapshot of which other nodes this node hears from.
     package var presence: Presence { liveCluster.presence }
-    package var offlineNodes: Set<NodeID> { Set(metadata.nodes.keys).subtracting(presence.living).subtracting([localNode.id]) }
+    package var conditions: NodeConditions { liveCluster.conditions(in: metadata) }
 
     /// Whether this node is in a minority, and nodes that it does not hear from may have elected leaders among these replicas. It cannot
     /// know such leaders. Nodes that have stopped lead nothing, so the last running node is not cut off.

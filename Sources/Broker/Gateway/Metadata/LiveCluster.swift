@@ -1,4 +1,4 @@
-import ClusterMetadata
+package import ClusterMetadata
 package import Environment
 package import Raft
 package import Replication
@@ -11,6 +11,7 @@ package final class LiveCluster: Sendable {
     private let syncTable: SyncTable
     private let peerTable: PeerTable
     private let peerVoters: PeerVoters
+    package let conditionTable = ConditionTable()
 
     /// How far further elections and recoveries may take the term of a recovery ahead of the clock.
     private static let termLeadMax: UInt64 = 200
@@ -66,6 +67,16 @@ package final class LiveCluster: Sendable {
     var absent: Set<NodeID> { peerTable.absent }
     var longAbsent: Set<NodeID> { peerTable.longAbsent }
     package var voters: [NodeID: VoterID] { peerVoters.all }
+
+    /// A node is up exactly while this node hears from it.
+    package func conditions(in image: MetadataImage) -> NodeConditions {
+        var conditions = conditionTable.current
+        let presence = presence
+        let outages = conditions.outages
+        conditions.outages = [:]
+        for node in image.nodes.keys where !presence.isHere(node) { conditions.outages[node] = outages[node] ?? .down }
+        return conditions
+    }
 
     package func isLost(_ node: NodeID) -> Bool { peerTable.isLost(node) }
 

@@ -32,11 +32,11 @@ package final class TopicCreator {
         let statics = localNode.staticConfigs
         let limits = localNode.limits.metadata
         let environment = localNode.environment
-        let offline = cluster.offlineNodes
+        let conditions = cluster.conditions
         controllerClient.perform(
             { image in
                 let defaults = TopicDefaults(in: image, node: node, staticConfigs: statics, on: environment)
-                return image.createTopics(wanted, defaults: defaults, limits: limits, offline: offline, validateOnly: validateOnly)
+                return image.createTopics(wanted, defaults: defaults, limits: limits, conditions: conditions, validateOnly: validateOnly)
             }, done: done)
     }
 

@@ -6,6 +6,6 @@ extension Router {
     package init(features: [any NodeFeature.Type]) {
         self.init(
             Route.clientAPIs + Route.adminAPIs + features.flatMap { $0.routes },
-            adminRoutes: [.describeNode] + features.flatMap { $0.adminRoutes })
+            adminRoutes: [.describeNode, .balanceCluster] + features.flatMap { $0.adminRoutes })
     }
 }

@@ -48,6 +48,10 @@ struct PeerHandlers: Sendable {
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(FitnessReport.self) { report, peer in home.post { $0.diskWatch?.receive(report, from: peer) } }
         table.add(LinkReport.self) { report, peer in home.post { $0.brokenLinks?.receive(report, from: peer) } }
+        table.add(DiskSpaceReport.self) { report, peer in
+            home.post { $0.context.liveCluster.conditionTable.note(report.disk, isCordoned: report.isCordoned, of: peer) }
+        }
+        table.add(ReplicaSizesCall.self) { measureReplicas($0, respond: $2) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
         table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
@@ -131,6 +135,15 @@ struct PeerHandlers: Sendable {
 
     private func noteDisk(_ report: DiskReport, from peer: NodeID) {
         home.post { $0.diskWatch?.receive(report, from: peer) }
+    }
+
+    private func measureReplicas(_ call: ReplicaSizesCall, respond: @escaping Respond<ReplicaSizesCall>) {
+        gather(from: cores) { core in
+            core.engine.sizes.map { ReplicaSize(group: $0.group, bytes: $0.bytes) }
+        } done: { (byCore: [[ReplicaSize]]) in
+            let sizes = byCore.flatMap { $0 }
+            respond(ReplicaSizes(bytes: sizes.reduce(0) { $0 + $1.bytes }, replicas: call.listsReplicas ? sizes : []))
+        }
     }
 
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {

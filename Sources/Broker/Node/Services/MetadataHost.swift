@@ -91,9 +91,9 @@ final class MetadataHost: CoreService {
             // A single node need not wait for others before it raises the feature level.
             var next = image
             for command in commands { next.replay(command) }
-            if let level = next.nextFeatureLevel {
-                commands.append(.raiseFeatureLevel(level))
-                next.replay(.raiseFeatureLevel(level))
+            for command in next.featureLevelRaise(isFirstStart: !node.hadEarlierLife) {
+                commands.append(command)
+                next.replay(command)
             }
             if let placement = next.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
             return MetadataDecision(commands + Registration(of: node).commands(for: next), ())

@@ -125,7 +125,6 @@ final class ReplicaSteering: CoreService {
     private func endRound(_ image: MetadataImage, at now: Instant) {
         laggingReplicas.announce(context.replication.lacking, context, at: now)
         returns.forgetExpiredRequests(at: now)
-        if context.isHome { carryOutPlan(image) }
         guard !hasAssignedReplicas else { return }
         let hasSurplus = movedReplicas.removeUnneeded(image)
         let lacksReplicas = partitions.openMissing(of: image)
@@ -162,9 +161,10 @@ final class ReplicaSteering: CoreService {
             defer { if !isSettled, group.isPartition { agenda.watch(group) } }
             guard let wanted = wantedMembers(of: group, image) else { continue }
             replication.look(for: wanted.voters, of: group, renewed: renewed)
-            guard !onlyReports, handOversLeft > 0 else { continue }
+            // A reassignment does not wait for a leadership transfer. That follows in a later round.
+            guard !onlyReports, handOversLeft > 0 || image.moves[group] != nil else { continue }
             var target = wanted
-            if let leader = wanted.leader, !returns.allows(group, to: leader, at: now) { target.leader = nil }
+            if let leader = wanted.leader, handOversLeft <= 0 || !returns.allows(group, to: leader, at: now) { target.leader = nil }
             switch replication.steer(group, toward: target, renewed: renewed) {
             case .onTheWay: break
             case .handingOver: handOversLeft -= 1
@@ -195,14 +195,6 @@ final class ReplicaSteering: CoreService {
         context.inboxes[context.home].post { core in
             core.gateway.controller?.perform({ $0.endMoves(arrivedAt: arrived) }, done: { _ in })
         }
-    }
-
-    /// On the controller, proposes the reassignments that the cluster plans by itself.
-    private func carryOutPlan(_ image: MetadataImage) {
-        guard let controller = context.gateway.controller, controller.isLeading else { return }
-        let living = Set(context.liveCluster.living + [context.nodeID])
-        guard !image.plan(living: living).isEmpty else { return }
-        controller.perform({ image in MetadataDecision(image.plan(living: living), ()) }, done: { _ in })
     }
 
     /// - Returns: nil if one of the nodes is not registered. The Raft group is then left as it is.

@@ -24,6 +24,8 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RepairCall.self,  // 151
     FitnessReport.self,  // 155
     LinkReport.self,  // 156
+    DiskSpaceReport.self,  // 157
+    ReplicaSizesCall.self,  // 158
     EndpointsCall.self,  // 160
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171

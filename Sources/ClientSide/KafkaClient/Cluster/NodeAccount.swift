@@ -102,6 +102,10 @@ public struct NodeAccount: Hashable, Sendable {
     public var problems: [Problem] = []
     /// The setting `node.state` of every registered node.
     public var nodeStates: [Int32: String] = [:]
+    /// The rack of every registered node that has one. Empty for releases up to 0.5.0.
+    package var nodeRacks: [Int32: String] = [:]
+    /// The size of each node's replicas, as it last reported it.
+    package var storedBytes: [Int32: Int64] = [:]
     /// The nodes that should vote in the metadata group and in the coordinator shards.
     public var metadataVoters: [Int32] = []
     /// The number of coordinator shards for which the node knows no leader.
@@ -151,7 +155,11 @@ extension KafkaConnection {
         }
         account.release = response.release.isEmpty ? nil : response.release
         account.problems = response.problems.map { .init(kind: $0.kind, text: $0.text, remedy: $0.remedy) }
-        for node in response.nodeStates { account.nodeStates[node.nodeId] = node.state }
+        for node in response.nodeStates {
+            account.nodeStates[node.nodeId] = node.state
+            if let rack = node.rack { account.nodeRacks[node.nodeId] = rack }
+            if node.storedBytes >= 0 { account.storedBytes[node.nodeId] = node.storedBytes }
+        }
         for problem in response.securityProblems {
             account.securityProblems[problem.nodeId, default: []].append(
                 .init(kind: problem.kind, text: problem.text, remedy: problem.remedy))

@@ -31,15 +31,40 @@ function nodeCard(node, { disks, report }) {
       node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller"),
       node.state === "drained" && badge("warn", "Drained"), node.state === "leaving" && badge("warn", "Leaving"),
       node.state === "unknown" && badge("plain", "State unknown")),
-    h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, node.rack && ` · rack ${node.rack}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
+    h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
     node.leads !== undefined && fact("Partitions led", `${count(node.leads)} of ${count(report.partitions)}`),
     fact("Replicas", node.inSync < node.replicas ? badge("bad", `${count(node.replicas - node.inSync)} out of sync`) : badge("good", "in sync"), count(node.replicas)),
+    node.storedBytes !== undefined && fact("Size of its replicas", size(node.storedBytes)),
     disk && gauge("Disk", disk.totalBytes - disk.freeBytes, disk.totalBytes),
     memory.length > 0 && [
       gauge("Records in memory", sum(memory.map((share) => share.bytes)), sum(memory.map((share) => share.bytesMax))),
       h("details", {}, h("summary", {}, "Memory by kind"), memory.map((share) => gauge(share.kind, share.bytes, share.bytesMax))),
     ],
     node.problem && h("p.muted", {}, sentence(node.problem)));
+}
+
+/** The nodes' cards, under a heading for each rack.
+ * @param {ClusterPage} page */
+function racks(page) {
+  const { nodes } = page.report;
+  /** @param {ClusterNode[]} some */
+  const cards = (some) => h("div.columns", {}, some.map((node) => nodeCard(node, page)));
+  if (nodes.every((node) => node.rack === undefined)) return cards(nodes);
+  return [...new Set(nodes.map((node) => node.rack))].sort().map((rack) => {
+    const own = nodes.filter((node) => node.rack === rack);
+    const name = rack === undefined ? "No rack" : `Rack ${rack}`;
+    const leads = own.some((node) => node.leads !== undefined) && ` · leads ${count(sum(own.map((node) => node.leads ?? 0)))} partitions`;
+    return h("section.stack", { key: name, "aria-label": name },
+      h("div.row", {}, h("h2", {}, name), h("span.muted", {}, size(sum(own.map((node) => node.storedBytes ?? 0))), leads)), cards(own));
+  });
+}
+
+/** @param {ClusterPage["report"]["survives"]} survives */
+function survival(survives) {
+  if (!survives) return false;
+  const nodes = survives.nodes === 0 ? "no node" : survives.nodes === 1 ? "any one node" : `any ${survives.nodes} nodes`;
+  const rack = survives.rack ? ", or of any one rack" : survives.rack === false && survives.nodes > 0 ? ", but not of a rack" : "";
+  return h("p.muted", {}, `The cluster survives the loss of ${nodes}${rack} (limited by ${survives.weakest}).`);
 }
 
 /** @param {ClusterPage} page */
@@ -74,7 +99,8 @@ export function view(page) {
   const waiting = h("p.empty.waiting", {}, isActivityMissing ? "This part could not be loaded. Reload the page." : "Loading…");
   return [
     heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
-    h("div.stack.verdict", { role: "status" }, verdict(page), maintenance(page), report.note !== undefined && notice("warn", sentence(report.note))),
+    h("div.stack.verdict", { role: "status" }, verdict(page), survival(report.survives), maintenance(page),
+      report.note !== undefined && notice("warn", sentence(report.note))),
     figures({
       "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
       Topics: count(report.topics),
@@ -86,7 +112,7 @@ export function view(page) {
     h("div.split", {},
       card("Throughput", activity?.throughput() ?? waiting),
       card("Groups with the most lag", activity?.lagging() ?? waiting)),
-    h("div.columns", {}, report.nodes.map((node) => nodeCard(node, page))),
+    racks(page),
     lacking.length > 0 && card("Unhealthy partitions",
       list("Unhealthy partitions", lacking, paging, ({ place }) => `${place.topic} ${place.partition}`, [
         { head: "Topic", sort: "topic", cell: ({ place }) => link("topic", place.topic) },

@@ -7,6 +7,7 @@ package struct NewNodeCommand {
     /// Settings that belong to one node, or that the command derives. The `cluster.` entries are facts, not settings.
     private static let notCopied: Set<String> = [
         BrokerConfigs.nodeID.name, BrokerConfigs.brokerID.name, BrokerConfigs.brokerRack.name, BrokerConfigs.logDir.name,
+        BrokerConfigs.cordonedLogDirs.name,
         BrokerConfigs.logDirs.name, BrokerConfigs.listeners.name, BrokerConfigs.advertisedListeners.name, "controller.quorum.voters",
         "cluster.feature.level", "cluster.feature.levels", "cluster.super.users", "cluster.allow.everyone.if.no.acl.found",
     ]
@@ -18,6 +19,7 @@ package struct NewNodeCommand {
     package let secrets: [String]
     /// The certificate, key and CA files that the command names.
     let files: [String]
+    private let needsRack: Bool
 
     /// - Parameters:
     ///   - peers: the value for `--peers`.
@@ -33,6 +35,8 @@ package struct NewNodeCommand {
         let spansMachines = modelPeer?.host.isLoopbackHost == false
         words += try Self.listeners(settings.compactMapValues(\.self), host: host, spansMachines: spansMachines)
         words.append("--data-dir DIRECTORY --join-only")
+        needsRack = settings[BrokerConfigs.brokerRack.name]??.isEmpty == false
+        if needsRack { words.append("--set \(BrokerConfigs.brokerRack.name)=RACK") }
         var secrets: [String] = []
         var files: [String] = []
         for (name, value) in settings.sorted(by: { $0.key < $1.key }) where !Self.notCopied.contains(name) {
@@ -61,6 +65,7 @@ package struct NewNodeCommand {
     /// What the operator has to fill in or provide.
     package func instructions(for node: Int32) -> [String] {
         var lines = ["Replace \(host) with the new node's address, and DIRECTORY with its data directory."]
+        if needsRack { lines.append("Replace RACK with its rack or zone. No replica moves to a node without one.") }
         lines.append("Also set join-only on the existing nodes. If they lose their disks, they then wait for this node's data.")
         if !files.isEmpty {
             lines.append(

@@ -1,6 +1,7 @@
 package import enum ClusterMetadata.NodeState
 import DisplayText
 package import KafkaClient
+import Placement
 
 /// Where the replicas are, and which nodes can accept some: what a command checks before it changes anything.
 package struct ClusterLayout: Sendable {
@@ -9,6 +10,8 @@ package struct ClusterLayout: Sendable {
         package var isUp = true
         /// Active also if the node did not report its state. The controller enforces it in any case.
         package var state = NodeState.active
+        var isCordoned = false
+        var disk: DiskSpace?
     }
 
     package struct Partition: Equatable, Sendable {

@@ -3,6 +3,7 @@ import enum ClusterMetadata.NodeState
 package import KafkaClient
 import KafkaMessages
 package import KafkaProtocol
+import Placement
 
 extension KafkaClient {
     /// How long a transient refusal must last before a command gives up.
@@ -54,6 +55,10 @@ extension KafkaClient {
                 let isHeard = status.nodeId < 0 || status.nodeId == broker.brokerId || status.heardNodes.contains(broker.brokerId)
                 nodes[broker.brokerId] = ClusterLayout.Node(rack: broker.rack, isUp: isHeard && !broker.isFenced)
             }
+            for node in status.nodeStates {
+                nodes[node.nodeId]?.isCordoned = node.isCordoned
+                nodes[node.nodeId]?.disk = DiskSpace(node)
+            }
         }
         let partitions = view.topics.flatMap { topic in
             topic.partitions.map { partition in
@@ -101,8 +106,10 @@ extension KafkaClient {
     }
 
     /// Starts reassignments, which may change the replication factor. A nil target cancels one. With no targets, it only checks ACLs.
-    package func reassign(_ targets: [TopicPartition: [Int32]?]) async throws(KafkaClientError) {
+    /// - Parameter isPlanned: the targets are no manual placement.
+    package func reassign(_ targets: [TopicPartition: [Int32]?], isPlanned: Bool = false) async throws(KafkaClientError) {
         let request = AlterPartitionReassignmentsRequest.with { request in
+            request.isPlanned = isPlanned
             request.topics = Dictionary(grouping: targets, by: \.key.topic).sorted { $0.key < $1.key }.map { topic, targets in
                 .with {
                     $0.name = topic
@@ -135,6 +142,14 @@ extension KafkaClient {
             try quorum.errorCode.require("the metadata quorum", quorum.errorMessage)
             return Set(quorum.currentVoters.map(\.replicaId)).sorted()
         }
+    }
+}
+
+extension DiskSpace {
+    /// Nil if the node has not reported its disk.
+    init?(_ node: DescribeClusterResponse.RegisteredNode) {
+        guard node.volumeBytes > 0 else { return nil }
+        self.init(volumeBytes: node.volumeBytes, storedBytes: node.storedBytes, roomBytes: node.roomBytes)
     }
 }
 

@@ -30,16 +30,23 @@ package struct ReassignmentPlan: Equatable, Sendable {
     package private(set) var steps: [Step] = []
     /// How the plan lowers fault tolerance; nil if it does not.
     package private(set) var toleranceLoss: String?
+    /// Whether the planner has chosen the nodes, so that healing and balancing may change them.
+    package private(set) var isPlanned = false
 
     /// - Parameter selection: nil for all topics.
     package init(_ goal: Goal, for selection: [TopicSelection]?, in layout: ClusterLayout, hasConsent: Bool) throws(CommandRefusal) {
         try Self.check(goal, layout)
-        var chooser = ReplicaChooser(layout)
-        for partition in try layout.partitions(in: selection) {
+        let partitions = try layout.partitions(in: selection)
+        var resized: [TopicPartition: [Int32]] = [:]
+        if case .replicationFactor(let count) = goal {
+            resized = layout.resized(partitions, to: count)
+            isPlanned = true
+        }
+        for partition in partitions {
             let target: [Int32] =
                 switch goal {
                 case .replicas(let nodes): nodes
-                case .replicationFactor(let count): chooser.resize(partition.replicas, to: count)
+                case .replicationFactor: resized[partition.place] ?? partition.replicas
                 case .move(let from, let to): partition.replicas.map { $0 == from ? to : $0 }
                 }
             try add(partition, target, layout)
@@ -53,7 +60,7 @@ package struct ReassignmentPlan: Equatable, Sendable {
         case .replicas(let nodes): named = nodes
         case .move(let from, let to): named = [from, to]
         case .replicationFactor(let count):
-            let available = layout.stayingNodes.count
+            let available = layout.stayingNodes.count { layout.nodes[$0]?.isCordoned == false }
             guard count > available else { return }
             throw CommandRefusal("replication factor \(count) needs \(count) nodes, and the cluster has \(available) that accept replicas")
         }

@@ -29,11 +29,11 @@ package struct ReassignmentWait {
         self.advice = advice
     }
 
-    package func wait(_ client: KafkaClient, note: (String) -> Void, status: (ClusterLayout) throws -> Status) async throws {
+    package func wait(_ client: KafkaClient, note: (String) -> Void, status: (ClusterLayout) async throws -> Status) async throws {
         var last: Status?
         var blockedSince: ContinuousClock.Instant?
         while true {
-            let now = try status(try await client.layout())
+            let now = try await status(try await client.layout())
             if now.left == 0 { return }
             if now.left != last?.left { note("remaining \(subject): \(now.left)") }
             if let obstacle = now.obstacle {

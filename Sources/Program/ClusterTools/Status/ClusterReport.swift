@@ -20,6 +20,8 @@ package struct ClusterReport: Encodable, Equatable {
         /// The number of partitions of which it is the preferred leader.
         var preferred: Int
         var replicas: Int
+        /// The size of its replicas; nil if unknown.
+        var storedBytes: Int64?
         /// The number of its replicas that are in sync.
         var inSync: Int
         /// The newest feature level that its release supports; nil if unknown.
@@ -74,6 +76,8 @@ package struct ClusterReport: Encodable, Equatable {
 
     /// The problems that the health verdict found.
     package var problems: [HealthProblem]
+    /// Nil if the nodes do not report their voters.
+    var survives: Survival?
     /// True if there are no problems.
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
@@ -90,6 +94,7 @@ package struct ClusterReport: Encodable, Equatable {
         let facts = survey.facts
         let verdict = HealthVerdict(facts)
         problems = verdict.problems
+        survives = verdict.survival
         isWell = verdict.isWell
         hasOnlyWarnings = verdict.hasOnlyWarnings
         isComplete = survey.note == nil
@@ -112,7 +117,7 @@ package struct ClusterReport: Encodable, Equatable {
             }
             singleAddress = "\(view.brokers[0].address)"
             if view.controller == NodeID.singleAddress.rawValue { controller = nil }
-            let hidden = "a single-address listener does not show the leaders or the racks"
+            let hidden = "a single-address listener does not show the leaders"
             note = note.map { "\($0); \(hidden)" } ?? hidden
         }
         var nodes = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, Node($0, survey, facts)) })
@@ -153,6 +158,8 @@ extension ClusterReport.Node {
         guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
         if let reported = survey.states[broker.id] { state = reported }
         let account = survey.account(of: broker.id)
+        rack = rack ?? known.rack
+        storedBytes = account?.storedBytes[broker.id]
         switch known.contact {
         case .notTried: break
         case .responds: answersInMs = account?.tookMs
@@ -195,6 +202,7 @@ extension ClusterReport {
         lines += Self.named(withoutLeader, "without a leader")
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
+        if let survives { lines.append(survives.text.plain()) }
         if isComplete, !isWell { lines.append(maintenanceLine) }
         return lines + TextLayout.problems(problems.map { ("\($0.text) [\($0.kind)]", $0.remedy) }, note: note)
     }

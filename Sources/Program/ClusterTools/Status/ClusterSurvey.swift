@@ -78,9 +78,12 @@ struct ClusterSurvey {
                 NodeID(id), state: states[id].flatMap { .init(rawValue: $0) } ?? .active, contact: contact(with: id),
                 report: account(of: id).map(NodeReport.init))
         }
+        let racks = accounts.first { !$0.nodeRacks.isEmpty }?.nodeRacks ?? [:]
         for index in facts.nodes.indices {
             let problems = newest?.securityProblems[facts.nodes[index].id.rawValue] ?? []
             facts.nodes[index].securityProblems = problems.map { .init(.init($0.kind), $0.text, remedy: $0.remedy) }
+            // Metadata responses omit the nodes that are down, and with them their racks.
+            facts.nodes[index].rack = racks[facts.nodes[index].id.rawValue]
         }
         facts.isMartlet = accounts.contains { $0.node != nil }
         facts.hasController = view.controller != nil

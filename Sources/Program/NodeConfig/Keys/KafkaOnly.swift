@@ -71,7 +71,7 @@ enum KafkaOnly {
         controller.quorum.election.backoff.max.ms controller.quorum.election.timeout.ms controller.quorum.fetch.timeout.ms
         controller.quorum.fetch.max.bytes controller.quorum.fetch.snapshot.max.bytes
         controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms controller.quota.window.num
-        controller.quota.window.size.seconds controller.socket.timeout.ms cordoned.log.dirs
+        controller.quota.window.size.seconds controller.socket.timeout.ms
         delete.records.purgatory.purge.interval.requests early.start.listeners eligible.leader.replicas.enable
         fetch.purgatory.purge.interval.requests follower.fetch.last.tiered.offset.enable
         group.consumer.assignment.interval.ms group.consumer.assignor.offload.enable group.consumer.max.assignment.interval.ms

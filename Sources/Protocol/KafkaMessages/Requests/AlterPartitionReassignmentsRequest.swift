@@ -17,6 +17,8 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
     public var allowReplicationFactorChange: Bool = true
     /// All versions.
     public var topics: [ReassignableTopic] = []
+    /// All versions, tag 10000.
+    public var isPlanned: Bool = false
 
     public init() {}
 
@@ -26,7 +28,17 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
         let topicsCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<ReassignableTopic>.stride)
         self.topics.reserveCapacity(topicsCount)
         for _ in 0..<topicsCount { self.topics.append(try ReassignableTopic(from: &reader, version: version)) }
-        try reader.skipTags()
+        var tags = try reader.tagCount()
+        while tags > 0 {
+            let tag = try reader.openTag()
+            switch tag.number {
+            case 10000:
+                self.isPlanned = try reader.bool()
+            default: reader.skipTag()
+            }
+            try reader.closeTag(tag)
+            tags -= 1
+        }
     }
 
     public func write(to writer: inout WireWriter, version: Int16) {
@@ -34,7 +46,15 @@ public struct AlterPartitionReassignmentsRequest: RequestMessage {
         if version >= 1 { writer.bool(self.allowReplicationFactorChange) }
         writer.arrayCount(self.topics.count, true)
         for index in self.topics.indices { self.topics[index].write(to: &writer, version: version) }
-        writer.noTags()
+        var tags: UInt32 = 0
+        let hasIsPlanned = self.isPlanned != false
+        if hasIsPlanned { tags += 1 }
+        writer.tagCount(tags)
+        if hasIsPlanned {
+            let mark = writer.beginTag(10000)
+            writer.bool(self.isPlanned)
+            writer.endTag(mark)
+        }
     }
 }
 

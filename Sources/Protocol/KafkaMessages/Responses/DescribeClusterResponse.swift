@@ -648,19 +648,83 @@ extension DescribeClusterResponse {
         public var nodeId: Int32 = 0
         /// All versions.
         public var state: String = ""
+        /// All versions, may be null, tag 0.
+        public var rack: String?
+        /// All versions, tag 1.
+        public var isCordoned: Bool = false
+        /// All versions, tag 2.
+        public var volumeBytes: Int64 = -1
+        /// All versions, tag 3.
+        public var storedBytes: Int64 = -1
+        /// All versions, tag 4.
+        public var roomBytes: Int64 = -1
 
         public init() {}
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             self.nodeId = try reader.int32()
             self.state = try reader.string(true)
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 0:
+                    self.rack = try reader.nullableString(true)
+                case 1:
+                    self.isCordoned = try reader.bool()
+                case 2:
+                    self.volumeBytes = try reader.int64()
+                case 3:
+                    self.storedBytes = try reader.int64()
+                case 4:
+                    self.roomBytes = try reader.int64()
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.int32(self.nodeId)
             writer.string(self.state, true)
-            writer.noTags()
+            var tags: UInt32 = 0
+            let hasRack = self.rack != nil
+            if hasRack { tags += 1 }
+            let hasIsCordoned = self.isCordoned != false
+            if hasIsCordoned { tags += 1 }
+            let hasVolumeBytes = self.volumeBytes != -1
+            if hasVolumeBytes { tags += 1 }
+            let hasStoredBytes = self.storedBytes != -1
+            if hasStoredBytes { tags += 1 }
+            let hasRoomBytes = self.roomBytes != -1
+            if hasRoomBytes { tags += 1 }
+            writer.tagCount(tags)
+            if hasRack {
+                let mark = writer.beginTag(0)
+                writer.nullableString(self.rack, true)
+                writer.endTag(mark)
+            }
+            if hasIsCordoned {
+                let mark = writer.beginTag(1)
+                writer.bool(self.isCordoned)
+                writer.endTag(mark)
+            }
+            if hasVolumeBytes {
+                let mark = writer.beginTag(2)
+                writer.int64(self.volumeBytes)
+                writer.endTag(mark)
+            }
+            if hasStoredBytes {
+                let mark = writer.beginTag(3)
+                writer.int64(self.storedBytes)
+                writer.endTag(mark)
+            }
+            if hasRoomBytes {
+                let mark = writer.beginTag(4)
+                writer.int64(self.roomBytes)
+                writer.endTag(mark)
+            }
         }
     }
 }

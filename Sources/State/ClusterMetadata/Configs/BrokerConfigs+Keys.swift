@@ -180,6 +180,13 @@ extension BrokerConfigs {
     package static let autoLeaderRebalanceEnable = live(
         "auto.leader.rebalance.enable", .boolean, "true", .any,
         "Whether leaderships return to their preferred leaders automatically. If not, they return only on an ElectLeaders request.")
+    package static let autoBalanceMode = live(
+        "auto.balance.mode", ConfigType<BalanceMode?>(.string, unset: .some(nil)) { BalanceMode(rawValue: $0).map(Optional.some) }, nil,
+        .oneOf(BalanceMode.allCases.map(\.rawValue)),
+        "What the controller does by itself: off; heal (it replaces the replicas of dead nodes, and repairs racks); or balance (it also spreads replicas, bytes and leaders). If not set, heal in a cluster that was bootstrapped with 0.6.0 or later, and otherwise off."
+    )
+    package static let cordonedLogDirs = live(
+        "cordoned.log.dirs", .list, "", .any, "A node whose data directory is listed here, or *, keeps its replicas and gets no new ones.")
     package static let replicaLagTimeMax = start(
         "replica.lag.time.max.ms", .milliseconds(.long), milliseconds(RaftLimits().lagTimeMax),
         "How long a replica may lack a record and still be in sync. Writes never wait for it: they need only a majority of the replicas.")

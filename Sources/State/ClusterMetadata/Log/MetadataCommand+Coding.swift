@@ -13,7 +13,7 @@ extension MetadataCommand {
         case registerNode, createTopic, deleteTopic, addPartitions, setTopicConfigs, setBrokerConfigs, allocateProducerIDs, setGroupConfigs
         case placeShards
         case unregisterNode, moveReplicas, endMoves, raiseFeatureLevel, placeTransactionShards, setCredential, addRules, removeRules
-        case setQuotas, setToken, registerSecurity, mirror, noteUncleanElection
+        case setQuotas, setToken, registerSecurity, mirror, noteUncleanElection, placement
     }
 
     /// Encodes the kind, the version and then the fields.
@@ -108,6 +108,9 @@ extension MetadataCommand {
         case .mirror(let change):
             begin(.mirror)
             writer.mirrorChange(change)
+        case .placement(let change):
+            begin(.placement)
+            writer.placementChange(change)
         case .allocateProducerIDs(let node, let next):
             begin(.allocateProducerIDs)
             writer.int(node.rawValue)
@@ -162,6 +165,7 @@ extension MetadataCommand {
             self = .setQuotas(entity, Dictionary(changes) { _, last in last })
         case .setToken: self = .setToken(id: try reader.text(), try reader.flag() ? try reader.token() : nil)
         case .mirror: self = .mirror(try reader.mirrorChange())
+        case .placement: self = .placement(try reader.placementChange())
         case .allocateProducerIDs: self = .allocateProducerIDs(node: NodeID(try reader.int()), next: try reader.int())
         }
     }

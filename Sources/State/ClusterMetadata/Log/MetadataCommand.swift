@@ -42,6 +42,7 @@ package enum MetadataCommand: Sendable {
     /// nil deletes the token. Since `FeatureLevel.tokens`.
     case setToken(id: String, DelegationToken?)
     case mirror(MirrorChange)
+    case placement(PlacementChange)
     /// All producer ids below `next` are allocated. The newest block belongs to `node`.
     case allocateProducerIDs(node: NodeID, next: Int64)
     /// Committed commands may be lost before this one. Since `FeatureLevel.recoveryNotices`.
@@ -59,7 +60,7 @@ extension MetadataCommand {
         case .allocateProducerIDs: .producers
         case .mirror: .mirroring
         case .formCluster, .registerNode, .registerSecurity, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards,
-            .endMoves, .setToken, .noteUncleanElection:
+            .endMoves, .setToken, .noteUncleanElection, .placement:
             nil
         }
     }
@@ -70,7 +71,8 @@ extension MetadataCommand {
         case .createTopic, .addPartitions, .setGroupConfigs, .allocateProducerIDs, .setCredential, .addRules, .setQuotas: true
         case .setToken(_, let token): token != nil
         case .formCluster, .registerNode, .raiseFeatureLevel, .unregisterNode, .placeShards, .placeTransactionShards, .deleteTopic,
-            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror, .noteUncleanElection:
+            .moveReplicas, .endMoves, .setTopicConfigs, .setBrokerConfigs, .removeRules, .registerSecurity, .mirror, .noteUncleanElection,
+            .placement:
             false
         }
     }

@@ -41,7 +41,7 @@ package struct MetadataDelta: Sendable {
     mutating func note(_ command: MetadataCommand, before image: MetadataImage) {
         switch command {
         case .formCluster, .allocateProducerIDs, .setGroupConfigs, .endMoves, .setCredential, .addRules, .removeRules, .setQuotas,
-            .setToken, .noteUncleanElection:
+            .setToken, .noteUncleanElection, .placement:
             break
         case .registerNode, .registerSecurity, .unregisterNode, .raiseFeatureLevel: nodesChanged = true
         case .placeShards(let placement):

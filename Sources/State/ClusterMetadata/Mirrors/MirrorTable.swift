@@ -27,11 +27,11 @@ package enum MirrorChange: Sendable {
     }
 
     func replay(on image: inout MetadataImage) {
-        guard case (var topic, let index, let old, let new)? = replacement(in: image) else { return image.mirrors.replay(self) }
+        guard case (var topic, let index, _, let new)? = replacement(in: image) else { return image.mirrors.replay(self) }
+        image.forget(topic.partitions[index])
+        image.placement.totals.add(new.replicas)
         topic.partitions[index] = new
         image.topics[topic.name] = topic
-        image.firstReplicas[old] = nil
-        image.moves[old] = nil
         image.nextGroup = max(image.nextGroup, RaftGroupID(new.group.rawValue + 1))
     }
 }

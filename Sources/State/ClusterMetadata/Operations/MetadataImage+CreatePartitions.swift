@@ -1,11 +1,12 @@
 package import Environment
+import Placement
 
 /// A request to add partitions to a topic.
 package struct PartitionIncrease: Sendable {
     package var topic: String
     /// The new total number of partitions.
     package var count: Int32
-    /// The replicas of each new partition; nil: placed by ``ReplicaPlacement``.
+    /// The replicas of each new partition; nil: placed by the planner.
     package var assignments: [[NodeID]]?
 
     package init(topic: String, count: Int32, assignments: [[NodeID]]?) {
@@ -17,20 +18,20 @@ package struct PartitionIncrease: Sendable {
 
 extension MetadataImage {
     /// Decides requests to add partitions. Each topic succeeds or fails independently, and later ones see the effect of earlier ones.
-    /// - Parameter offline: the nodes that were down at the time of the request.
+    /// - Parameter conditions: of the nodes at the time of the request.
     /// - Returns: the new partitions or an error for each topic, in request order.
     package func createPartitions(
-        _ wanted: [PartitionIncrease], limits: MetadataLimits, offline: Set<NodeID> = [], validateOnly: Bool = false
+        _ wanted: [PartitionIncrease], limits: MetadataLimits, conditions: NodeConditions = NodeConditions(), validateOnly: Bool = false
     ) -> MetadataDecision<[Result<[PartitionRecord], OperationError>]> {
+        let placer = ReplicaPlacer(self, conditions)
         var after = self
         var partitionsLeft = limits.partitionsPerRequestMax
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { increase -> Result<[PartitionRecord], OperationError> in
             do throws(OperationError) {
-                let (command, partitions) = try after.command(
-                    for: increase, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
+                let (command, partitions) = try after.command(for: increase, limits: limits, placer, partitionsLeft: &partitionsLeft)
                 after.replay(command)
-                commands.append(command)
+                commands += [command] + (increase.assignments == nil ? [] : markManual(partitions.map(\.group), .replicas))
                 return .success(partitions)
             } catch {
                 return .failure(error)
@@ -40,7 +41,7 @@ extension MetadataImage {
     }
 
     private func command(
-        for increase: PartitionIncrease, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: inout Int
+        for increase: PartitionIncrease, limits: MetadataLimits, _ placer: ReplicaPlacer, partitionsLeft: inout Int
     ) throws(OperationError) -> (MetadataCommand, [PartitionRecord]) {
         guard let topic = topics[increase.topic] else {
             throw OperationError(.unknownTopic, "The topic '\(increase.topic)' does not exist")
@@ -67,10 +68,10 @@ extension MetadataImage {
                     "\(added) additional partition(s) need as many replica lists, but only \(assignments.count) assignment(s) were specified"
                 )
             }
-            for assignment in assignments { try check(assignment, count: factor) }
+            for assignment in assignments { try placer.check(assignment, count: factor) }
             replicas = assignments
         } else {
-            replicas = try place(added, replicationFactor: factor, offline: offline)
+            replicas = try placer.place(added, replicationFactor: factor, beside: topic.partitions, in: self)
         }
         partitionsLeft -= added
         let partitions = replicas.enumerated().map { PartitionRecord(group: group(after: $0.offset), replicas: $0.element) }

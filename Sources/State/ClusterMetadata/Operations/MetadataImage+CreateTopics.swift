@@ -1,25 +1,27 @@
 package import Environment
+import Placement
 
 extension MetadataImage {
     /// Decides the creation of topics. Each succeeds or fails independently, and later ones see the effect of earlier ones.
     ///
     /// - Parameters:
-    ///   - offline: the nodes that were down at the time of the request.
+    ///   - conditions: of the nodes at the time of the request.
     ///   - validateOnly: whether to return the results without any commands.
     /// - Returns: the new record or an error for each topic, in request order.
     package func createTopics(
-        _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID> = [], validateOnly: Bool = false
+        _ wanted: [TopicCreation], defaults: TopicDefaults, limits: MetadataLimits, conditions: NodeConditions = NodeConditions(),
+        validateOnly: Bool = false
     ) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
+        let placer = ReplicaPlacer(self, conditions)
         var after = self
         var partitionsLeft = limits.partitionsPerRequestMax
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { topic -> Result<TopicRecord, OperationError> in
             do throws(OperationError) {
-                let record = try after.record(
-                    of: topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: &partitionsLeft)
+                let record = try after.record(of: topic, defaults: defaults, limits: limits, placer, partitionsLeft: &partitionsLeft)
                 let command = MetadataCommand.createTopic(record)
                 after.replay(command)
-                commands.append(command)
+                commands += [command] + (topic.assignments.isEmpty ? [] : markManual(record.partitions.map(\.group), .replicas))
                 return .success(record)
             } catch {
                 return .failure(error)
@@ -29,7 +31,7 @@ extension MetadataImage {
     }
 
     private func record(
-        of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: inout Int
+        of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, _ placer: ReplicaPlacer, partitionsLeft: inout Int
     ) throws(OperationError) -> TopicRecord {
         if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
         guard !TopicName.isReserved(topic.name) else {
@@ -44,7 +46,7 @@ extension MetadataImage {
         }
         let replicas =
             topic.assignments.isEmpty
-            ? try placed(topic, defaults: defaults, limits: limits, offline: offline, partitionsLeft: partitionsLeft) : try assigned(topic)
+            ? try placed(topic, defaults: defaults, limits: limits, placer, partitionsLeft: partitionsLeft) : try assigned(topic, placer)
         guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionLimit(at: featureLevel).count else {
             throw tooMany(replicas.count, limits)
         }
@@ -65,7 +67,7 @@ extension MetadataImage {
     // MARK: - Replicas
 
     private func placed(
-        _ topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, offline: Set<NodeID>, partitionsLeft: Int
+        _ topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, _ placer: ReplicaPlacer, partitionsLeft: Int
     ) throws(OperationError) -> [[NodeID]] {
         guard topic.partitions == -1 || topic.partitions > 0 else {
             throw OperationError(
@@ -80,26 +82,10 @@ extension MetadataImage {
         let count = Int(topic.partitions == -1 ? defaults.partitions : topic.partitions)
         let factor = Int(topic.replicationFactor == -1 ? defaults.replicationFactor : topic.replicationFactor)
         guard count <= partitionsLeft else { throw tooMany(count, limits) }
-        return try place(count, replicationFactor: factor, offline: offline)
+        return try placer.place(count, replicationFactor: factor, beside: [], in: self)
     }
 
-    /// Replicas for `count` new partitions.
-    func place(_ count: Int, replicationFactor: Int, offline: Set<NodeID>) throws(OperationError) -> [[NodeID]] {
-        // A single replica leads, so it goes to a node that all clients can use.
-        let usable = replicationFactor == 1 ? nodesForReplicas.filter { servesAllClients($0.id) } : []
-        let placement = ReplicaPlacement(usable.isEmpty ? nodesForReplicas : usable)
-        guard replicationFactor <= placement.nodeCount else {
-            throw OperationError(
-                .invalidReplicationFactor,
-                "The target replication factor of \(replicationFactor) cannot be reached: the cluster has \(placement.nodeCount) nodes that accept replicas"
-            )
-        }
-        // Continuing from the number of partitions created so far spreads small topics as evenly as large ones.
-        let first = Int(nextGroup.rawValue - RaftGroupID.firstPartition.rawValue)
-        return (0..<count).map { placement.replicas(replicationFactor, position: first + $0, offline: offline) }
-    }
-
-    private func assigned(_ topic: TopicCreation) throws(OperationError) -> [[NodeID]] {
+    private func assigned(_ topic: TopicCreation, _ placer: ReplicaPlacer) throws(OperationError) -> [[NodeID]] {
         guard topic.partitions == -1, topic.replicationFactor == -1 else {
             throw OperationError(
                 .invalidRequest, "With a manual partition assignment, the number of partitions and the replication factor must be -1")
@@ -115,35 +101,8 @@ extension MetadataImage {
         guard ordered.count == topic.assignments.count else {
             throw OperationError(.invalidAssignment, "The partitions assigned must be a consecutive 0-based sequence: 0, 1, 2 and so on")
         }
-        for replicas in ordered { try check(replicas, count: ordered[0].count) }
+        for replicas in ordered { try placer.check(replicas, count: ordered[0].count) }
         return ordered
-    }
-
-    /// Checks a manual assignment: registered nodes, no duplicates, and `count` replicas.
-    /// - Parameter current: the partition's present replicas. A node that is being decommissioned may keep a replica, but gets no new one.
-    func check(_ replicas: [NodeID], count: Int, current: [NodeID] = []) throws(OperationError) {
-        guard !replicas.isEmpty else {
-            throw OperationError(.invalidAssignment, "The manual partition assignment includes an empty replica list")
-        }
-        var seen: Set<NodeID> = []
-        for node in replicas {
-            guard nodes[node] != nil else {
-                throw OperationError(
-                    .invalidAssignment, "The manual partition assignment names node \(node), but no such broker is registered")
-            }
-            guard state(of: node) != .leaving || (current.contains(node) && replicas.count <= current.count) else {
-                throw OperationError(
-                    .invalidAssignment, "The manual partition assignment names node \(node), which is being decommissioned")
-            }
-            guard seen.insert(node).inserted else {
-                throw OperationError(.invalidAssignment, "The manual partition assignment names node \(node) more than once")
-            }
-        }
-        guard replicas.count == count else {
-            throw OperationError(
-                .invalidAssignment,
-                "partitions are assigned to \(count) and to \(replicas.count) nodes; all partitions must have the same replication factor")
-        }
     }
 
     // MARK: - Settings

@@ -1,4 +1,5 @@
 package import Environment
+import Placement
 
 /// A request to reassign a partition.
 package struct PartitionMove: Sendable {
@@ -16,28 +17,41 @@ package struct PartitionMove: Sendable {
 
 extension MetadataImage {
     /// Decides partition reassignments. Each succeeds or fails independently.
-    /// - Parameter changesFactor: whether a reassignment may change the replication factor.
+    /// - Parameters:
+    ///   - changesFactor: whether a reassignment may change the replication factor.
+    ///   - isManual: whether an operator has chosen the nodes, so that healing and balancing must respect them.
     /// - Returns: an error or nil for each partition, in request order.
-    package func movePartitions(_ wanted: [PartitionMove], changesFactor: Bool = true) -> MetadataDecision<[OperationError?]> {
+    package func movePartitions(
+        _ wanted: [PartitionMove], changesFactor: Bool = true, isManual: Bool = true, conditions: NodeConditions = NodeConditions()
+    ) -> MetadataDecision<[OperationError?]> {
+        let placer = ReplicaPlacer(self, conditions)
         var commands: [MetadataCommand] = []
+        var manual: [ManualPlacement: [RaftGroupID]] = [:]
         let outcomes = wanted.map { move -> OperationError? in
             do throws(OperationError) {
-                if let command = try command(for: move, changesFactor) { commands.append(command) }
+                guard let command = try command(for: move, changesFactor, placer) else { return nil }
+                commands.append(command)
+                if isManual, let replicas = move.replicas, let partition = partition(move.topic, move.partition) {
+                    manual[Set(replicas) == Set(partition.replicas) ? .leader : .replicas, default: []].append(partition.group)
+                }
                 return nil
             } catch {
                 return error
             }
         }
-        return MetadataDecision(commands, outcomes)
+        // The marks come first, so that the controller never takes such a move for its own.
+        let marks = [ManualPlacement.replicas, .leader].flatMap { markManual(manual[$0] ?? [], $0) }
+        return MetadataDecision(marks + commands, outcomes)
     }
 
-    private func command(for move: PartitionMove, _ changesFactor: Bool) throws(OperationError) -> MetadataCommand? {
+    private func command(for move: PartitionMove, _ changesFactor: Bool, _ placer: ReplicaPlacer) throws(OperationError) -> MetadataCommand?
+    {
         guard let topic = topics[move.topic], let partition = partition(move.topic, move.partition) else {
             throw OperationError(.unknownTopic, "there is no partition \(move.topic)-\(move.partition)")
         }
         let replicas: [NodeID]
         if let wanted = move.replicas {
-            try check(wanted, count: wanted.count, current: partition.replicas)
+            try placer.check(wanted, count: wanted.count, current: partition.replicas)
             guard changesFactor || wanted.count == (moves[partition.group] ?? partition.replicas).count else {
                 throw OperationError(
                     .invalidReplicationFactor, "the reassignment would change the partition's replication factor to \(wanted.count)")

@@ -25,7 +25,7 @@ package struct NodeRemoval: Sendable {
     }
 
     /// How many nodes of a Raft group may fail while it keeps a majority.
-    package static func failuresTolerated(byVoters count: Int) -> Int { max(0, count - 1) / 2 }
+    private static func failuresTolerated(byVoters count: Int) -> Int { max(0, count - 1) / 2 }
 
     /// Why the removal could never finish; nil if it can.
     package var obstacle: String? {
@@ -50,10 +50,11 @@ package struct NodeRemoval: Sendable {
             + "\(Self.counted(remaining, "voter")) instead of \(voters), so \(consequence)"
     }
 
-    /// Why the removal must not start; nil if it may.
+    /// Why the removal must not start; nil if it may. Three voters survive as much as a partition with three replicas, so only fewer need
+    /// consent.
     package func refusal(hasConsent: Bool) -> String? {
         if let obstacle { return obstacle }
-        guard !hasConsent, let toleranceLoss else { return nil }
+        guard !hasConsent, remaining < 3, let toleranceLoss else { return nil }
         return "\(toleranceLoss). Add a node first, or run `martlet cluster remove-node \(node) --allow-lower-fault-tolerance`"
     }
 
@@ -89,6 +90,16 @@ extension MetadataImage {
             let refusal = removal(of: node).refusal(hasConsent: BrokerConfigs.nodeAllowLowerFaultTolerance.value(in: configs))
         else { return }
         throw OperationError(.invalidRequest, refusal)
+    }
+
+    /// The image as it would be if these nodes were being decommissioned.
+    package func assuming(leaving: Set<NodeID>, hasConsent: Bool) -> MetadataImage {
+        var image = self
+        for node in leaving {
+            image.brokerConfigs[node, default: [:]][NodeState.setting] = NodeState.leaving.rawValue
+            if hasConsent { image.brokerConfigs[node, default: [:]][NodeRemoval.consentSetting] = "true" }
+        }
+        return image
     }
 
     /// Whether the node was decommissioned. It must not register again until an operator adds it back.

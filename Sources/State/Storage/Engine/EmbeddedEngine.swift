@@ -49,6 +49,9 @@ package final class EmbeddedEngine: StorageEngine {
         return all
     }
 
+    /// The bytes on disk of the partitions that are not empty, sorted by Raft group id.
+    package var sizes: [(group: RaftGroupID, bytes: Int64)] { all.lazy.map { ($0.group, $0.state.log.byteCount) }.filter { $0.1 > 0 } }
+
     /// The partitions of compacted topics, sorted by Raft group id.
     package var compacted: [Partition] { all.filter { $0.state.settings.compaction != nil } }
 

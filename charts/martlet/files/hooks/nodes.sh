@@ -34,51 +34,21 @@ removable_members() {
     done
 }
 
-# Fails unless all the given nodes can be decommissioned. The last comes first.
+# Fails unless all the given nodes can be decommissioned together.
 check_removal() {
-    local members nodes topics partitions
+    local members
     members=$(removable_members "$@")
-    [ "$(wc -w <<<"$members")" -gt 1 ] || return 0
-
-    # Each dry run has assumed that all other nodes stay.
-    nodes=$(martlet cluster nodes)
-    topics=$(martlet topics list)
-    partitions=$(echo "$topics" | awk 'NR > 1 { print $1 }' | xargs -r martlet topics describe --)
-    printf '%s\n' "$nodes" "$partitions" | awk -F '  +' -v first="$REPLICAS" -v last="$1" '
-        function refuse(reason) {
-            print "nodes " first " to " last " cannot be removed together: " reason
-            exit 1
-        }
-        BEGIN { factor = 3; widest = "the metadata" }
-        $2 ~ /^id / { topic = $1; next }
-        $1 !~ /^[0-9]+$/ { next }
-        # PARTITION, LEADER, EPOCH, REPLICAS
-        topic != "" {
-            count = split($4, replicas, ",")
-            if (count > factor) { factor = count; widest = topic }
-            next
-        }
-        # NODE, ADDRESS, RACK, ..., STATE, CERTIFICATE UNTIL, RESPONDS
-        {
-            if (!seen[$3]++) racks++
-            if ($1 >= first + 0 || $9 == "leaving" || $11 !~ /^in /) next
-            stays[$1] = 1
-            if (!kept[$3]++) racks_left++
-        }
-        END {
-            for (id = 0; id < first + 0; id++) if (!stays[id]) refuse("node " id " is down or leaving. See martlet cluster status")
-            if (factor > first + 0) refuse(first " nodes would remain, fewer than the replication factor of " widest " (" factor "). Lower it with martlet topics reassign")
-            if (racks_left < racks && racks_left < factor) refuse("the number of racks would fall from " racks " to " racks_left ". Lower replicas by one at a time")
-        }' >&2
+    # shellcheck disable=SC2086
+    [ "$(wc -w <<<"$members")" -le 1 ] || martlet cluster remove-node $members --dry-run >/dev/null
 }
 
 decommission() {
     local id members
     members=$(removable_members "$@")
-    for id in $members; do
-        record_also leaving "$id"
-        martlet cluster remove-node "$id" || fail "Repeat the command to finish, or go back to the former number of replicas."
-    done
+    [ -n "$members" ] || return 0
+    for id in $members; do record_also leaving "$id"; done
+    # shellcheck disable=SC2086
+    martlet cluster remove-node $members || fail "Repeat the command to finish, or go back to the former number of replicas."
 }
 
 # Cancels a removal, or lets a decommissioned node join again. Until then, its pod does not become ready.

@@ -69,7 +69,7 @@ extension TopicPlan {
         self.init(
             link: link, node: node.id, staticConfigs: node.staticConfigs, limits: node.limits.metadata,
             hasArchive: ClusterWideSettings(context.image).hasArchive(including: node.environment),
-            offline: context.gateway.cluster.offlineNodes)
+            conditions: context.gateway.cluster.conditions)
     }
 }
 

@@ -37,7 +37,7 @@ struct TopicPlan: Sendable {
     var staticConfigs: [String: String] = [:]
     var limits = MetadataLimits()
     var hasArchive = false
-    var offline: Set<NodeID> = []
+    var conditions = NodeConditions()
 
     /// - Parameter topic: one that the link's expressions match, or that it mirrors already.
     func verdict(on topic: SourceTopic, in image: MetadataImage) -> Verdict {
@@ -102,7 +102,7 @@ struct TopicPlan: Sendable {
             name: topic.name, id: isTaken ? topic.spareID : topic.id, partitions: Int32(clamping: topic.partitionCount),
             configs: configs.map { ConfigUpdate(name: $0.key, value: $0.value) })
         let defaults = image.topicDefaults(node: node, staticConfigs: staticConfigs, hasArchive: hasArchive)
-        let decision = image.createTopics([wanted], defaults: defaults, limits: limits, offline: offline)
+        let decision = image.createTopics([wanted], defaults: defaults, limits: limits, conditions: conditions)
         if case .failure(let error)? = decision.value.first {
             findings.append(rejection("topic \(topic.name) is not copied", error))
             return []
@@ -118,7 +118,7 @@ struct TopicPlan: Sendable {
         var commands: [MetadataCommand] = []
         if topic.partitionCount > local.partitions.count {
             let increase = PartitionIncrease(topic: topic.name, count: Int32(clamping: topic.partitionCount), assignments: nil)
-            let decision = unguarded.createPartitions([increase], limits: limits, offline: offline)
+            let decision = unguarded.createPartitions([increase], limits: limits, conditions: conditions)
             if case .failure(let error)? = decision.value.first {
                 findings.append(rejection("the new partitions of \(topic.name) are not copied", error))
             }

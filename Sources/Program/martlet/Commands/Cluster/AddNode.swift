@@ -4,15 +4,16 @@ import enum ClusterMetadata.NodeState
 import ClusterTools
 import DisplayText
 import KafkaClient
+import KafkaMessages
 
 struct AddNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add-node", abstract: "Show how to start a new node, wait until it joins, and move replicas to it.",
         discussion: """
             Prints the command that starts the node, with the addresses of its peers and the listeners, TLS and security settings of \
-            an existing node. When the node has joined, replicas move to it from the nodes that have the most, until the counts are \
-            even. New topics use the node in any case. If you interrupt the command and run it again, it resumes. A node that was \
-            decommissioned can be added again.
+            an existing node. When the node has joined, the command runs `martlet cluster balance`. To add several nodes, start them all \
+            first, so that nothing moves twice. New topics use the node in any case. If you interrupt the command and run it again, it \
+            resumes. A node that was decommissioned can be added again.
 
             EXAMPLES
               martlet cluster add-node 4
@@ -31,9 +32,6 @@ struct AddNode: AsyncParsableCommand {
     @Flag(inversion: .prefixedNo, help: "Move replicas of existing partitions to it.") var spread = true
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
-
-    /// The limit of concurrent reassignments. Each one copies a partition.
-    private static let movesMax = 20
 
     struct Settings: Encodable {
         var node: Int32
@@ -146,29 +144,22 @@ struct AddNode: AsyncParsableCommand {
         throw KafkaClientError.invalid("node \(node) has joined, but lacks the listener that this command uses: add it, or use another")
     }
 
+    /// - Returns: how many replicas the node has gained. Those that an interrupted run was moving count too.
     private func spread(_ client: KafkaClient) async throws -> Int {
-        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
-        let (targets, begun) = try await client.preflight(note: Console.note) { [node] layout throws(CommandRefusal) in
-            guard layout.isUp(node) else { throw CommandRefusal("node \(node) is down", isTransient: true) }
-            var spread = ReplicaSpread(onto: node, of: view, among: layout.stayingNodes)
-            let targets = spread.moves()
-            for partition in layout.partitions {
-                guard let target = targets[partition.place], let obstacle = layout.obstacle(to: target, for: partition) else { continue }
-                throw CommandRefusal("node \(node) has joined, but replicas cannot move to it: \(obstacle)", isTransient: true)
-            }
-            // The moves of an interrupted run count toward the node's share, but have not arrived.
-            return (targets, layout.partitions.filter { $0.move?.adding.contains(node) ?? false })
+        func replicas() async throws -> Set<TopicPartition> {
+            Set(
+                try await client.layout().partitions.filter { $0.replicas.contains(node) && $0.move?.adding.contains(node) != true }.map(
+                    \.place))
         }
-        try await ReassignmentProgress.wait(
-            for: Dictionary(uniqueKeysWithValues: begun.map { ($0.place, $0.replicas) }), client, timeout: cluster.timeout,
-            note: Console.note)
-        let moves = targets.sorted { $0.key < $1.key }
-        for first in stride(from: 0, to: moves.count, by: Self.movesMax) {
-            let batch = Dictionary(uniqueKeysWithValues: moves[first..<min(first + Self.movesMax, moves.count)].map { ($0.key, $0.value) })
-            Console.note("\((moves.count - first).counting("replica")) left to move to node \(node)")
-            try await client.moveReplicas(batch)
-            try await ReassignmentProgress.wait(for: batch, client, timeout: cluster.timeout, note: Console.note)
+        let balancer = BalanceClient(client, timeout: cluster.timeout, note: Console.note)
+        let before = try await replicas()
+        let plan = try await balancer.plan(refusal: "node \(node) has joined, but replicas cannot move to it")
+        if plan.manualCount > 0 {
+            Console.note(
+                "partitions that stay as they were placed manually: \(plan.manualCount) (martlet cluster balance --include-manual)")
         }
-        return begun.count + moves.count
+        try await balancer.start()
+        try await balancer.awaitEnd()
+        return try await replicas().subtracting(before).count
     }
 }

@@ -12,13 +12,14 @@ struct Cluster: ParsableCommand {
               martlet cluster transfer --to 3 --topic orders
               martlet cluster add-node 4
               martlet cluster remove-node 1
+              martlet cluster balance --dry-run
               martlet cluster upgrade --ssh 'root@{host}'
               martlet cluster recover
               martlet cluster configure log.retention.ms=86400000
             """,
         subcommands: [
             ClusterStatus.self, ClusterNodes.self, DrainNode.self, ActivateNode.self, TransferLeaders.self, AddNode.self, RemoveNode.self,
-            CheckBackup.self, RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
+            BalanceNodes.self, CheckBackup.self, RecoverGroups.self, ConfigureCluster.self, UpgradeCluster.self,
         ])
 }
 

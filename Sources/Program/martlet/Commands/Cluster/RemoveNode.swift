@@ -11,7 +11,8 @@ struct RemoveNode: AsyncParsableCommand {
         commandName: "remove-node", abstract: "Decommission a node: move all its replicas to other nodes, then unregister it.",
         discussion: """
             The node may be running or dead: its replicas are copied from other nodes. The command changes nothing if fewer nodes \
-            would remain than a topic's replication factor, or if a node that the move needs is down.
+            would remain than a topic's replication factor, or if a node that the move needs is down or lacks the disk space. \
+            Several nodes are checked and emptied together, so that nothing moves twice.
 
             The move continues if you interrupt the command. Run it again to see the progress, or cancel the removal with \
             `martlet cluster activate`. If a node fails and blocks the move for --timeout, the command exits with status 1.
@@ -19,12 +20,13 @@ struct RemoveNode: AsyncParsableCommand {
             EXAMPLES
               martlet cluster remove-node 4 --dry-run
               martlet cluster remove-node 4
+              martlet cluster remove-node 7 8 9
               martlet cluster remove-node 3 --allow-lower-fault-tolerance      # from three nodes to two
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Argument(help: "The node's id.") var node: Int32
+    @Argument(help: ArgumentHelp("The ids of the nodes.", valueName: "node")) var nodes: [Int32]
 
     @Flag(help: "Proceed although the cluster then survives fewer node failures.") var allowLowerFaultTolerance = false
 
@@ -33,34 +35,68 @@ struct RemoveNode: AsyncParsableCommand {
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
     func validate() throws {
-        guard node >= 0 else { throw ValidationError("node \(node): expected 0 or more") }
+        if let node = nodes.first(where: { $0 < 0 }) { throw ValidationError("node \(node): expected 0 or more") }
+        guard Set(nodes).count == nodes.count else { throw ValidationError("a node is named twice") }
     }
 
     func run() async throws {
         try await cluster.withClient { client in
-            let check = RemovalCheck(node: node, voters: try await client.voters())
-            let (loss, replicas, isListed) = try await client.preflight(note: Console.note) {
-                [allowLowerFaultTolerance] layout throws(CommandRefusal) in
-                (try check.admit(layout, hasConsent: allowLowerFaultTolerance), check.status(layout).left, layout.nodes[check.node] != nil)
-            }
-            if let loss { Console.note("warning: \(loss)") }
+            let balancer = BalanceClient(client, timeout: cluster.timeout, note: Console.note)
+            let layout = try await check(client, balancer)
+            let checks = nodes.map { RemovalCheck(node: $0, voters: []) }
             if dryRun {
-                guard isListed else { throw CommandRefusal("node \(node) is not part of the cluster") }
-                return try NodeChange(node: node, state: "removable").report(
-                    output, "node \(node) can be removed: \(replicas.counting("replica")) would move to other nodes")
+                if let node = nodes.first(where: { layout.nodes[$0] == nil }) {
+                    throw CommandRefusal("node \(node) is not part of the cluster")
+                }
+                let texts = checks.map { "can be removed: \($0.status(layout).left.counting("replica")) would move to other nodes" }
+                return try report("removable", texts)
             }
-            try await markLeaving(client)
-            let advice =
-                "The removal continues in the cluster: run this command again, or cancel it with `martlet cluster activate \(node)`"
-            try await ReassignmentWait(subject: "replicas on node \(node)", timeout: cluster.timeout, advice: advice).wait(
-                client, note: Console.note, status: check.status)
-            try await unregister(client, advice)
-            try NodeChange(node: node, state: "removed").report(
-                output, "node \(node) is no longer part of the cluster; if it is running, stop it")
+            for node in nodes { try await markLeaving(node, client) }
+            let advice = "The removal continues in the cluster: run this command again, or cancel it with `martlet cluster activate "
+            for check in checks {
+                let wait = ReassignmentWait(
+                    subject: "replicas on node \(check.node)", timeout: cluster.timeout, advice: "\(advice)\(check.node)`")
+                try await wait.wait(client, note: Console.note) { layout in
+                    var status = check.status(layout)
+                    guard status.left > 0, status.obstacle == nil, layout.partitions.allSatisfy({ $0.move == nil }) else { return status }
+                    status.obstacle = try await balancer.obstacle(toRemoving: nodes, hasConsent: allowLowerFaultTolerance)
+                    return status
+                }
+            }
+            for node in nodes { try await unregister(node, client, "\(advice)\(node)`") }
+            try report("removed", nodes.map { _ in "is no longer part of the cluster; if it is running, stop it" })
         }
     }
 
-    private func markLeaving(_ client: KafkaClient) async throws {
+    /// Changes nothing. Each node is checked as if those before it had gone.
+    private func check(_ client: KafkaClient, _ balancer: BalanceClient) async throws -> ClusterLayout {
+        let voters = try await client.voters()
+        let (losses, layout) = try await client.preflight(note: Console.note) {
+            [nodes, allowLowerFaultTolerance] actual throws(CommandRefusal) in
+            var layout = actual
+            var losses: [String] = []
+            for node in nodes {
+                if let loss = try RemovalCheck(node: node, voters: voters).admit(layout, hasConsent: allowLowerFaultTolerance) {
+                    losses.append(loss)
+                }
+                layout.nodes[node]?.state = .leaving
+            }
+            return (losses, actual)
+        }
+        if let obstacle = try await balancer.obstacle(toRemoving: nodes, hasConsent: allowLowerFaultTolerance) {
+            throw CommandRefusal("node \(nodes.abridged) cannot be removed now: \(obstacle)")
+        }
+        if let loss = losses.last { Console.note("warning: \(loss)") }
+        return layout
+    }
+
+    /// The JSON is one object for one node, and an array for several.
+    private func report(_ state: String, _ texts: [String]) throws {
+        if output == .json, nodes.count > 1 { return try Console.json(nodes.map { NodeChange(node: $0, state: state) }) }
+        for (node, text) in zip(nodes, texts) { try NodeChange(node: node, state: state).report(output, "node \(node) \(text)") }
+    }
+
+    private func markLeaving(_ node: Int32, _ client: KafkaClient) async throws {
         let leaving = ConfigChange(key: NodeState.setting, value: NodeState.leaving.rawValue)
         guard allowLowerFaultTolerance else { return try await client.alterNodeConfigs(node, [leaving]) }
         do throws(KafkaClientError) {
@@ -73,7 +109,7 @@ struct RemoveNode: AsyncParsableCommand {
     }
 
     /// The controller refuses until the coordinators and the metadata have moved too.
-    private func unregister(_ client: KafkaClient, _ advice: String) async throws {
+    private func unregister(_ node: Int32, _ client: KafkaClient, _ advice: String) async throws {
         let deadline = ContinuousClock.now + .seconds(cluster.timeout)
         while true {
             do throws(KafkaClientError) {

@@ -22,7 +22,7 @@ struct ReassignmentOptions: ParsableArguments {
         if let loss = plan.toleranceLoss { Console.note("warning: \(loss)") }
         guard !dryRun, !plan.steps.isEmpty else { return }
         let targets = Dictionary(uniqueKeysWithValues: plan.steps.map { ($0.place, $0.to) })
-        try await client.reassign(targets.mapValues(Optional.some))
+        try await client.reassign(targets.mapValues(Optional.some), isPlanned: plan.isPlanned)
         if !noWait { try await ReassignmentProgress.wait(for: targets, client, timeout: timeout, note: Console.note) }
     }
 

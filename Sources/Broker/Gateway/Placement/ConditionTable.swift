@@ -1,0 +1,20 @@
+package import ClusterMetadata
+package import Environment
+package import Placement
+import Synchronization
+
+/// The nodes' disks, and which nodes have been down for long. The home core writes it. Any thread.
+package final class ConditionTable: Sendable {
+    private let conditions = Mutex(NodeConditions())
+
+    var current: NodeConditions { conditions.withLock { $0 } }
+
+    package func note(_ disk: DiskSpace, isCordoned: Bool, of node: NodeID) {
+        conditions.withLock {
+            $0.disks[node] = disk.volumeBytes > 0 && disk.storedBytes >= 0 && disk.roomBytes >= 0 ? disk : nil
+            if isCordoned { $0.cordoned.insert(node) } else { $0.cordoned.remove(node) }
+        }
+    }
+
+    package func note(_ outages: [NodeID: NodeConditions.Outage]) { conditions.withLock { $0.outages = outages } }
+}

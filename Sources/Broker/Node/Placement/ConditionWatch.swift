@@ -1,0 +1,85 @@
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+import PeerCalls
+import Placement
+import Replication
+
+/// Keeps the ``ConditionTable``: reports this node's disk to all nodes, and counts how long the others have been down. Every node counts,
+/// so that a new controller need not start again. Runs on the home core.
+final class ConditionWatch: CoreService {
+    private static let interval: Duration = .seconds(2)
+    /// Longer than a restart takes.
+    private static let absenceMin: Duration = .seconds(60)
+    /// The replicas are summed up less often on a node with more of them than this.
+    private static let partitionsPerInterval = 5000
+    private static let problemKey = "filling disk"
+
+    private let context: CoreContext
+    private var next = Instant.origin
+    private var nextSum = Instant.origin
+    private var storedBytes: Int64 = 0
+    private var downSince: [NodeID: Instant] = [:]
+    private var isCordoned = false
+
+    init(_ context: CoreContext) { self.context = context }
+
+    /// It uses the turns that happen anyway.
+    func turn(at now: Instant) -> Instant? {
+        guard now >= next, context.hasCaughtUp else { return nil }
+        next = now + Self.interval
+        let image = context.gateway.metadata
+        noteOutages(in: image, at: now)
+        isCordoned = !context.configuration.brokerSettings(in: image)[BrokerConfigs.cordonedLogDirs].isEmpty
+        guard now >= nextSum else {
+            reportDisk()
+            return nil
+        }
+        nextSum = now + Self.interval * (image.placement.totals.replicas(on: context.nodeID) / Self.partitionsPerInterval)
+        context.gateway.runtime.ask(for: Self.interval) { [context] respond in
+            context.peerClient.send(ReplicaSizesCall(listsReplicas: false), to: context.nodeID, done: respond)
+        } done: { [weak self] (sizes: ReplicaSizes??) in
+            if let bytes = sizes??.bytes { self?.storedBytes = bytes }
+            self?.reportDisk()
+        }
+        return nil
+    }
+
+    private func noteOutages(in image: MetadataImage, at now: Instant) {
+        let presence = context.liveCluster.presence
+        // A node that is cut off cannot know which others are down.
+        let down = presence.lacksMajority(image.shards?.replicas ?? []) ? [] : image.nodes.keys.filter { !presence.isServing($0) }
+        downSince = Dictionary(uniqueKeysWithValues: down.map { ($0, downSince[$0] ?? now) })
+        let healDelay = context.limits.metadata.healDelay
+        context.liveCluster.conditionTable.note(
+            downSince.mapValues { now - $0 >= healDelay ? .dead : now - $0 >= Self.absenceMin ? .absent : .down })
+    }
+
+    private func reportDisk() {
+        guard let disk = measureDisk() else { return }
+        context.liveCluster.conditionTable.note(disk, isCordoned: isCordoned, of: context.nodeID)
+        context.problems.set(Self.problemKey, disk.isFilling && disk.roomBytes >= NodeHealth.diskRoomMin ? Self.problem(disk) : nil)
+        guard context.replication.featureLevel >= .balancing else { return }
+        let report = DiskSpaceReport(disk: disk, isCordoned: isCordoned)
+        for peer in context.liveCluster.living { context.peerClient.notify(peer, of: report) }
+    }
+
+    private func measureDisk() -> DiskSpace? {
+        guard let room = context.gateway.shared.health.diskRoomBytes else { return nil }
+        do throws(DiskError) {
+            return DiskSpace(volumeBytes: try context.environment.disk.totalBytes(), storedBytes: storedBytes, roomBytes: room)
+        } catch {
+            context.environment.log(.warning, "cannot read the size of the disk: \(error)")
+            return nil
+        }
+    }
+
+    private static func problem(_ disk: DiskSpace) -> NodeProblem {
+        NodeProblem(
+            .diskFilling,
+            "its disk is filling: its replicas take \(roundedSize(disk.storedBytes)), and it rejects records after "
+                + "\(roundedSize(disk.roomBytes)) more",
+            remedy: "run `martlet cluster balance`, add a node, enlarge the disk or shorten the topics' retention")
+    }
+}

@@ -1,0 +1,86 @@
+package import Environment
+package import KafkaProtocol
+package import Placement
+
+/// A reassignment that the controller has planned.
+package struct PlannedMove: Sendable {
+    package let topic: String
+    package let topicID: KafkaUUID
+    package let partition: Int32
+    package let group: RaftGroupID
+    package let from: [NodeID]
+    package let to: [NodeID]
+    /// The size of one replica; nil if no sizes are known.
+    package let bytes: Int64?
+    /// Nil if the reassignment had begun before the plan, or if this move cancels it.
+    package let reason: MoveReason?
+
+    /// The nodes that get a copy.
+    package var adding: [NodeID] { to.filter { !from.contains($0) } }
+
+    package var explanation: String { reason?.explanation ?? "its new node is down or nearly full" }
+
+    package var copiedBytes: Int64 { reason == nil ? 0 : (bytes ?? 0) * Int64(adding.count) }
+}
+
+/// The planner's result for a cluster. It takes time in proportion to the partitions, so compute it on a worker thread.
+package struct MovePlan: Sendable {
+    /// The most urgent first. Those of one kind alternate between the topics.
+    package private(set) var moves: [PlannedMove] = []
+    /// The reassignments in progress that no operator has chosen.
+    package private(set) var running: [PlannedMove] = []
+    /// What keeps replicas on dead or leaving nodes, as sentences without a full stop.
+    package private(set) var obstacles: [(node: NodeID, text: String)] = []
+
+    package init() {}
+
+    /// - Parameter sizes: of the partitions that are not empty; nil if they are unknown.
+    package init(_ rules: PlacementRules, sizes: [RaftGroupID: Int64]?) {
+        let image = rules.image
+        let topics = image.topics.values.sorted { $0.name < $1.name }
+        let refusing = rules.nodes.filter(rules.refusesCopies).map(\.id)
+        func move(_ topic: TopicRecord, _ index: Int, from: [NodeID], to: [NodeID], _ reason: MoveReason?) -> PlannedMove {
+            let group = topic.partitions[index].group
+            return PlannedMove(
+                topic: topic.name, topicID: topic.id, partition: Int32(index), group: group, from: from, to: to,
+                bytes: sizes.map { $0[group] ?? 0 }, reason: reason)
+        }
+        var placed: [[PlacedPartition]] = []
+        for topic in topics {
+            let partitions = topic.partitions.map {
+                PlacedPartition(
+                    $0.replicas, former: image.moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: image.placement.manual[$0.group])
+            }
+            placed.append(partitions)
+            for (index, partition) in topic.partitions.enumerated() {
+                guard let former = image.formerReplicas(ofAutomaticMove: partition) else { continue }
+                let begun = move(topic, index, from: former, to: partition.replicas, nil)
+                running.append(begun)
+                if begun.adding.contains(where: refusing.contains) { moves.append(move(topic, index, from: begun.to, to: former, nil)) }
+            }
+        }
+        let plan = ReplicaPlanner(rules.nodes).plan(placed, scope: rules.scope)
+        let planned = plan.moves.sorted { ($0.reason, $0.partition, $0.topic) < ($1.reason, $1.partition, $1.topic) }
+        moves += planned.map {
+            move(topics[$0.topic], $0.partition, from: placed[$0.topic][$0.partition].replicas, to: $0.replicas, $0.reason)
+        }
+        obstacles = plan.obstacles.map { obstacle in
+            let name =
+                "\(topics[obstacle.topic].name)-\(obstacle.partition)" + (obstacle.count > 1 ? " and \(obstacle.count - 1) more" : "")
+            return (obstacle.node, "the replicas of \(name) stay on node \(obstacle.node): \(obstacle.explanation)")
+        }
+    }
+
+    package var isEmpty: Bool { moves.isEmpty && running.isEmpty && obstacles.isEmpty }
+}
+
+extension MetadataImage {
+    /// The partition's replicas before a reassignment that the controller has begun; nil if there is none. The controller never changes a
+    /// replication factor. Lower feature levels do not record who has begun a reassignment.
+    func formerReplicas(ofAutomaticMove partition: PartitionRecord) -> [NodeID]? {
+        guard let former = moves[partition.group], former.count == partition.replicas.count, featureLevel >= .balancing,
+            placement.manual[partition.group] != .replicas
+        else { return nil }
+        return former
+    }
+}

@@ -1,0 +1,76 @@
+import Environment
+import KafkaProtocol
+import Placement
+
+/// Starts the moves of a plan, a window at a time. Pure.
+///
+/// Each copy takes bandwidth, but an empty replica takes only a few seconds of waiting. The window therefore holds 20 large replicas, or
+/// 1,000 empty ones.
+package struct MoveQueue: Sendable {
+    private static let window = 1000
+    private static let costMax = 50
+    private static let bytesPerCost: Int64 = 256 << 10
+
+    private var waiting: ArraySlice<PlannedMove> = []
+    private var running: [PlannedMove] = []
+
+    package init() {}
+
+    /// - Parameter earlier: below `FeatureLevel.balancing`, only the last queue knows which reassignments the controller has begun.
+    package init(_ plan: MovePlan, after earlier: MoveQueue = MoveQueue()) {
+        waiting = plan.moves[...]
+        let known = Set(plan.running.map(\.group))
+        running = plan.running + earlier.running.filter { !known.contains($0.group) }
+    }
+
+    package var hasWaitingMoves: Bool { !waiting.isEmpty }
+
+    package mutating func dropWaitingMoves() { waiting = [] }
+
+    /// The moves that fit into the window now. Call it again only when the image reflects them.
+    package mutating func take(in image: MetadataImage, _ conditions: NodeConditions) -> [PlannedMove] {
+        running.removeAll { image.moves[$0.group] == nil }
+        // A move that waits for a node must not hold up the others.
+        var used = running.filter { $0.to.allSatisfy { conditions.outages[$0] == nil } }.reduce(0) { $0 + Self.cost(of: $1) }
+        var taken: [PlannedMove] = []
+        while let next = waiting.first, next.reason == nil || used + Self.cost(of: next) <= Self.window {
+            if next.reason != nil { used += Self.cost(of: next) }
+            taken.append(next)
+            waiting = waiting.dropFirst()
+        }
+        running += taken.filter { $0.reason != nil }
+        return taken
+    }
+
+    private static func cost(of move: PlannedMove) -> Int {
+        let copies = move.adding.count
+        guard copies > 0 else { return 1 }
+        return copies * Int(min(Int64(costMax), 1 + (move.bytes ?? .max) / bytesPerCost))
+    }
+
+    /// Begins those of the moves whose partitions and nodes are still as the plan found them.
+    package static func begin(_ moves: [PlannedMove], in image: MetadataImage) -> MetadataDecision<Void> {
+        let receivers = Set(image.nodesForReplicas.map(\.id))
+        let current = moves.filter { move in
+            guard let partition = image.partition(move.topic, move.partition), partition.group == move.group,
+                partition.replicas == move.from
+            else { return false }
+            guard let reason = move.reason else { return image.formerReplicas(ofAutomaticMove: partition) == move.to }
+            return move.adding.allSatisfy(receivers.contains) && reason.mayChange(image.placement.manual[move.group])
+        }
+        let commands = Dictionary(grouping: current, by: \.topic).sorted { $0.key < $1.key }.map { _, moves in
+            MetadataCommand.moveReplicas(topic: moves[0].topicID, moves.map { ReplicaMove(partition: $0.partition, replicas: $0.to) })
+        }
+        return MetadataDecision(commands, ())
+    }
+}
+
+extension MoveReason {
+    fileprivate func mayChange(_ manual: ManualPlacement?) -> Bool {
+        switch self {
+        case .leavingNode: true
+        case .deadNode, .rackMajority: manual != .replicas
+        case .fillingDisk, .replicas, .bytes, .leaders: manual == nil
+        }
+    }
+}

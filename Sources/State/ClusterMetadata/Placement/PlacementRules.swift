@@ -1,0 +1,127 @@
+package import Environment
+package import Placement
+
+/// The setting `auto.balance.mode`: what the controller does without being asked.
+package enum BalanceMode: String, CaseIterable, Sendable {
+    case off, heal, balance
+
+    package init(_ settings: BrokerSettings, in image: MetadataImage) {
+        self = settings[BrokerConfigs.autoBalanceMode] ?? (image.placement.healsByDefault ? .heal : .off)
+    }
+}
+
+/// Decides what the planner may do to a cluster now. A decommission always proceeds. Everything else waits for a safe moment.
+package struct PlacementRules: Sendable {
+    package let image: MetadataImage
+    package let conditions: NodeConditions
+    package private(set) var nodes: [PlacementNode]
+    package private(set) var scope = ReplicaPlanner.Scope.departures
+    /// Why racks are not repaired and nothing is balanced now, although the mode asks for it.
+    package private(set) var pause: String?
+    /// Why nodes that have long been down are not replaced.
+    package private(set) var healingPause: String?
+
+    /// - Parameter mode: a requested run counts as `balance`.
+    package init(_ image: MetadataImage, _ conditions: NodeConditions, mode: BalanceMode) {
+        self.image = image
+        self.conditions = conditions
+        nodes = conditions.nodes(of: image)
+        let mode = image.placement.isBalanceRequested ? .balance : mode
+        guard mode != .off else { return }
+        let longDown = nodes.indices.filter { nodes[$0].fate == .stays && conditions.outages[nodes[$0].id] == .dead }
+        let reasons = longDown.map { upgrade ?? outage(around: nodes[$0]) }
+        for (index, reason) in zip(longDown, reasons) where reason == nil { nodes[index].fate = .dead }
+        healingPause =
+            zip(longDown, reasons).compactMap { index, reason in reason.map { "node \(nodes[index].id) is not replaced: \($0)" } }.first
+        pause = upgrade ?? unsettledNode
+        if pause == nil { scope = mode == .balance ? .balance : .racks }
+    }
+
+    private var staying: [PlacementNode] { nodes.filter { $0.fate == .stays } }
+
+    private var upgrade: String? {
+        let isLevel = image.featureLevel >= .balancing && image.nodes.values.allSatisfy { $0.features.upperBound == image.featureLevel }
+        return isLevel ? nil : "not all nodes run the same release, 0.6.0 or later"
+    }
+
+    /// Many nodes that are down together will probably return, and their replicas would fill the others' disks.
+    private func outage(around node: PlacementNode) -> String? {
+        let staying = staying
+        guard staying.count(where: \.isUp) > staying.count / 2 else { return "at least half of the nodes are down" }
+        let neighbours = staying.filter { $0.rack == node.rack }
+        guard let rack = node.rack, neighbours.count > 1, !neighbours.contains(where: \.isUp) else { return nil }
+        return "the whole rack \(rack) is down"
+    }
+
+    private var unsettledNode: String? {
+        let staying = staying
+        if let node = staying.first(where: { !$0.isUp }) { return "node \(node.id) is down" }
+        if let node = staying.first(where: { image.state(of: $0.id) == .drained }) { return "node \(node.id) is drained" }
+        if let node = staying.first(where: { $0.disk == nil }) { return "node \(node.id) has not reported its disk yet" }
+        guard staying.contains(where: { $0.rack != nil }), let node = staying.first(where: { $0.rack == nil }) else { return nil }
+        return "node \(node.id) has no rack (broker.rack), although other nodes have one"
+    }
+
+    /// False if a plan would certainly be empty. It does not look at the partitions.
+    package var mayNeedMoves: Bool {
+        if scope == .balance || nodes.contains(where: { $0.fate != .stays && image.placement.totals.replicas(on: $0.id) > 0 }) {
+            return true
+        }
+        if !image.moves.isEmpty, nodes.contains(where: refusesCopies) { return true }
+        let racks = nodes.compactMap(\.rack)
+        let distinct = Set(racks).count
+        return scope == .racks && distinct > 1 && distinct < racks.count
+    }
+
+    /// Whether the controller's moves to the node are cancelled.
+    package func refusesCopies(_ node: PlacementNode) -> Bool {
+        conditions.outages[node.id] ?? .down >= .absent || node.disk?.isNearlyFull == true
+    }
+}
+
+// The changes that need no look at the partitions. The controller makes them every second.
+extension PlacementRules {
+    /// The next commands toward the highest feature level that all nodes support, and toward the best voters.
+    /// - Parameter isFirstStart: whether the controller has started with an empty data directory.
+    package func upkeep(isFirstStart: Bool = false) -> [MetadataCommand] {
+        var commands = image.featureLevelRaise(isFirstStart: isFirstStart)
+        if let shards = image.shards, case let voters = voters, voters != shards.replicas {
+            commands.append(.placeShards(ShardPlacement(count: shards.count, replicas: voters)))
+        }
+        if let placement = image.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
+        return commands + RegistryTopic.growth(in: image, among: nodes)
+    }
+
+    /// The voters that the metadata and the coordinator shards should have.
+    package var voters: [NodeID] {
+        guard let current = image.shards?.replicas else { return [] }
+        // Losing a voter is the last step of a removal, so a removal that cannot finish never takes it.
+        return VoterPlanner(nodes).voters(after: current, improves: scope >= .racks) { leaving in
+            leaving.allSatisfy { image.partitionsHeld(by: $0) == 0 }
+        }
+    }
+}
+
+extension MetadataImage {
+    /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
+    /// already, or cannot be created yet.
+    package var nextTransactionShards: ShardPlacement? {
+        guard featureLevel >= FeatureLevel.transactions, let shards, shards.replicas != transactionShards?.replicas else { return nil }
+        if var placement = transactionShards {
+            placement.replicas = shards.replicas
+            return placement
+        }
+        let founders = shards.replicas.compactMap(voter)
+        guard founders.count == shards.replicas.count else { return nil }
+        return ShardPlacement(count: shards.count, replicas: shards.replicas, first: .firstOfTransactions, founders: founders)
+    }
+
+    /// Raises the feature level if all nodes support a higher one.
+    ///
+    /// A new cluster leaves the first level, and so does one of release 0.1.0. The controller of that one has restarted with its data.
+    package func featureLevelRaise(isFirstStart: Bool) -> [MetadataCommand] {
+        guard let level = nextFeatureLevel else { return [] }
+        let isNew = featureLevel == .first && (isFirstStart || nextGroup == .firstPartition)
+        return [.raiseFeatureLevel(level)] + (isNew && level >= .balancing ? [.placement(.healByDefault)] : [])
+    }
+}

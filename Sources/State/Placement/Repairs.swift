@@ -1,0 +1,113 @@
+import Environment
+
+/// The moves that a cluster needs: off dead and leaving nodes, out of crowded racks, and off filling disks.
+struct Repairs {
+    /// A filling disk is relieved down to this share.
+    private static let relievedShare = 0.75
+
+    private(set) var obstacles: [PlacementObstacle] = []
+    private var choice: NodeChoice
+    private let topology: Topology
+
+    init(_ topology: Topology) {
+        self.topology = topology
+        choice = NodeChoice(topology)
+    }
+
+    // MARK: - Dead and leaving nodes
+
+    mutating func evacuate(_ assignment: inout Assignment) {
+        guard topology.nodes.contains(where: { $0.fate != .stays }) else { return }
+        for (topic, partitions) in assignment.topics.enumerated() {
+            assignment.countReplicas(of: partitions, in: &choice.shares)
+            for slot in assignment.slots(of: partitions) {
+                let node = topology.nodes[assignment.nodeOfSlot[slot]]
+                guard node.fate != .stays, let cause = evacuate(slot, from: node, &assignment) else { continue }
+                note(cause, on: node.id, topic: topic, partition: assignment.partitionOfSlot[slot] - partitions.lowerBound)
+            }
+        }
+    }
+
+    /// - Returns: why the replica stays.
+    private mutating func evacuate(_ slot: Int, from node: PlacementNode, _ assignment: inout Assignment) -> PlacementObstacle.Cause? {
+        let partition = assignment.partitions[assignment.partitionOfSlot[slot]]
+        if node.fate == .dead, partition.manual == .replicas { return .placedManually }
+        // A decommission does not ask: after a recovery, a partition has a leader although most of its replicas are lost.
+        if node.fate == .dead, !hasMajority(partition.replicas), partition.former.map(hasMajority) != true { return .noMajority }
+        func mates(_ candidate: Int) -> Int { assignment.rackMates(of: candidate, in: slot) }
+        let others = topology.nodes.indices.filter {
+            topology.nodes[$0].fate == .stays && assignment.slot(of: $0, in: assignment.partitionOfSlot[slot]) == nil
+        }
+        guard let ideal = others.min(by: { mates($0) < mates($1) }) else { return .noOtherNode }
+        let matesMax = node.fate == .leaves(acceptsFewerRacks: false) ? max(mates(ideal), mates(assignment.nodeOfSlot[slot])) : .max
+        guard let target = choice.target(for: slot, in: assignment), mates(target) <= matesMax else {
+            let wanted = topology.nodes[ideal]
+            return !wanted.isUp ? .down(wanted.id) : wanted.isCordoned ? .cordoned(wanted.id) : .noSpace(wanted.id)
+        }
+        choice.move(slot, to: target, in: &assignment, because: node.fate == .dead ? .deadNode(node.id) : .leavingNode(node.id))
+        return nil
+    }
+
+    private func hasMajority(_ replicas: [NodeID]) -> Bool {
+        replicas.count { topology.position(of: $0).map { topology.nodes[$0].isUp } ?? false } > replicas.count / 2
+    }
+
+    private mutating func note(_ cause: PlacementObstacle.Cause, on node: NodeID, topic: Int, partition: Int) {
+        if let known = obstacles.firstIndex(where: { $0.node == node && $0.cause == cause }) {
+            obstacles[known].count += 1
+        } else {
+            obstacles.append(PlacementObstacle(node: node, cause: cause, topic: topic, partition: partition))
+        }
+    }
+
+    // MARK: - Racks
+
+    /// Spreads the replicas of each partition that would not survive the loss of a rack.
+    mutating func separateRacks(_ assignment: inout Assignment) {
+        guard topology.hasRacks else { return }
+        for partitions in assignment.topics {
+            assignment.countReplicas(of: partitions, in: &choice.shares)
+            for partition in partitions {
+                while separate(partition, &assignment) {}
+            }
+        }
+    }
+
+    /// - Returns: whether a replica has moved.
+    private mutating func separate(_ partition: Int, _ assignment: inout Assignment) -> Bool {
+        let slots = assignment.slots(of: partition)
+        let crowded = slots.filter { assignment.rackMates(of: assignment.nodeOfSlot[$0], in: $0) > 0 }
+        guard !crowded.isEmpty else { return false }
+        let placed = assignment.partitions[partition]
+        guard placed.manual != .replicas, placed.former == nil, slots.allSatisfy({ topology.nodes[assignment.nodeOfSlot[$0]].isUp }),
+            !assignment.faultTolerance(of: partition).survivesRack
+        else { return false }
+        let movable = crowded.filter { placed.manual == nil || $0 != slots.lowerBound }
+        guard let slot = choice.worstSlot(among: movable, in: assignment), let target = choice.target(for: slot, in: assignment),
+            assignment.rackMates(of: target, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
+        else { return false }
+        let rack = topology.nodes[assignment.nodeOfSlot[slot]].rack ?? ""
+        choice.move(slot, to: target, in: &assignment, because: .rackMajority(rack))
+        return true
+    }
+
+    // MARK: - Disks
+
+    /// Moves the largest replicas off each filling disk.
+    mutating func relieveDisks(_ assignment: inout Assignment) {
+        choice.shares.clear()
+        for (node, record) in topology.nodes.enumerated() {
+            guard record.fate == .stays, let disk = record.disk, disk.isFilling else { continue }
+            let own = assignment.nodeOfSlot.indices.filter { assignment.nodeOfSlot[$0] == node }
+            func bytes(_ slot: Int) -> Int64 { assignment.weight(of: slot) - Assignment.replicaOverhead }
+            // Replicas that are already leaving do not count.
+            var excess = Double(own.reduce(0) { $0 + bytes($1) }) - disk.usableBytes * Self.relievedShare
+            for slot in own.sorted(by: { bytes($0) > bytes($1) }) where excess > 0 && bytes(slot) > 0 {
+                let target = choice.best(for: slot, in: assignment) { choice.shares.isMember[$0] && assignment.mayMove(slot, to: $0) }
+                guard let target else { continue }
+                excess -= Double(bytes(slot))
+                assignment.move(slot, to: target, because: .fillingDisk(record.id))
+            }
+        }
+    }
+}
