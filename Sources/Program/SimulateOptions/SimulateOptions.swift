@@ -37,6 +37,9 @@ package struct SimulateOptions: ParsableArguments {
     @Flag(help: "Simulate two clusters with a mirror: cut-overs, going back, reversals, failovers and failing sources.")
     package var mirror = false
 
+    @Flag(help: "Simulate a cluster with racks and unequal disks that grows, balances itself, heals and loses a rack.")
+    package var growth = false
+
     @Flag(help: "Print everything that happens.")
     package var trace = false
 
@@ -59,7 +62,8 @@ package struct SimulateOptions: ParsableArguments {
     package init() {}
 
     package func validate() throws {
-        guard mirror, mutant != nil || mutants || singleAddress else { return }
-        throw ValidationError("--mirror cannot be combined with --mutant, --mutants or --single-address")
+        guard !mirror || !growth else { throw ValidationError("give only one of --mirror and --growth") }
+        guard mirror || growth, mutant != nil || mutants || singleAddress else { return }
+        throw ValidationError("\(mirror ? "--mirror" : "--growth") cannot be combined with --mutant, --mutants or --single-address")
     }
 }

@@ -29,7 +29,7 @@ struct SimulatorProgram: ParsableCommand {
         while time.map({ ContinuousClock.now - start < $0 }) ?? (seed <= range.upperBound) {
             SimulationProcess.announce("--seeds \(seed)\(repeatedOptions)")
             do throws(Simulation.Failed) {
-                let report = try options.mirror ? simulateMirror(seed) : simulate(seed, fault)
+                let report = try options.mirror ? simulateMirror(seed) : options.growth ? simulateGrowth(seed) : simulate(seed, fault)
                 events += report.events
                 acknowledged += report.acknowledged
                 coverage.merge(report.coverage, uniquingKeysWith: +)
@@ -47,7 +47,6 @@ struct SimulatorProgram: ParsableCommand {
             seed += 1
         }
         guard !options.afterFailure else { return }
-        let marks = options.mirror ? MirrorCoverage.allCases.map { "\($0)" } : Coverage.allCases.map { "\($0)" }
         print(marks.map { "\($0) \(coverage[$0] ?? 0)" }.joined(separator: ", "))
         let totals =
             "\(seed - range.lowerBound) seeds, \(events) events, \(acknowledged) batches acknowledged, \(ContinuousClock.now - start)"
@@ -111,9 +110,23 @@ struct SimulatorProgram: ParsableCommand {
         return (report.traceHash, report.events, report.acknowledged, report.coverage.map { ("\($0)", $1) })
     }
 
+    private func simulateGrowth(_ seed: UInt64) throws(Simulation.Failed) -> SeedResult {
+        var simulation = GrowthSimulation(seed: seed)
+        simulation.nodes = options.nodes
+        if options.trace { simulation.printer = { print($0) } }
+        let report = try simulation.run()
+        return (report.traceHash, report.events, report.acknowledged, report.situations.map { ("\($0)", 1) })
+    }
+
+    /// The situations that this kind of simulation counts.
+    private var marks: [String] {
+        if options.growth { return GrowthSimulation.Situation.allCases.map { "\($0)" } }
+        return options.mirror ? MirrorCoverage.allCases.map { "\($0)" } : Coverage.allCases.map { "\($0)" }
+    }
+
     /// The options that a command needs to repeat one seed of this run.
     private var repeatedOptions: String {
-        let flags = (options.singleAddress ? " --single-address" : "") + (options.mirror ? " --mirror" : "")
+        let flags = (options.singleAddress ? " --single-address" : "") + (options.mirror ? " --mirror" : options.growth ? " --growth" : "")
         return (options.nodes.map { " --nodes \($0)" } ?? "") + (options.mutant.map { " --mutant \($0)" } ?? "") + flags
     }
 

@@ -70,7 +70,7 @@ def test_the_hook_checks_all_removals_together(hooks: Hooks, new_cluster: Callab
     def refusal(replicas: int, before: int) -> str:
         return hooks.refusal(render(replicas=replicas), only=f"check_removal $(seq {before - 1} -1 {replicas})", MARTLET_BOOTSTRAP=cluster.address)
 
-    until("the loss of a rack is refused", lambda: "racks would fall from 3 to 2" in refusal(3, 5))
+    until("the loss of a rack is refused", lambda: "racks that hold the metadata falls from 3 to 2" in refusal(3, 5))
     subprocess.run([binary(), "topics", "create", "wide", "--replication-factor", "4", "--bootstrap", cluster.address], check=True)
     until("the loss of a replica is refused", lambda: "replication factor of wide (4)" in refusal(3, 5))
     until("a node that is gone already is no obstacle", lambda: not refusal(4, 6))

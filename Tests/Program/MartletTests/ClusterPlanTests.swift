@@ -5,17 +5,12 @@ import Testing
 @testable import KafkaClient
 @testable import martlet
 
-/// What `cluster transfer` and `cluster add-node` ask for.
+/// What `cluster transfer` asks for.
 struct ClusterPlanTests {
-    private static func view(_ nodes: ClosedRange<Int32>, _ partitions: [[Int32]], racks: [Int32: String] = [:]) -> ClusterView {
+    private static func view(_ nodes: ClosedRange<Int32>, _ partitions: [[Int32]]) -> ClusterView {
         ClusterView(
             MetadataResponse.with { response in
-                response.brokers = nodes.map { id in
-                    .with {
-                        $0.nodeId = id
-                        $0.rack = racks[id]
-                    }
-                }
+                response.brokers = nodes.map { id in .with { $0.nodeId = id } }
                 response.topics = [
                     .with { topic in
                         topic.name = "t"
@@ -29,32 +24,6 @@ struct ClusterPlanTests {
                     }
                 ]
             })
-    }
-
-    private static let twelve = (0..<12).map { index in (0..<3).map { Int32((index + $0) % 3 + 1) } }
-
-    @Test func aNewNodeGetsItsShareOfReplicasAndLeaderships() {
-        let view = Self.view(1...4, Self.twelve)
-        var spread = ReplicaSpread(onto: 4, of: view, among: [1, 2, 3, 4])
-        let moves = spread.moves()
-        #expect(moves.count == 9 && moves.values.allSatisfy { $0.count == 3 && Set($0).count == 3 && $0.contains(4) })
-        #expect(moves.values.count { $0.first == 4 } == 3)
-        var load: [Int32: Int] = [:]
-        for (index, replicas) in Self.twelve.enumerated() {
-            for node in moves[TopicPartition("t", Int32(index))] ?? replicas { load[node, default: 0] += 1 }
-        }
-        #expect(load == [1: 9, 2: 9, 3: 9, 4: 9])
-    }
-
-    @Test func aNodeWithItsShareGetsNoMoreReplicas() {
-        var spread = ReplicaSpread(onto: 3, of: Self.view(1...3, Self.twelve), among: [1, 2, 3])
-        #expect(spread.moves().isEmpty)
-    }
-
-    @Test func replicasStayInDifferentRacksWhereTheyCan() {
-        let racks: [Int32: String] = [1: "a", 2: "b", 3: "a"]
-        var spread = ReplicaSpread(onto: 3, of: Self.view(1...3, Array(repeating: [1, 2], count: 6), racks: racks), among: [1, 2, 3])
-        #expect(spread.moves().values.allSatisfy { Set($0) == [2, 3] })
     }
 
     @Test func onlyWhatWasAskedForIsTransferred() {

@@ -65,8 +65,8 @@ struct NodeRemovalTests {
         #expect(refusals[0] == nil && refusals[1] != nil)
     }
 
-    @Test(arguments: [(2, 1, false), (2, 2, false), (3, 3, true), (4, 3, false), (4, 4, false), (5, 5, true), (6, 5, false)])
-    mutating func consentIsNeededExactlyWhenFewerFailuresAreTolerated(nodes: Int32, voters: Int32, needsConsent: Bool) {
+    @Test(arguments: [(2, 1, false), (2, 2, false), (3, 3, true), (4, 3, false), (4, 4, false), (5, 5, false), (6, 5, false)])
+    mutating func consentIsNeededExactlyWhenNoFailureWouldBeTolerated(nodes: Int32, voters: Int32, needsConsent: Bool) {
         form(nodes: nodes, voters: voters)
         let refusal = set(.leaving, of: 1)
         #expect((refusal?.contains("--allow-lower-fault-tolerance") ?? false) == needsConsent)

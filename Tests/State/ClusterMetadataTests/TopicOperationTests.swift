@@ -23,7 +23,7 @@ struct TopicOperationTests {
 
     private func outcome(_ topic: TopicCreation, in image: MetadataImage, offline: Set<NodeID> = []) -> Result<TopicRecord, OperationError>
     {
-        image.createTopics([topic], defaults: defaults, limits: MetadataLimits(), offline: offline).value[0]
+        image.createTopics([topic], defaults: defaults, limits: MetadataLimits(), conditions: NodeConditions(down: offline)).value[0]
     }
 
     private func kind(_ topic: TopicCreation, in image: MetadataImage = image(nodes: 1)) -> OperationError.Kind? {
@@ -126,11 +126,10 @@ struct TopicOperationTests {
     }
 
     @Test("a partition's replicas stand in as many racks as there are")
-    func racks() {
+    func racks() throws {
         let image = Self.image(nodes: 6, racks: ["a", "a", "b", "b", "c", "c"])
-        let placement = ReplicaPlacement(image.nodesInOrder)
-        for position in 0..<30 {
-            let replicas = placement.replicas(3, position: position)
+        for (position, partition) in try outcome(Self.topic("a", 30, 3), in: image).get().partitions.enumerated() {
+            let replicas = partition.replicas
             #expect(Set(replicas).count == 3)
             #expect(Set(replicas.map { image.nodes[$0]?.rack }).count == 3, "position \(position): \(replicas)")
         }

@@ -1,0 +1,175 @@
+import ClusterMetadata
+import Environment
+import KafkaProtocol
+import Placement
+import Testing
+
+/// When the controller heals and balances, and how it starts and cancels moves.
+struct HealingTests {
+    private var image = MetadataImage()
+    private var conditions = NodeConditions()
+
+    /// One node for each letter, which is its rack, and a topic of this many partitions on the first three.
+    private mutating func form(_ racks: String, partitions: Int32 = 6) {
+        for (index, rack) in racks.enumerated() {
+            let id = NodeID(Int32(index + 1))
+            image.replay(.registerNode(NodeRecord(id: id, directory: 1, rack: "\(rack)", endpoints: [], features: FeatureLevel.known)))
+            conditions.disks[id] = DiskSpace(volumeBytes: 1 << 40, storedBytes: 0, roomBytes: 1 << 40)
+            guard index == 2 else { continue }
+            apply(image.featureLevelRaise(isFirstStart: true))
+            image.replay(.placeShards(ShardPlacement(count: 4, replicas: [1, 2, 3].map { NodeID($0) })))
+            create(TopicCreation(name: "t", id: KafkaUUID(high: 1, low: 1), partitions: partitions, replicationFactor: 3))
+        }
+    }
+
+    @discardableResult
+    private mutating func create(_ topic: TopicCreation) -> Result<TopicRecord, OperationError> {
+        let defaults = TopicDefaults(partitions: 1, replicationFactor: 1)
+        let decision = image.createTopics([topic], defaults: defaults, limits: MetadataLimits(), conditions: conditions)
+        apply(decision.commands)
+        return decision.value[0]
+    }
+
+    /// Through the log's encoding, and then through a checkpoint's.
+    private mutating func apply(_ commands: [MetadataCommand]) {
+        do {
+            for command in commands { image.replay(try MetadataCommand(decoding: command.encoded(at: image.featureLevel))) }
+            image = try MetadataImage(decoding: image.encoded)
+        } catch {
+            Issue.record(error)
+        }
+    }
+
+    private func rules(_ mode: BalanceMode = .heal) -> PlacementRules { PlacementRules(image, conditions, mode: mode) }
+
+    private func plan(_ mode: BalanceMode = .heal) -> MovePlan { MovePlan(rules(mode), sizes: [:]) }
+
+    private mutating func move(_ partition: Int32, to nodes: [Int32], isManual: Bool = true) {
+        let move = PartitionMove(topic: "t", partition: partition, replicas: nodes.map { NodeID($0) })
+        apply(image.movePartitions([move], isManual: isManual).commands)
+    }
+
+    @Test mutating func onlyANewClusterHealsByDefault() {
+        func mode(from level: FeatureLevel, isFirstStart: Bool, settings: [String: String] = [:]) -> BalanceMode {
+            var image = MetadataImage()
+            image.replay(.raiseFeatureLevel(level))
+            image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [], features: FeatureLevel.known)))
+            let partition = PartitionRecord(group: .firstPartition, replicas: [NodeID(1)])
+            image.replay(.createTopic(TopicRecord(name: "t", id: KafkaUUID(high: 1, low: 1), partitions: [partition], configs: [:])))
+            for command in image.featureLevelRaise(isFirstStart: isFirstStart) { image.replay(command) }
+            return BalanceMode(BrokerSettings(staticConfigs: settings), in: image)
+        }
+        #expect(mode(from: .first, isFirstStart: true) == .heal)
+        #expect(mode(from: .first, isFirstStart: false) == .off && mode(from: FeatureLevel(15), isFirstStart: true) == .off)
+        #expect(mode(from: FeatureLevel(15), isFirstStart: false, settings: ["auto.balance.mode": "balance"]) == .balance)
+    }
+
+    @Test mutating func aNodeIsReplacedOnlyWhenItIsDeadAndTheModeAllows() {
+        form("abcabc")
+        conditions.outages[NodeID(3)] = .absent
+        #expect(plan().isEmpty && !rules().mayNeedMoves)
+        conditions.outages[NodeID(3)] = .dead
+        #expect(plan(.off).isEmpty && rules(.off).voters.contains(NodeID(3)))
+        #expect(rules().mayNeedMoves && plan().moves.count == 6 && plan().moves.allSatisfy { $0.adding == [NodeID(6)] })
+        #expect(!rules().voters.contains(NodeID(3)))
+    }
+
+    @Test(arguments: [([3, 6], "the whole rack c is down"), ([3, 4, 5], "half of the nodes")] as [([Int32], String)])
+    mutating func anOutageIsNotHealed(down: [Int32], reason: String) {
+        form("abcabc")
+        for node in down { conditions.outages[NodeID(node)] = .dead }
+        #expect(plan().isEmpty && rules().healingPause?.contains(reason) == true)
+    }
+
+    @Test mutating func nothingIsHealedOrBalancedDuringAnUpgrade() {
+        form("abcabc")
+        let newer = FeatureLevel.first...FeatureLevel(FeatureLevel.known.upperBound.rawValue + 1)
+        image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: "a", endpoints: [], features: newer)))
+        conditions.outages[NodeID(3)] = .dead
+        #expect(plan(.balance).isEmpty && rules(.balance).pause?.contains("release") == true)
+    }
+
+    @Test mutating func balancingWaitsForEveryNodeItsRackAndItsDisk() {
+        form("abca")
+        #expect(!plan(.balance).isEmpty && plan().isEmpty)
+        conditions.disks[NodeID(4)] = nil
+        #expect(rules(.balance).pause == "node 4 has not reported its disk yet" && plan(.balance).isEmpty)
+        image.replay(.setBrokerConfigs(node: NodeID(2), [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+        #expect(rules(.balance).pause == "node 2 is drained")
+        conditions.outages[NodeID(1)] = .down
+        #expect(rules(.balance).pause == "node 1 is down")
+    }
+
+    @Test mutating func anOperatorsChoiceIsRememberedUntilARunIncludesIt() throws {
+        form("abca")
+        move(0, to: [1, 4, 2])
+        move(1, to: [1, 4, 2], isManual: false)
+        move(2, to: try #require(image.partition("t", 2)).replicas.reversed().map(\.rawValue))
+        apply([.endMoves(image.moves.keys.sorted())])
+        #expect(image.topics["t"]?.partitions.prefix(3).map { image.placement.manual[$0.group] } == [.replicas, nil, .leader])
+        #expect(plan().moves.map(\.partition) == [1])
+        apply(BalanceRun.start(in: image, includesManual: true).commands)
+        #expect(image.placement.manual.isEmpty && plan(.off).moves.contains { $0.partition == 0 })
+    }
+
+    @Test mutating func aMoveIsSkippedIfAnOperatorHasPlacedThePartitionSince() {
+        form("abca", partitions: 2)
+        let moves = plan(.balance).moves.filter { !$0.adding.isEmpty }
+        #expect(MoveQueue.begin(moves, in: image).commands.count == 1)
+        apply([.placement(.markManual(moves.map(\.group), .leader))])
+        #expect(MoveQueue.begin(moves, in: image).commands.isEmpty)
+    }
+
+    @Test mutating func theWindowHoldsTwentyLargeMovesAndRefillsAsEachEnds() throws {
+        form("abca", partitions: 100)
+        let groups = try #require(image.topics["t"]).partitions.map(\.group)
+        var queue = MoveQueue(MovePlan(rules(.balance), sizes: Dictionary(uniqueKeysWithValues: groups.map { ($0, 1 << 30) })))
+        let first = queue.take(in: image, conditions)
+        apply(MoveQueue.begin(first, in: image).commands)
+        let none = queue.take(in: image, conditions)
+        apply([.endMoves([first[0].group])])
+        let next = queue.take(in: image, conditions)
+        #expect(first.count == 20 && none.isEmpty && next.count == 1)
+        var empty = MoveQueue(plan(.balance))
+        _ = empty.take(in: image, conditions)
+        #expect(!empty.hasWaitingMoves)
+    }
+
+    @Test(arguments: [true, false]) mutating func onlyTheControllersMovesAreCancelledWhenTheirTargetFails(isFull: Bool) throws {
+        form("abca")
+        let former = try #require(image.partition("t", 1)).replicas
+        move(0, to: [4, 2, 3])
+        move(1, to: [4, 2, 3], isManual: false)
+        #expect(plan(.off).moves.isEmpty)
+        if isFull {
+            conditions.disks[NodeID(4)] = DiskSpace(volumeBytes: 100, storedBytes: 96, roomBytes: 4)
+        } else {
+            conditions.outages[NodeID(4)] = .absent
+        }
+        #expect(rules(.off).mayNeedMoves)
+        apply(MoveQueue.begin(plan(.off).moves, in: image).commands)
+        #expect(image.partition("t", 0)?.replicas.first == NodeID(4) && image.partition("t", 1)?.replicas == former)
+    }
+
+    @Test mutating func cancellingARunSendsItsMovesBack() {
+        form("abca")
+        let before = image.topics["t"]?.partitions.map { Set($0.replicas) }
+        #expect(BalanceRun.cancel(in: image, conditions).value == nil)
+        apply(BalanceRun.start(in: image, includesManual: false).commands)
+        apply(MoveQueue.begin(plan(.off).moves, in: image).commands)
+        let cancellation = BalanceRun.cancel(in: image, conditions)
+        apply(cancellation.commands)
+        #expect(cancellation.value == 3 && !image.placement.isBalanceRequested)
+        #expect(image.topics["t"]?.partitions.map { Set($0.replicas) } == before)
+    }
+
+    @Test mutating func aCordonedNodeGetsNoNewReplicas() throws {
+        form("abca")
+        image.replay(.setBrokerConfigs(node: NodeID(4), [ConfigUpdate(name: "cordoned.log.dirs", value: "*")]))
+        let created = create(TopicCreation(name: "u", id: KafkaUUID(high: 2, low: 2), partitions: 8, replicationFactor: 3))
+        #expect(try created.get().partitions.allSatisfy { !$0.replicas.contains(NodeID(4)) })
+        #expect(plan(.balance).moves.isEmpty)
+        let refusal = image.movePartitions([PartitionMove(topic: "t", partition: 0, replicas: [NodeID(4)])]).value[0]
+        #expect(refusal?.message?.contains("cordoned") == true)
+    }
+}

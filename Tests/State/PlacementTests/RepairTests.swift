@@ -1,0 +1,107 @@
+import Environment
+import Placement
+import Testing
+
+struct RepairTests {
+    @Test func aReplicaLeavesForItsOwnRackAndWaitsWhileThatIsDown() {
+        var layout = TestLayout("abcabc")
+        layout.addTopic([[1, 2, 3]])
+        layout[3].fate = .leaves(acceptsFewerRacks: false)
+        layout[6].isUp = false
+        #expect(layout.plan(.departures).moves.isEmpty && layout.plan(.departures).obstacles.map(\.cause) == [.down(NodeID(6))])
+        layout[3].fate = .leaves(acceptsFewerRacks: true)
+        #expect(layout.plan(.departures).moves.count == 1)
+        layout[6].isUp = true
+        layout.carryOut(.departures)
+        #expect(layout.replicas() == [[1, 2, 6]])
+    }
+
+    @Test func aDeadNodeIsReplacedUnlessThatIsImpossibleOrForbidden() {
+        var layout = TestLayout("-----")
+        layout.addTopic([[1, 2, 3], [1], [1, 2, 3, 4, 5]])
+        layout.addTopic([[1, 2, 3], [2, 1, 3]], manual: .replicas)
+        layout.addTopic([[2, 1, 3]], manual: .leader)
+        layout[1].isUp = false
+        layout[1].fate = .dead
+        let plan = layout.plan(.departures)
+        #expect(plan.moves.map(\.topic) == [0, 2] && plan.moves.allSatisfy { $0.reason == .deadNode(NodeID(1)) })
+        #expect(plan.obstacles.map(\.cause) == [.noMajority, .noOtherNode, .placedManually] && plan.obstacles[2].count == 2)
+    }
+
+    @Test func healingNeverFillsADiskAndCountsTheMovesInFlight() {
+        var layout = TestLayout("----")
+        layout.addTopic(Array(repeating: [1, 2, 3], count: 5), bytes: 20)
+        layout.topics.append([PlacedPartition([2, 3, 4].map { NodeID($0) }, former: [1, 2, 3].map { NodeID($0) }, bytes: 40)])
+        layout[1].isUp = false
+        layout[1].fate = .dead
+        layout[4].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 100)
+        let plan = layout.plan(.departures)
+        #expect(plan.moves.count == 2 && plan.obstacles.map(\.cause) == [.noSpace(NodeID(4))])
+    }
+
+    @Test func racksAreRepairedWithOneCopyEachAndOnlyWhereNeeded() {
+        var layout = TestLayout("aabbc")
+        layout.addTopic([[1, 2, 3], [3, 4, 1], [1, 3, 5], [1, 2, 3, 4, 5]], bytes: 1)
+        layout.addTopic([[1, 2, 3]], manual: .replicas)
+        let copied = layout.carryOut(.racks)
+        #expect(copied == 2 && layout.replicas() == [[1, 5, 3], [3, 5, 1], [1, 3, 5], [1, 2, 3, 4, 5]])
+        #expect(layout.replicas(1) == [[1, 2, 3]])
+    }
+
+    @Test func newPartitionsAvoidNodesThatAreDownCordonedFillingOrWithoutARack() {
+        var layout = TestLayout("abcabc-")
+        layout[1].isUp = false
+        layout[2].isCordoned = true
+        layout[3].disk = DiskSpace(volumeBytes: 100, storedBytes: 90, roomBytes: 10)
+        layout.addTopic(sizes: Array(repeating: 0, count: 9))
+        #expect(layout.replicaCounts() == [0, 0, 0, 9, 9, 9, 0] && layout.leaderCounts() == [0, 0, 0, 3, 3, 3, 0])
+    }
+
+    @Test(arguments: ["---", "----", "aabbcc", "aabbccdd", "abcde"], [1, 2, 3])
+    func newPartitionsAreEven(racks: String, factor: Int) {
+        var layout = TestLayout(racks)
+        for count in [1, 5, 7, 12] { layout.addTopic(sizes: Array(repeating: 0, count: count), factor: factor) }
+        #expect(layout.topics.indices.allSatisfy { layout.replicaCounts($0).spread <= 1 && layout.leaderCounts($0).spread <= 1 })
+        #expect(factor < 3 || racks.contains("-") || layout.survivesRack)
+    }
+}
+
+struct VoterTests {
+    private func voters(_ layout: TestLayout, _ current: [Int32], improves: Bool = true) -> [Int32] {
+        VoterPlanner(layout.nodes).voters(after: current.map { NodeID($0) }, improves: improves) { _ in true }.map(\.rawValue).sorted()
+    }
+
+    @Test func fiveNodesVoteUnlessOneRackWouldThenHaveTheMajority() {
+        #expect(voters(TestLayout("----"), [1, 2, 3]) == [1, 2, 3])
+        #expect(voters(TestLayout("-----"), [1, 2, 3]) == [1, 2, 3, 4, 5])
+        #expect(voters(TestLayout("-----"), [1, 2, 3], improves: false) == [1, 2, 3])
+        #expect(voters(TestLayout("abcaa"), [1, 2, 3]) == [1, 2, 3])
+        #expect(voters(TestLayout("abcaab"), [1, 2, 3]).contains(6))
+    }
+
+    @Test func votersMoveOutOfACrowdedRack() {
+        #expect(voters(TestLayout("aabc"), [1, 2, 3]) == [1, 3, 4])
+        #expect(voters(TestLayout("aabc"), [1, 2, 3, 4]) == [1, 3, 4])
+    }
+
+    @Test func aLeavingVoterIsReplacedInItsRack() {
+        var layout = TestLayout("abcabc")
+        layout[3].fate = .leaves(acceptsFewerRacks: false)
+        #expect(voters(layout, [1, 2, 3], improves: false) == [1, 2, 6])
+    }
+
+    @Test func fiveVotersBecomeThreeIfFourWouldNotSurviveARack() {
+        var layout = TestLayout("abcab")
+        layout[5].fate = .leaves(acceptsFewerRacks: false)
+        let next = voters(layout, [1, 2, 3, 4, 5], improves: false)
+        #expect(next == [1, 2, 3])
+    }
+
+    @Test func aDeadVoterIsReplacedButNeverDropped() {
+        var layout = TestLayout("-----")
+        layout[2].isUp = false
+        layout[2].fate = .dead
+        #expect(voters(layout, [1, 2, 3, 4, 5]) == [1, 2, 3, 4, 5])
+        #expect(!voters(layout, [1, 2, 3]).contains(2))
+    }
+}
