@@ -5,6 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import PeerCalls
+import Placement
 import Raft
 import RecordLog
 import Replication
@@ -250,6 +251,10 @@ import TransactionCoordinator
         try expectRequest(DiskReport(isSuspect: true, latency: .nanoseconds(258)), "96", "010000", "0000000000000102")
         try expectRequest(FitnessReport(canWrite: true), "9b", "01")
         try expectRequest(LinkReport(heard: [NodeID(1)], unheard: [NodeID(2)]), "9c", "00000001", "00000001", "00000001", "00000002")
+        let disk = DiskSpace(volumeBytes: 3, storedBytes: 1, roomBytes: 2)
+        try expectRequest(
+            DiskSpaceReport(disk: disk, isCordoned: true), "9d", "0000000000000003", "0000000000000001", "0000000000000002", "01")
+        try expectRequest(ReplicaSizesCall(listsReplicas: true), "9e", "01")
         try expectRequest(DiskReport(isSlow: true), "96", "000100", "ffffffffffffffff")
         try expectRequest(DiskReport(isStalled: true, latency: .zero), "96", "000001", "0000000000000000")
     }
