@@ -13,19 +13,15 @@ package protocol ImportFiles: AnyObject {
     func list(_ directory: String, after name: String, done: @escaping ImportDone<[ImportFile]>)
     /// Reads the configuration in a topic's directory; nil if there is none.
     func layout(ofTopic directory: String, done: @escaping ImportDone<ImportLayout?>)
+    /// The partitions that a topic had before this generation, in order of generation and then of number.
+    func earlierPartitions(ofTopic directory: String, before generation: Int64, done: @escaping ImportDone<[ImportDirectory]>)
     /// Fails unless it gets the whole range.
     func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>)
     /// Reads an offset that SeaweedMQ's Kafka gateway has stored; nil if the file does not exist.
     func commit(at path: String, done: @escaping ImportDone<ImportCommit?>)
 }
 
-/// Presents ``ImportFiles`` to the node's links as a Kafka cluster. Confined to the thread of the files.
-package protocol ImportServer: AnyObject, SendableMetatype {
-    init(_ files: any ImportFiles)
-    func connect(to address: SourceAddress, closed: @escaping (SourceFailure) -> Void) -> any ImportSession
-}
-
-/// Like a ``SourceConnection``, but confined to the thread of its ``ImportServer``.
+/// Like a ``SourceConnection``, but confined to the thread of its ``ImportFiles``.
 package protocol ImportSession: AnyObject {
     func send(_ frame: ByteBuffer, response: @escaping (ByteBuffer) -> Void)
     func close()
@@ -49,10 +45,29 @@ package struct ImportFile: Sendable {
 
     package var name: String
     package var chunks: [Chunk]
+    /// What the attributes of a log file say about its offsets. Each bound is one too high if a record has caused a flush there.
+    package var claimedOffsets: ClosedRange<Int64>?
+    /// The names of the log files that a Parquet file was made from; nil if it does not say.
+    package var sources: [String]?
 
     package init(name: String, chunks: [Chunk] = []) {
         self.name = name
         self.chunks = chunks
+    }
+}
+
+/// The directory of one partition in one generation of its topic.
+package struct ImportDirectory: Equatable, Sendable {
+    package var path: String
+    /// Nanoseconds since 1970.
+    package var generation: Int64
+    /// Kafka's partition number.
+    package var number: Int
+
+    package init(path: String, generation: Int64, number: Int) {
+        self.path = path
+        self.generation = generation
+        self.number = number
     }
 }
 
@@ -62,14 +77,19 @@ package struct ImportLayout: Sendable {
     package var generation: Int64
     /// The directory of each partition, in the order of Kafka's partition numbers.
     package var directories: [String]
+    /// How many of them the generation began with. A Martlet cluster that publishes to the topic may have added the others.
+    package var originalCount: Int
     /// Nil if records are kept for ever.
     package var retentionSeconds: Int64?
     /// The names in the topic's record type. Empty if it has none.
     package var columns: Set<String> = []
+    /// Whether the Kafka gateway has derived the record type from a registry's schema.
+    package var isTypedByGateway = false
 
     package init(generation: Int64, directories: [String], retentionSeconds: Int64? = nil) {
         self.generation = generation
         self.directories = directories
+        originalCount = directories.count
         self.retentionSeconds = retentionSeconds
     }
 }
@@ -88,6 +108,14 @@ package struct ImportCommit: Sendable {
     }
 }
 
+/// A link keeps the format that it was created with, because its records and their offsets must not change.
+package enum ImportFormat: Sendable {
+    /// Only a topic's current generation, and all rows as JSON.
+    case first
+    /// All generations, and the Kafka gateway's rows with their schemas.
+    case gateway
+}
+
 extension SourceAddress {
     private static let importScheme = "seaweedmq://"
 
@@ -95,6 +123,12 @@ extension SourceAddress {
     package init?(importing text: String) {
         guard text.hasPrefix(Self.importScheme) else { return nil }
         self.init(host: text, port: 0)
+    }
+
+    /// What an import delivers. It is stored as the port, which such an address does not need.
+    package var importFormat: ImportFormat {
+        get { port == 0 ? .first : .gateway }
+        set { port = newValue == .first ? 0 : 1 }
     }
 
     /// The namespace in SeaweedMQ that the address stands for; nil for a Kafka broker.

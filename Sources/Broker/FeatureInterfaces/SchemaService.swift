@@ -20,6 +20,9 @@ package protocol SchemaService: AnyObject, SharedPart {
     /// The columns that the current schemas give a topic's values. None has a `reserved` name.
     /// - Returns: a number that changes when the schemas do, and the work of parsing them, which belongs on a worker thread.
     func columns(ofTopic topic: String, reserved: Set<String>) -> (fingerprint: Int64, parse: @Sendable () throws -> any ValueColumns)
+
+    /// The current versions of a topic's two subjects. It parses them, so call it on a worker thread.
+    func gatewaySchemas(ofTopic topic: String) throws -> GatewaySchemas
 }
 
 extension GatewayShared {

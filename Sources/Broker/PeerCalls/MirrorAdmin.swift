@@ -12,6 +12,8 @@ package enum MirrorOperation: Sendable {
     case create(link: String, settings: LinkSettings, isDryRun: Bool)
     case update(link: String, changes: LinkUpdate)
     case promote(link: String, topics: [String], options: PromotionOptions)
+    /// Like `promote`, although an import lacks records of SeaweedMQ or differs from it.
+    case promoteDespiteDifferences(link: String, topics: [String], options: PromotionOptions)
     /// Goes back to the source: returns the groups' offsets, and copies the new records of promoted topics. `cancels` ends that.
     case revert(link: String, cancels: Bool, isDryRun: Bool)
     /// Promotes topics, and makes the source, a Martlet cluster, their mirror. After a forced promotion, this is the failback.

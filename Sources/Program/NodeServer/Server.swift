@@ -109,9 +109,10 @@ package struct Server {
         configuration.publisher = seaweedServers.map { SeaweedPublisher($0, clock: environment.clock) }
         if options.registry != nil { configuration.registryLane = BalancedLane(name: "schemas", threads: 2) }
         let dialler = SourceDialler { try ClientOptions(source: SourceSettings($0)) }
-        configuration.sourceConnector = allFeatures.compactMap { ($0 as? any ImportingFeature.Type)?.importer }.first.map {
+        let importDialler = allFeatures.compactMap { ($0 as? any ImportingFeature.Type)?.importer }.first.map {
             ImportDialler(seaweedServers, importer: $0, environment: environment, others: dialler)
         }
+        configuration.sourceConnector = importDialler
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
         let listeners = try NodeListeners(options, tls: tls, cores: cores, environment: environment)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
@@ -126,6 +127,7 @@ package struct Server {
             options, tls: peerTLS, disk: disk, loops: cores.pool, environment: environment, logger: logger)
         configuration.firstVoters = entry.cluster.founders
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: entry.mesh ?? NoPeers())
+        importDialler?.attach(node.gateway.schemas)
         try await cores.start { try node.makeCore($0) }
         admin.runs(node, on: cores)
         tls.attach(to: node)

@@ -96,6 +96,8 @@ package final class ParsedSchema: Sendable {
         }
     }
 
+    var avro: AvroSchema? { if case .avro(let schema) = model { schema } else { nil } }
+
     /// Rejects Avro defaults that do not match their types. Many schemas in use have some, so parsing accepts them.
     package func checkDefaults() throws(FormatError) {
         guard case .avro(let schema) = model else { return }

@@ -28,9 +28,10 @@ class QueueGateway:
 
     address = "127.0.0.1:9093"
 
-    def __init__(self, queue: SeaweedQueue) -> None:
+    def __init__(self, queue: SeaweedQueue, registry_url: str | None = None) -> None:
         self.queue = queue
         self.registry = http.server.ThreadingHTTPServer(("127.0.0.1", 0), _EmptyRegistry)
+        self.registry_url = registry_url or f"http://127.0.0.1:{self.registry.server_port}"
         threading.Thread(target=self.registry.serve_forever, daemon=True).start()
 
     def start(self) -> None:
@@ -41,7 +42,7 @@ class QueueGateway:
     def _launch(self) -> None:
         self.queue.kill("kafka")
         flags = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-port=9093", f"-master={self.queue.master}"]
-        command = [weed(), "mq.kafka.gateway", *flags, f"-schema-registry-url=http://127.0.0.1:{self.registry.server_port}"]
+        command = [weed(), "mq.kafka.gateway", *flags, f"-schema-registry-url={self.registry_url}"]
         with (self.queue.directory / "kafka.log").open("ab") as log:
             self.queue.processes["kafka"] = subprocess.Popen(command, cwd=self.queue.directory, stdout=log, stderr=log)
 

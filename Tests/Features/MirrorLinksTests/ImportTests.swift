@@ -1,11 +1,13 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import KafkaRecords
 import NIOCore
 import NodeFixtures
 import PeerCalls
+import RecordFormats
 import Testing
 
 @testable import Mirror
@@ -24,6 +26,25 @@ import Testing
             [SourceAddress(host: "seaweedmq://kafka", port: 0)], [".*"], false
         )
         return settings
+    }
+
+    /// `{"a": 5}`
+    private static let row = "\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}"
+
+    private static func schemas() throws -> GatewaySchemas {
+        let schema = try ParsedSchema(type: .avro, text: #"{"type":"record","name":"R","fields":[{"name":"a","type":"long"}]}"#)
+        return GatewaySchemas(values: [GatewaySchemas.Version(id: 7, schema: schema)])
+    }
+
+    private func promoteOnlyDespite(_ code: FindingCode, naming text: String) throws {
+        try pair.run(for: .seconds(4))
+        let blockers = try pair.perform(.promotion()).findings.filter { $0.severity == .blocker && $0.code == code.text }
+        #expect(blockers.count == 1 && blockers.allSatisfy { $0.text.contains(text) && $0.remedy.contains("--accept-differences") })
+        #expect(node.orders?.phase == .copying)
+        var options = PromotionOptions()
+        options.isDryRun = false
+        try pair.succeed(.promoteDespiteDifferences(link: "old", topics: ["orders"], options: options))
+        #expect(node.orders?.phase == .promoted)
     }
 
     /// Imports ten records.
@@ -150,18 +171,136 @@ import Testing
         #expect(try values() == queue.stored)
     }
 
-    @Test func rowsBecomeJSONOnlyInATopicWithARecordType() throws {
-        let row = "\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}"
-        queue.append(row)
-        queue.flush()
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 1 }
+    @Test func theAgentsRowsBecomeJSONWhichBlocksThePromotionUntilItIsAccepted() throws {
         queue.layout?.columns = ["a"]
-        queue.append(row)
+        queue.append(Self.row)
         queue.append("text")
         queue.flush()
-        try pair.run { node.end == 3 }
-        #expect(try values() == [row, #"{"a":5}"#, "text"])
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 2 }
+        #expect(try values() == [#"{"a":5}"#, "text"])
+        try promoteOnlyDespite(.importDiffers, naming: "imported as JSON")
+    }
+
+    @Test(arguments: [false, true])
+    func theGatewaysRowsWaitForTheirSchema(isTyped: Bool) throws {
+        if isTyped { queue.layout?.columns = ["a"] }
+        queue.layout?.isTypedByGateway = isTyped
+        queue.append(Self.row)
+        queue.flush()
+        let reply = try pair.perform(.create(link: "old", settings: Self.settings, isDryRun: false))
+        #expect(reply.findings.map(\.code) == (isTyped ? [FindingCode.rowSchemaMissing.text] : []))
+        try pair.run { node.problems.contains(.mirrorStalled) && queue.warnings.contains { $0.contains("has no schema") } }
+        #expect(node.end == 0 && node.node.problems.all.map(\.remedy) == [ImportRemedies.forRows])
+
+        queue.schemas = try Self.schemas()
+        try pair.run { node.end == 1 && node.problems.isEmpty }
+        #expect(try values() == ["\0\0\0\0\u{07}\u{0A}"])
+    }
+
+    @Test func aLinkOfTheFirstFormatKeepsItAndNamesWhatItLeavesOut() throws {
+        queue.publish(3)
+        queue.flush()
+        queue.repartition(at: 2, into: 1)
+        (queue.layout!.columns, queue.layout!.isTypedByGateway, queue.schemas) = (["a"], true, try Self.schemas())
+        queue.append(Self.row)
+        queue.flush()
+        let link = MirrorLink(name: "old", sourceClusterID: "seaweedmq://kafka", isSourceMartlet: false, settings: Self.settings)
+        node.cores[0].gateway.controllerClient.perform({ _ in MetadataDecision([.mirror(.setLink(link))], ()) }) { _ in }
+        try pair.run { node.end == 1 }
+        var update = LinkUpdate()
+        update.bootstrap = Self.settings.bootstrap
+        try pair.succeed(.update(link: "old", changes: update))
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        #expect(node.image.mirrors.link("old")?.settings.bootstrap.map(\.importFormat) == [.first])
+        #expect(try values() == [#"{"a":5}"#])
+        #expect(try pair.status.findings.map(\.code) == [FindingCode.historyUnread.text, FindingCode.importDiffers.text])
+        try promoteOnlyDespite(.historyUnread, naming: "earlier generations")
+    }
+
+    /// The generations begin at 1, 2 and 3 s, and have 10, 4 and 5 records. The second one's are those of a partition that is gone.
+    @Test(arguments: [(1500, 6), (2500, 6), (3500, 19)] as [(Int64, Int64)])
+    func earlierGenerationsComeFirstAndAGroupContinuesInTheOneOfItsCommit(committedAt: Int64, expected: Int64) throws {
+        for (second, count, number) in [(2, 10, 0), (3, 4, 2)] as [(Int64, Int, Int)] {
+            queue.publish(count)
+            queue.flush()
+            queue.repartition(at: second, into: 2, keepingAs: number)
+        }
+        queue.publish(5)
+        queue.flush()
+        queue.committed = ImportCommit(offset: 6, committedAt: committedAt, metadata: "")
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 19 }
+        try pair.restart(node)
+        queue.publish(1)
+        try pair.run { try pair.join(on: node).errorCode == .none }
+        #expect(try pair.offset(on: node) == expected)
+        queue.flush()
+        try pair.run { node.end == 20 }
+        #expect(try values() == queue.stored)
+        try promoteOnlyDespite(.importDiffers, naming: "other offsets, in partition 0")
+    }
+
+    @Test(arguments: [false, true])
+    func theDeletionOfAnEarlierGenerationStopsThePartitionInsteadOfSkippingRecords(restarts: Bool) throws {
+        queue.publish(3)
+        queue.flush()
+        queue.repartition(at: 2, into: 1)
+        queue.publish(7)
+        queue.flush()
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 10 }
+        queue.deleteOldestGeneration()
+        if restarts { try pair.restart(node) }
+        try pair.run { node.problems.contains(.mirrorStalled) }
+        #expect(node.end == 10)
+    }
+
+    @Test func aParquetFileBlocksThePromotionOnlyIfItsLogFilesAreGone() throws {
+        queue.publish(10)
+        queue.flush()
+        queue.parquetFiles = [ImportFile(name: "1.parquet")]
+        queue.parquetFiles[0].sources = Array(queue.logs.keys)
+        #expect(try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false)).findings.isEmpty)
+        queue.parquetFiles.append(ImportFile(name: "0.parquet"))
+        try pair.run { try !pair.status.findings.isEmpty }
+        try promoteOnlyDespite(.historyUnread, naming: "0000-2520/0.parquet")
+    }
+
+    @Test func aRestartReadsFewChunksAndNumbersTheRecordsAsBefore() throws {
+        func write(files: Int) {
+            for number in 0..<files {
+                queue.publish(2)
+                queue.flush(byNextRecord: number % 3 == 0)
+            }
+        }
+        write(files: 100)
+        queue.killBroker(resumingAt: queue.nextOffset - 1)
+        write(files: 100)
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 400 }
+        // The last imported chunk is then inside a run.
+        write(files: 3)
+        try pair.restart(node)
+        try pair.run { node.end == 406 }
+        #expect(queue.chunksRead.count <= 10 && queue.warnings.isEmpty)
+
+        queue.flushFollower(repeating: 30)
+        try pair.restart(node)
+        try pair.run { node.end == 436 }
+        #expect(try values() == queue.stored)
+    }
+
+    @Test func anIdleGroupIsReadRarelyButMovesWithItsLastCommit() throws {
+        queue.committed = ImportCommit(offset: 2, committedAt: 1000, metadata: "")
+        try link()
+        try pair.run(for: .seconds(6))
+        let before = queue.commitReads
+        try pair.run(for: .seconds(20))
+        #expect(before > 0 && queue.commitReads - before <= 1)
+        queue.committed?.offset = 7
+        try pair.run { try pair.join(on: node).errorCode == .none }
+        #expect(try pair.offset(on: node) == 7)
     }
 
     @Test func aLinkFromKafkaCannotBeTurnedToSeaweedMQ() throws {
@@ -198,8 +337,8 @@ import Testing
         try pair.run { try pair.join(on: node).errorCode == .none }
         #expect(try pair.offset(on: node) == 16)
 
-        try pair.run(for: .seconds(3))
-        try pair.succeed(.promotion())
+        try pair.run(for: .seconds(10))
+        try promoteOnlyDespite(.importDiffers, naming: "other offsets")
         #expect(try pair.produce(1, on: node) == 20)
         try pair.run { try pair.perform(.delete(link: "old", deletesTopics: false, isDryRun: false)).code == .none }
         #expect(try values() == queue.stored + ["v"])
@@ -222,7 +361,7 @@ import Testing
         for offsets in [0...9, 6...15, 20...29] as [ClosedRange<Int64>] {
             index.append(ImportIndex.Span(chunk: ImportFile.Chunk(id: "\(offsets)", size: 1, writtenAt: 0), file: "", offsets: offsets))
         }
-        let translated: [Int64?] = [0, 8, 10, 11, 18, 30, 31].map(index.translate)
+        let translated: [Int64?] = ([0, 8, 10, 11, 18, 30, 31] as [Int64]).map { index.translate($0) }
         #expect(translated == [0, 8, 10, 15, 24, 34, nil])
     }
 
@@ -324,7 +463,7 @@ import Testing
         let partition = ImportPartition(directory: try #require(queue.layout?.directories[0]), ofTopic: SimulatedQueue.topic, files: queue)
         var read: Result<ByteBuffer, SourceFailure>?
         queue.layout?.columns = ["a"]
-        queue.append("\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}")
+        queue.append(Self.row)
         queue.flush()
         partition.refresh { _ in partition.read(from: 0, bytes: 1000) { read = $0 } }
         try pair.run { read != nil }

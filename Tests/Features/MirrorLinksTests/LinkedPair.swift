@@ -16,12 +16,15 @@ import Testing
 final class Wires: SourceConnector {
     final class Wire: SourceConnection {
         let host: String
+        let port: Int
         let closed: @Sendable (SourceFailure) -> Void
         let frames = Mutex<[ByteBuffer]>([])
         let responders = Mutex<[@Sendable (ByteBuffer) -> Void]>([])
         let isClosed = Mutex(false)
 
-        init(host: String, closed: @escaping @Sendable (SourceFailure) -> Void) { (self.host, self.closed) = (host, closed) }
+        init(_ address: SourceAddress, closed: @escaping @Sendable (SourceFailure) -> Void) {
+            (host, port, self.closed) = (address.host, address.port, closed)
+        }
 
         func send(_ frame: ByteBuffer, response: @escaping @Sendable (ByteBuffer) -> Void) {
             frames.withLock { $0.append(frame) }
@@ -36,7 +39,7 @@ final class Wires: SourceConnector {
     func connect(
         to address: SourceAddress, security: SourceSecurity, responseBytesMax: Int, closed: @escaping @Sendable (SourceFailure) -> Void
     ) -> any SourceConnection {
-        let wire = Wire(host: address.host, closed: closed)
+        let wire = Wire(address, closed: closed)
         opened.withLock { $0.append(wire) }
         return wire
     }

@@ -1,10 +1,12 @@
 import Environment
+import FeatureInterfaces
 import Mirror
 import NIOCore
+import RecordFormats
 import Synchronization
 
 /// SeaweedMQ with the topic `kafka/orders`: a broker that acknowledges from memory, and the files of a filer.
-final class SimulatedQueue: ImportFiles {
+final class SimulatedQueue: ImportFiles, ImportRegistry {
     static let topic = "/topics/kafka/orders"
     private static let commits = "/topics/kafka/.meta/consumer_offsets"
 
@@ -14,6 +16,14 @@ final class SimulatedQueue: ImportFiles {
     /// The log files of partition 0, by name.
     var logs: [String: [ImportFile.Chunk]] = [:]
     var chunks: [String: ByteBuffer] = [:]
+    var parquetFiles: [ImportFile] = []
+    var schemas = GatewaySchemas()
+    private(set) var chunksRead: Set<String> = []
+    private(set) var commitReads = 0
+    private var earlier: [(directory: ImportDirectory, files: [ImportFile])] = []
+    /// By file name.
+    private var claimedOffsets: [String: ClosedRange<Int64>] = [:]
+    private var wasFlushedByRecord = false
     /// The offset of the group `g` in partition 0.
     var committed: ImportCommit?
     /// Added to the time at which a chunk is written, which otherwise rises by one for each record and chunk.
@@ -50,8 +60,9 @@ final class SimulatedQueue: ImportFiles {
     /// - Parameters:
     ///   - file: by default a new one, which sorts last.
     ///   - copies: above 1, the broker has missed the filer's response and tried again.
-    func flush(to file: String? = nil, copies: Int = 1) {
-        guard !memory.isEmpty else { return }
+    ///   - byNextRecord: the broker then counts that record in this file's attributes, and not in the next one's.
+    func flush(to file: String? = nil, copies: Int = 1, byNextRecord: Bool = false, hasAttributes: Bool = true) {
+        guard let first = memory.first?.offset, let last = memory.last?.offset else { return }
         var bytes = ByteBuffer()
         for (offset, time, value) in memory {
             let parts: [[UInt8]] = [
@@ -63,6 +74,12 @@ final class SimulatedQueue: ImportFiles {
             bytes.writeBytes(entry)
         }
         let name = file ?? "\(200_000 + serial)0"
+        let (lowest, highest) = (first + (wasFlushedByRecord ? 1 : 0), last + (byNextRecord ? 1 : 0))
+        wasFlushedByRecord = byNextRecord
+        if hasAttributes, lowest > 0, lowest <= highest {
+            let former = claimedOffsets[name] ?? lowest...highest
+            claimedOffsets[name] = min(former.lowerBound, lowest)...max(former.upperBound, highest)
+        }
         for _ in 0..<copies {
             serial += 1
             chunks["1,\(serial)"] = bytes
@@ -77,26 +94,48 @@ final class SimulatedQueue: ImportFiles {
     func flushFollower(repeating count: Int) {
         let expected = stored + memory.map(\.value)
         memory = zip(Int64(0)..., flushed.suffix(count) + memory).map { ($0, $1.time, $1.value) }
-        flush()
+        flush(hasAttributes: false)
         stored = expected
         killBroker(resumingAt: nextOffset)
     }
 
     /// The broker loses its memory, and continues from a checkpoint that may be older or newer than its files.
-    func killBroker(resumingAt offset: Int64) { (memory, nextOffset, startedAt) = ([], max(0, offset), startedAt + 1000) }
+    func killBroker(resumingAt offset: Int64) {
+        (memory, nextOffset, startedAt, wasFlushedByRecord) = ([], max(0, offset), startedAt + 1000, false)
+    }
+
+    /// Begins the generation of this second. The files so far stay in the former one, as those of partition `number`.
+    func repartition(at second: Int64, into count: Int, keepingAs number: Int = 0) {
+        guard let former = layout else { return }
+        earlier.append((ImportDirectory(path: former.directories[0], generation: former.generation, number: number), logFiles))
+        layout = ImportLayout(generation: second * 1_000_000_000, directories: (0..<count).map { "v\(second)/\($0)" })
+        (logs, claimedOffsets) = ([:], [:])
+        killBroker(resumingAt: 0)
+    }
+
+    /// As SeaweedMQ's retention does.
+    func deleteOldestGeneration() { earlier.removeFirst() }
+
+    private var logFiles: [ImportFile] {
+        logs.map { name, chunks in
+            var file = ImportFile(name: name, chunks: chunks)
+            file.claimedOffsets = claimedOffsets[name]
+            return file
+        }
+    }
 
     private static func number(_ value: Int64) -> [UInt8] { value < 128 ? [UInt8(value)] : [UInt8(value & 127) | 128] + number(value >> 7) }
 
     // MARK: - The node's side
 
     /// The node has restarted, and knows nothing about the files.
-    func forgetNode() { (source, connections, tasks) = (nil, [], []) }
+    func forgetNode() { (source, connections, tasks, chunksRead) = (nil, [], [], []) }
 
     /// - Returns: whether anything has happened.
     func serve(accepting opened: [Wires.Wire]) -> Bool {
-        let source = source ?? ImportSource(self)
+        let source = source ?? ImportSource(self, registry: self)
         self.source = source
-        connections += opened.map { ($0, source.connect(to: SourceAddress(host: $0.host, port: 0), closed: $0.closed)) }
+        connections += opened.map { ($0, source.connect(to: SourceAddress(host: $0.host, port: $0.port), closed: $0.closed)) }
         var isActive = false
         for (wire, connection) in connections {
             if wire.isClosed.withLock({ $0 }) { connection.close() }
@@ -127,8 +166,8 @@ final class SimulatedQueue: ImportFiles {
             case Self.commits where committed != nil: [ImportFile(name: "g")]
             case "\(Self.commits)/g" where committed != nil: [ImportFile(name: "orders")]
             case _ where directory == layout?.directories.first:
-                logs.map { ImportFile(name: $0.key, chunks: $0.value) } + [ImportFile(name: "checkpoint.offset")]
-            default: []
+                logFiles + parquetFiles + [ImportFile(name: "checkpoint.offset")]
+            default: earlier.first { $0.directory.path == directory }?.files ?? []
             }
         respond(all.filter { $0.name > name }.sorted { $0.name < $1.name }, done)
     }
@@ -137,7 +176,14 @@ final class SimulatedQueue: ImportFiles {
         respond(directory == Self.topic ? layout : nil, done)
     }
 
+    func earlierPartitions(ofTopic directory: String, before generation: Int64, done: @escaping ImportDone<[ImportDirectory]>) {
+        respond(earlier.map(\.directory), done)
+    }
+
+    func schemas(ofTopic topic: String, done: @escaping ImportDone<GatewaySchemas>) { respond(schemas, done) }
+
     func read(_ range: Range<Int>, ofChunk id: String, done: @escaping ImportDone<ByteBuffer>) {
+        chunksRead.insert(id)
         guard let bytes = chunks[id]?.getSlice(at: range.lowerBound, length: range.count) else {
             return after(.zero) { done(.failure(SourceFailure(.invalidResponse, "the volume is lost"))) }
         }
@@ -145,6 +191,7 @@ final class SimulatedQueue: ImportFiles {
     }
 
     func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
+        commitReads += 1
         respond(path == "\(Self.commits)/g/orders/0/offset" ? committed : nil, done)
     }
 

@@ -30,6 +30,22 @@ import Testing
         #expect(layout.columns.isEmpty && typed.layout(in: "/t")?.columns == ["a"])
     }
 
+    @Test func aListingHasTheOffsetsAndSourcesOfItsFiles() throws {
+        let log = #"{"FullPath":"/a/1","Extended":{"offset_min":"AAAAAAAAAQA=","offset_max":"AAAAAAAAAQI=","empty":null}}"#
+        let parquet = #"{"FullPath":"/a/1.parquet","Extended":{"sources":"WyIxIl0=","offset_min":"AQ=="}}"#
+        let listing: ImportListingJSON = try decode(#"{"Entries":[\#(log),\#(parquet)],"ShouldDisplayLoadMore":false}"#)
+        #expect(listing.files.map(\.claimedOffsets) == [256...258, nil])
+        #expect(listing.files.map(\.sources) == [nil, ["1"]])
+    }
+
+    @Test(arguments: [1, 2, 3, 11, 32, 50])
+    func aDirectorysNameGivesItsPartition(count: Int) {
+        let size = 2520 / count
+        let names = (0..<count).map { "\($0 * size)-\($0 == count - 1 ? 2520 : ($0 + 1) * size)" }
+        #expect(names.compactMap(PartitionRange.number) == Array(0..<count))
+        #expect(PartitionRange.number(of: "0840-0840") == nil)
+    }
+
     @Test func aPositionInTimeIsNotTakenForAnOffset() throws {
         let text = #"{"type":"offset","value":4,"committed_at":1798692953093,"metadata":""}"#
         let stored: ImportCommitJSON = try decode(text)

@@ -69,6 +69,11 @@ extension MirrorOperation: PeerValue {
             let topics = try [TopicHandover](from: &reader)
             let step = try HandoverStep(from: &reader)
             self = .handOver(cluster: cluster, topics: topics, step: step)
+        case 12:
+            let link = try String(from: &reader)
+            let topics = try [String](from: &reader)
+            let options = try PromotionOptions(from: &reader)
+            self = .promoteDespiteDifferences(link: link, topics: topics, options: options)
         case let number: throw EntryCodingError(unknownKind: number, of: "a mirror operation")
         }
     }
@@ -136,6 +141,11 @@ extension MirrorOperation: PeerValue {
             cluster.write(to: &writer)
             topics.write(to: &writer)
             step.write(to: &writer)
+        case .promoteDespiteDifferences(let link, let topics, let options):
+            writer.int(UInt8(12))
+            link.write(to: &writer)
+            topics.write(to: &writer)
+            options.write(to: &writer)
         }
     }
 }

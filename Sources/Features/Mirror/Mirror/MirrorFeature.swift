@@ -1,6 +1,6 @@
 package import ClusterMetadata
-package import Environment
-import FeatureInterfaces
+import Environment
+package import FeatureInterfaces
 package import Gateway
 package import Node
 import Raft

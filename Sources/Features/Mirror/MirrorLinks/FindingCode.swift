@@ -88,6 +88,17 @@ struct FindingCode {
     /// or turn the validation off.
     static let schemasMissing = Self("schemas-missing", .warning)
 
+    // MARK: - Imports from SeaweedMQ
+
+    /// SeaweedMQ has records that the import does not read, or its files are still being checked. It blocks a planned promotion. Remedy:
+    /// Follow the advice in the message, or accept the loss with `martlet mirror promote --accept-differences`.
+    static let historyUnread = Self("history-unread", .warning)
+    /// An imported topic has other offsets or other bytes than at SeaweedMQ's Kafka gateway. It blocks a planned promotion. Remedy: Check
+    /// its applications, and run `martlet mirror promote --accept-differences`.
+    static let importDiffers = Self("import-differs", .warning)
+    /// The import of a topic waits for the schemas of its rows. Remedy: Run `martlet schemas import` with the gateway's registry.
+    static let rowSchemaMissing = Self("row-schema-missing", .blocker)
+
     // MARK: - ACLs, quotas and users
 
     /// ACLs are not copied. It is a blocker if the source rejects the request, and a note if it has no authorizer. Remedy: Run `martlet

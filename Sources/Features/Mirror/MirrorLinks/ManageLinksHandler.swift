@@ -42,6 +42,10 @@ struct ManageLinksHandler: AdminHandler {
             let code: ErrorCode = cluster.expects(.mirrors) ? .notController : .unsupportedVersion
             return respond(MirrorReply(code, "links can be used once every node is upgraded (martlet cluster status)"))
         }
+        if case .promoteDespiteDifferences = operation, cluster.metadata.featureLevel < .gatewayImports {
+            let code: ErrorCode = cluster.expects(.gatewayImports) ? .notController : .unsupportedVersion
+            return respond(MirrorReply(code, "--accept-differences can be used once every node is upgraded (martlet cluster status)"))
+        }
         guard let controller = liveCluster.leader(of: .metadata)?.node else {
             return respond(MirrorReply(.notController, "the cluster has no controller"))
         }

@@ -108,6 +108,8 @@ package final class RegistryGate: SchemaService {
         return (fingerprint, { [parser] in try TopicColumns(topic: topic, reserved: reserved, image: image, parser: parser) })
     }
 
+    package func gatewaySchemas(ofTopic topic: String) throws -> GatewaySchemas { try parser.gatewaySchemas(ofTopic: topic, in: image) }
+
     package func operation(_ request: RegistryRequest, of caller: RegistryCaller) -> RegistryOperation {
         RegistryOperation(request, access: access(of: caller), image: image, parser: parser, clock: localNode.environment.clock)
     }

@@ -42,6 +42,27 @@ package final class FilerImportFiles: ImportFiles {
         decode(ImportTopicJSON.self, at: "\(directory)/topic.conf") { done($0.map { $0?.layout(in: directory) }) }
     }
 
+    package func earlierPartitions(ofTopic directory: String, before generation: Int64, done: @escaping ImportDone<[ImportDirectory]>) {
+        func add(_ names: ArraySlice<String>, to found: [ImportDirectory]) {
+            guard let name = names.first else { return done(.success(found)) }
+            guard name.hasPrefix("v"), name != "v\(RecordTimes.name(generation))", let second = RecordTimes.second(String(name.dropFirst()))
+            else { return add(names.dropFirst(), to: found) }
+            list("\(directory)/\(name)", after: "") { result in
+                let entries: [ImportFile]
+                do throws(SourceFailure) { entries = try result.get() } catch { return done(.failure(error)) }
+                let partitions = entries.compactMap { entry in
+                    PartitionRange.number(of: entry.name).map {
+                        ImportDirectory(path: "\(directory)/\(name)/\(entry.name)", generation: second * 1_000_000_000, number: $0)
+                    }
+                }
+                add(names.dropFirst(), to: found + partitions)
+            }
+        }
+        list(directory, after: "") { result in
+            do throws(SourceFailure) { add(try result.get().map(\.name)[...], to: []) } catch { done(.failure(error)) }
+        }
+    }
+
     package func commit(at path: String, done: @escaping ImportDone<ImportCommit?>) {
         decode(ImportCommitJSON.self, at: path) { done($0.map { $0?.commit }) }
     }
@@ -88,5 +109,19 @@ package final class FilerImportFiles: ImportFiles {
             // A request that cannot be signed fails at once, but `done` must not run before this call has returned.
             loop.assumeIsolated().execute { done(result.mapError { SourceFailure(.unreachable, "\($0)") }) }
         }
+    }
+}
+
+/// SeaweedMQ divides a ring evenly among a topic's partitions, and gives the remainder to the last one.
+enum PartitionRange {
+    static let ringSize = 2520
+
+    /// A partition that was never used has no directory, so the number must follow from the name alone.
+    /// - Parameter name: such as `0840-1680`.
+    static func number(of name: String) -> Int? {
+        let bounds = name.split(separator: "-").map { Int($0) }
+        guard bounds.count == 2, let start = bounds[0], let stop = bounds[1], start >= 0, start < stop else { return nil }
+        let last = stop == ringSize ? (0..<ringSize).first { $0 * (ringSize / ($0 + 1)) == start } : nil
+        return last ?? start / (stop - start)
     }
 }

@@ -1,4 +1,5 @@
 import Environment
+import Foundation
 
 /// A page of a directory, as the filer lists it. Go omits fields that are zero.
 struct ImportListingJSON: Decodable {
@@ -18,10 +19,29 @@ struct ImportListingJSON: Decodable {
         enum CodingKeys: String, CodingKey {
             case path = "FullPath"
             case chunks
+            case attributes = "Extended"
         }
 
         var path: String
         var chunks: [Chunk]?
+        var attributes: [String: Data?]?
+
+        var offsets: ClosedRange<Int64>? {
+            guard let lowest = number("offset_min"), let highest = number("offset_max"), lowest <= highest else { return nil }
+            return lowest...highest
+        }
+
+        var sources: [String]? {
+            guard let list = attributes?["sources"] ?? nil,
+                case .success(let names) = Result(catching: { try JSONDecoder().decode([String].self, from: list) })
+            else { return nil }
+            return names
+        }
+
+        private func number(_ name: String) -> Int64? {
+            guard let bytes = attributes?[name] ?? nil, bytes.count == 8 else { return nil }
+            return bytes.reduce(0) { $0 << 8 | Int64($1) }
+        }
     }
 
     private enum CodingKeys: String, CodingKey {
@@ -38,6 +58,8 @@ struct ImportListingJSON: Decodable {
             file.chunks = (entry.chunks ?? []).map {
                 ImportFile.Chunk(id: $0.id ?? "", size: $0.size ?? 0, writtenAt: $0.writtenAt ?? 0)
             }
+            file.claimedOffsets = entry.offsets
+            file.sources = entry.sources
             return file
         }
     }
@@ -61,7 +83,10 @@ struct ImportTopicJSON: Decodable {
     }
 
     private struct RecordType: Decodable {
-        struct Field: Decodable { var name: String? }
+        struct Field: Decodable {
+            var name: String?
+            var isRequired: Bool?
+        }
 
         var fields: [Field]?
     }
@@ -69,6 +94,7 @@ struct ImportTopicJSON: Decodable {
     private var messageRecordType: RecordType?
     private var brokerPartitionAssignments: [Assignment]?
     private var retention: Retention?
+    private var schemaFormat: String?
 
     /// Nil while the topic has no partitions.
     func layout(in directory: String) -> ImportLayout? {
@@ -80,7 +106,12 @@ struct ImportTopicJSON: Decodable {
         }
         let seconds = retention?.enabled == true ? retention?.retentionSeconds.flatMap { Int64($0) } : nil
         var layout = ImportLayout(generation: generation, directories: directories, retentionSeconds: seconds)
-        layout.columns = Set((messageRecordType?.fields ?? []).compactMap(\.name))
+        layout.originalCount = max(1, partitions.count { $0.rangeStop <= PartitionRange.ringSize })
+        let fields = messageRecordType?.fields ?? []
+        layout.columns = Set(fields.compactMap(\.name))
+        // The gateway names no format if a consumer comes before the first producer. But it marks fields as required, which SeaweedMQ's
+        // Go client does not.
+        layout.isTypedByGateway = schemaFormat?.isEmpty == false || fields.contains { $0.isRequired == true }
         return layout
     }
 }

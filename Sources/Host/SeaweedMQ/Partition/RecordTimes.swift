@@ -46,7 +46,7 @@ struct RecordTimes {
     }
 
     /// Parses the time at the start of a file name, in seconds since 1970.
-    private static func second(_ name: String) -> Int64? {
+    static func second(_ name: String) -> Int64? {
         let numbers = name.prefix(19).split(separator: "-").map { Int32($0) }
         guard numbers.count == 6, !numbers.contains(nil), let year = numbers[0], year >= 1970 else { return nil }
         var parts = tm()

@@ -1,8 +1,10 @@
 import ClusterMetadata
 import Environment
+import FeatureInterfaces
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import RecordFormats
 
 /// The topics of one namespace in SeaweedMQ, as this node has last read them.
 final class ImportCatalog {
@@ -10,6 +12,8 @@ final class ImportCatalog {
         /// Changes with the generation, so the mirror takes a new one for a recreated topic.
         let id: KafkaUUID
         let layout: ImportLayout
+        /// All partitions of its earlier generations, also if the link's format leaves them out.
+        let earlier: [ImportDirectory]
         let partitions: [ImportPartition]
 
         func partition(_ index: Int32) -> ImportPartition? { partitions.indices.contains(Int(index)) ? partitions[Int(index)] : nil }
@@ -17,36 +21,58 @@ final class ImportCatalog {
 
     let namespace: String
     let files: any ImportFiles
+    private let format: ImportFormat
+    private let registry: any ImportRegistry
     private(set) var topics: [String: Topic] = [:]
     private var names: [KafkaUUID: String] = [:]
 
-    init(namespace: String, files: any ImportFiles) {
+    init(namespace: String, format: ImportFormat, files: any ImportFiles, registry: any ImportRegistry) {
         self.namespace = namespace
+        self.format = format
         self.files = files
+        self.registry = registry
     }
 
     var directory: String { "/topics/\(namespace)" }
+    /// SeaweedMQ's Kafka gateway serves only one namespace.
+    var hasGateway: Bool { namespace == "kafka" }
 
     func topic(id: KafkaUUID) -> Topic? { names[id].flatMap { topics[$0] } }
 
     /// Reads a topic's configuration again; nil if there is no such topic.
     func lookUp(_ name: String, done: @escaping ImportDone<Topic?>) {
-        files.layout(ofTopic: "\(directory)/\(name)") { [self] result in done(result.map { update(name, to: $0) }) }
+        let path = "\(directory)/\(name)"
+        files.layout(ofTopic: path) { [self] result in
+            guard case .success(let layout?) = result, layout.generation != topics[name]?.layout.generation else {
+                return done(result.map { update(name, to: $0, after: topics[name]?.earlier ?? []) })
+            }
+            files.earlierPartitions(ofTopic: path, before: layout.generation) { [self] earlier in
+                done(earlier.map { update(name, to: layout, after: $0) })
+            }
+        }
     }
 
-    private func update(_ name: String, to layout: ImportLayout?) -> Topic? {
+    /// The gateway leaves the topics alone whose names begin with an underscore.
+    private func schemas(of name: String) -> ImportRows.Lookup? {
+        guard format == .gateway, hasGateway, !name.hasPrefix("_") else { return nil }
+        return { [registry] in registry.schemas(ofTopic: name, done: $0) }
+    }
+
+    private func update(_ name: String, to layout: ImportLayout?, after earlier: [ImportDirectory]) -> Topic? {
         let former = topics.removeValue(forKey: name)
         if let former { names[former.id] = nil }
         guard let layout else { return nil }
         let known: [ImportPartition] = former?.layout.generation == layout.generation ? former?.partitions ?? [] : []
         let partitions: [ImportPartition] = layout.directories.enumerated().map { index, path in
             if index < known.count, known[index].directory == path { return known[index] }
-            return ImportPartition(directory: path, ofTopic: "\(directory)/\(name)", files: files)
+            // Records stay in their partition, as they do when a Kafka topic gets more. Those of removed partitions are spread out.
+            let own = format == .first ? [] : earlier.filter { $0.number % layout.originalCount == index }
+            return ImportPartition(directory: path, after: own, ofTopic: "\(directory)/\(name)", files: files, schemas: schemas(of: name))
         }
         // FNV-1a, since the id must be the same on all nodes and in all releases.
         let hash = "\(namespace)/\(name)".utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
         let id = KafkaUUID(high: UInt64(bitPattern: layout.generation), low: hash)
-        topics[name] = Topic(id: id, layout: layout, partitions: partitions)
+        topics[name] = Topic(id: id, layout: layout, earlier: earlier, partitions: partitions)
         names[id] = name
         return topics[name]
     }
@@ -74,8 +100,48 @@ final class ImportCatalog {
         return described
     }
 
+    /// A topic's settings, and its ``ImportDifference``s.
+    func describeSettings(of name: String, done: @escaping (DescribeConfigsResponse.DescribeConfigsResult) -> Void) {
+        guard let topic = topics[name] else { return done(settings(of: name, [:])) }
+        let checks = Collector<ImportDifference?>(count: topic.partitions.count + 1) { [self] found in
+            var differences = historyDifferences(in: topic)
+            for case let difference? in found { differences[difference] = "" }
+            done(settings(of: name, differences))
+        }
+        for (position, partition) in topic.partitions.enumerated() {
+            partition.survey { checks.set(position, partition.unreadFiles == nil ? .unchecked : nil) }
+        }
+        findRowDifference(in: topic.layout, of: name) { checks.set(topic.partitions.count, $0) }
+    }
+
+    private func findRowDifference(in layout: ImportLayout, of name: String, done: @escaping (ImportDifference?) -> Void) {
+        let hasRows = !layout.columns.isEmpty && !layout.columns.contains(GatewaySchemas.envelopeColumn)
+        guard hasGateway, hasRows, !name.hasPrefix("_") else { return done(nil) }
+        guard let lookup = schemas(of: name) else { return done(.formerRows) }
+        // The link's request must not time out while the registry elects a leader.
+        var open: ((ImportDifference?) -> Void)? = done
+        files.after(ImportPartition.waitMax) { open.take()?(.unchecked) }
+        lookup { result in
+            guard case .success(let schemas) = result else { return open.take()?(.unchecked) ?? () }
+            open.take()?(!schemas.isEmpty ? nil : layout.isTypedByGateway ? .missingSchemas : .jsonRows)
+        }
+    }
+
+    private func historyDifferences(in topic: Topic) -> [ImportDifference: String] {
+        func summary(_ items: [String]) -> String? {
+            items.isEmpty ? nil : items.prefix(3).joined(separator: ", ") + (items.count > 3 ? " and \(items.count - 3) more" : "")
+        }
+        var differences: [ImportDifference: String] = [:]
+        differences[.parquetFiles] = summary(topic.partitions.flatMap { $0.unreadFiles ?? [] })
+        differences[.generations] = format == .first ? summary(topic.earlier.map(\.path)) : nil
+        // Only the gateway shows offsets to its clients.
+        differences[.offsets] =
+            hasGateway ? summary(topic.partitions.indices.filter { topic.partitions[$0].isShifted }.map { "\($0)" }) : nil
+        return differences
+    }
+
     /// With this cluster's default retention, old records would be deleted as soon as they are imported.
-    func settings(of name: String) -> DescribeConfigsResponse.DescribeConfigsResult {
+    private func settings(of name: String, _ differences: [ImportDifference: String]) -> DescribeConfigsResponse.DescribeConfigsResult {
         var result = DescribeConfigsResponse.DescribeConfigsResult()
         result.resourceType = 2
         result.resourceName = name
@@ -96,6 +162,16 @@ final class ImportCatalog {
                 $0.value = value
                 $0.configSource = 1
             }
+        }
+        for difference in ImportDifference.allCases {
+            guard let details = differences[difference] else { continue }
+            // 5 is DEFAULT_CONFIG, which a link does not copy.
+            result.configs.append(
+                .with {
+                    $0.name = difference.setting
+                    $0.value = details
+                    $0.configSource = 5
+                })
         }
         return result
     }

@@ -1,5 +1,4 @@
 import Environment
-import KafkaRecords
 import NIOCore
 
 /// Reads the chunks of one partition's log files, a piece at a time.
@@ -84,8 +83,12 @@ final class ImportChunkReader {
             cursor = next
             let end = next.position == chunk.size ? span.end : span.base + next.count
             guard end > first else { return batches(of: span, from: offset, bytes: bytes, conversion, done: done) }
-            let converted = Result { () throws(RecordsError) in try piece.batches(base: base, wanted: first..<end, conversion) }
-            done(converted.mapError { Self.failure(chunk, "\($0)") })
+            conversion.rows.load(for: piece) { result in
+                var loaded = conversion
+                do throws(SourceFailure) { loaded.rows = try result.get() } catch { return done(.failure(error)) }
+                let converted = Result { try piece.batches(base: base, wanted: first..<end, loaded) }
+                done(converted.mapError { $0 as? SourceFailure ?? Self.failure(chunk, "\($0)") })
+            }
         }
     }
 

@@ -7,9 +7,6 @@ import KafkaProtocol
 /// The gateway keeps members only in its memory. Every group therefore appears as one that commits without members, which counts as
 /// stopped once its offsets stay the same.
 struct ImportGroups {
-    /// The gateway serves only this namespace.
-    private static let namespace = "kafka"
-
     let catalog: ImportCatalog
 
     private var directory: String { "\(catalog.directory)/.meta/consumer_offsets" }
@@ -66,16 +63,22 @@ struct ImportGroups {
                 catalog.files.commit(at: "\(directory)/\(group)/\(name)/\(item.offset)/offset") { result in
                     let commit: ImportCommit?
                     do throws(SourceFailure) { commit = try result.get() } catch { return done(.failure(error)) }
-                    // The gateway keeps the offsets of a topic's earlier generations, which say nothing about this one.
-                    let current = commit.flatMap { $0.committedAt >= topic.layout.generation / 1_000_000 ? $0 : nil }
-                    Self.translate(current, in: item.element, number: Int32(item.offset)) { done(.success($0)) }
+                    let part = commit.flatMap { Self.part(of: $0, in: item.element, number: item.offset, topic.layout) }
+                    Self.translate(commit, in: item.element, part: part, number: Int32(item.offset)) { done(.success($0)) }
                 }
             }
         }
     }
 
+    /// The gateway keeps a group's offsets when the topic gets a new generation, so the time of a commit decides which one it means.
+    /// - Returns: nil if that generation is not imported.
+    private static func part(of commit: ImportCommit, in partition: ImportPartition, number: Int, _ layout: ImportLayout) -> Int? {
+        guard commit.committedAt < layout.generation / 1_000_000 else { return partition.earlier.count }
+        return partition.earlier.lastIndex { $0.number == number && $0.generation / 1_000_000 <= commit.committedAt }
+    }
+
     private static func translate(
-        _ commit: ImportCommit?, in partition: ImportPartition, number: Int32,
+        _ commit: ImportCommit?, in partition: ImportPartition, part: Int?, number: Int32,
         done: @escaping (OffsetFetchResponse.OffsetFetchResponsePartition) -> Void
     ) {
         func respond(_ offset: Int64, _ code: ErrorCode = .none) {
@@ -87,12 +90,12 @@ struct ImportGroups {
                     $0.errorCode = code
                 })
         }
-        guard let commit, commit.offset >= 0 else { return respond(-1) }
-        if let offset = partition.index.translate(commit.offset) { return respond(offset) }
+        guard let commit, let part, commit.offset >= 0 else { return respond(-1) }
+        if let offset = partition.index.translate(commit.offset, in: part) { return respond(offset) }
         partition.refresh { result in
             guard case .success = result else { return respond(-1, .kafkaStorageError) }
             // The group has read records from the broker's memory. If those are lost, others may get their offsets.
-            respond(partition.index.translate(commit.offset) ?? partition.index.end)
+            respond(partition.index.translate(commit.offset, in: part) ?? partition.index.end)
         }
     }
 
@@ -103,7 +106,7 @@ struct ImportGroups {
     }
 
     private func names(in directory: String, done: @escaping ImportDone<[String]>) {
-        guard catalog.namespace == Self.namespace else { return done(.success([])) }
+        guard catalog.hasGateway else { return done(.success([])) }
         catalog.files.list(directory, after: "") { done($0.map { $0.map(\.name) }) }
     }
 }

@@ -1,9 +1,9 @@
 import Environment
 import NIOCore
 
-/// Keeps the ``ImportIndex`` of one partition up to date with its directory.
+/// Keeps the ``ImportIndex`` of one partition up to date with its directories.
 ///
-/// It reads each chunk once for its offsets. Those in a file's attributes are off by one whenever a record has caused the flush.
+/// It reads a chunk once for its offsets, unless ``ImportRuns`` allows it to skip the chunk and nobody fetches its records.
 ///
 /// It usually lists only the newest files. But a file is named after its first timestamp, which a publisher may choose, so a new chunk can
 /// appear anywhere. The whole directory is therefore listed from time to time, and before any chunk that does not continue the offsets.
@@ -13,38 +13,61 @@ final class ImportPartition {
     private static let idlePollInterval = Duration.seconds(4)
     private static let fullListingInterval = Duration.seconds(10)
     /// A request covers many partitions, and must not time out because one has many files to read.
-    private static let waitMax = Duration.seconds(3)
+    static let waitMax = Duration.seconds(3)
     private static let readsMax = 4
+    private static let surveyInterval = Duration.seconds(30)
 
     let directory: String
+    /// The partitions of earlier generations whose records come first. The current directory is the part after them.
+    let earlier: [ImportDirectory]
+    /// The paths of the Parquet files whose log files are gone. Nil until all directories have been listed.
+    private(set) var unreadFiles: [String]?
     private(set) var index = ImportIndex()
     /// Whether records have lost or changed their offsets. The next fetch clears it and fails, so that the mirror checks its history.
     var isRenumbered = false
 
     private let topicDirectory: String
-    /// The names in the topic's record type.
-    private var columns: Set<String> = []
+    private var rows: ImportRows
     private let files: any ImportFiles
     private let reader: ImportChunkReader
     /// By chunk id.
     private var summaries: [String: ImportChunkReader.Summary] = [:]
+    /// The next full listing does not skip the files that claim these offsets.
+    private var needed: [(part: Int, offsets: ClosedRange<Int64>)] = []
     /// The newest write time in any earlier listing. A full listing has all chunks up to it, whatever is written between its pages.
     private var horizon = Int64.min
     /// Each waits for a listing that has not begun yet. Nil while none is running.
     private var waiting: [ImportDone<Void>]?
     private var pollAt = Instant.origin
     private var fullListingAt = Instant.origin
+    private var surveyAt = Instant.origin
     private var grownAt: Instant
     private var lastWarning: String?
     /// The records of earlier chunks that may recur in the span that was read last.
     private var repeats: (span: ImportIndex.Span, records: Set<ImportPiece.Identity>)?
 
-    init(directory: String, ofTopic topicDirectory: String, files: any ImportFiles) {
+    /// - Parameter schemas: nil if all rows become JSON.
+    init(
+        directory: String, after earlier: [ImportDirectory] = [], ofTopic topicDirectory: String, files: any ImportFiles,
+        schemas: ImportRows.Lookup? = nil
+    ) {
+        self.earlier = earlier
+        rows = ImportRows(schemas)
         self.topicDirectory = topicDirectory
         self.directory = directory
         self.files = files
         reader = ImportChunkReader(files)
         grownAt = files.now
+    }
+
+    /// Whether the newest records have other offsets than in SeaweedMQ.
+    var isShifted: Bool { index.spans.last.map { $0.shift > 0 || $0.part < earlier.count } ?? false }
+
+    /// Keeps ``unreadFiles`` and ``isShifted`` recent on a node that does not import the partition. It waits only for the first result.
+    func survey(done: @escaping () -> Void) {
+        guard unreadFiles != nil else { return refresh { _ in done() } }
+        if files.now >= surveyAt { refresh { _ in } }
+        done()
     }
 
     /// Refreshes the index, unless that was done recently.
@@ -63,6 +86,13 @@ final class ImportPartition {
     /// - Parameter offset: below the index's end.
     func read(from offset: Int64, bytes: Int, done: @escaping ImportDone<ByteBuffer>) {
         guard let span = index.span(from: offset) else { return done(.success(ByteBuffer())) }
+        if let skipped = span.isSkipped ? span : index.overlapping(span).last(where: \.isSkipped) {
+            let first = max(skipped.offsets.lowerBound, span.isSkipped ? offset - span.shift : 0)
+            needed.append((skipped.part, (first - 1)...(skipped.offsets.upperBound + 1)))
+            return refresh { [self] result in
+                if case .failure(let failure) = result { done(.failure(failure)) } else { read(from: offset, bytes: bytes, done: done) }
+            }
+        }
         let finish: ImportDone<ByteBuffer> = { [self] result in
             if case .failure(let failure) = result { warn(failure) } else { lastWarning = nil }
             done(result)
@@ -70,14 +100,14 @@ final class ImportPartition {
         findRepeats(in: span) { [self] result in
             let records: Set<ImportPiece.Identity>
             do throws(SourceFailure) { records = try result.get() } catch { return finish(.failure(error)) }
-            let conversion = ImportPiece.Conversion(epoch: span.epoch, columns: columns, repeats: records)
+            let conversion = ImportPiece.Conversion(epoch: span.epoch, rows: rows, repeats: records)
             reader.batches(of: span, from: offset, bytes: bytes, conversion, done: finish)
         }
     }
 
     private func findRepeats(in span: ImportIndex.Span, done: @escaping ImportDone<Set<ImportPiece.Identity>>) {
         if let repeats, repeats.span == span { return done(.success(repeats.records)) }
-        reader.identify(span.times, in: index.overlapping(span)) { [self] result in
+        reader.identify(span.times, in: index.overlapping(span).map(\.chunk)) { [self] result in
             if case .success(let records) = result { repeats = (span, records) }
             done(result)
         }
@@ -86,7 +116,7 @@ final class ImportPartition {
     private func refresh(for served: [ImportDone<Void>]) {
         waiting = []
         let end = index.end
-        list(isFull: files.now >= fullListingAt) { [self] result in
+        list(isFull: files.now >= fullListingAt || !needed.isEmpty) { [self] result in
             if index.end != end { grownAt = files.now }
             switch result {
             case .success: pollAt = files.now + (files.now - grownAt < .seconds(60) ? Self.pollInterval : Self.idlePollInterval)
@@ -97,25 +127,65 @@ final class ImportPartition {
         }
     }
 
+    /// The log files of one part.
+    private struct Listing {
+        var part: Int
+        /// Without the skipped ones.
+        var logs: [ImportFile]
+        var stretches: [ImportRuns.Stretch] = []
+        var unreadFiles: [String] = []
+    }
+
     private func list(isFull: Bool, done: @escaping ImportDone<Void>) {
         // A shorter name sorts before the file of the last chunk, which may get more chunks.
-        let start = isFull ? "" : String(index.spans.last?.file.dropLast() ?? "")
-        files.list(directory, after: start) { [self] result in
-            let logs: [ImportFile]
-            do throws(SourceFailure) { logs = try result.get().filter(Self.isLog) } catch { return done(.failure(error)) }
-            let unknown = logs.flatMap(\.chunks).filter { $0.size > 0 && summaries[$0.id] == nil }
+        let newest = index.spans.last.flatMap { $0.part == earlier.count ? $0.file : nil }
+        let start = isFull ? "" : String(newest?.dropLast() ?? "")
+        let wanted = isFull ? exchange(&needed, with: []) : []
+        let finish: ImportDone<[Listing]> = { [self] result in
+            let listings: [Listing]
+            do throws(SourceFailure) { listings = try result.get() } catch { return done(.failure(error)) }
+            let unknown = listings.flatMap(\.logs).flatMap(\.chunks).filter { $0.size > 0 && summaries[$0.id] == nil }
             inspect(unknown) { [self] result in
                 guard case .success = result else { return done(result) }
-                if add(logs, isFull: isFull) { done(result) } else { list(isFull: true, done: done) }
+                if add(listings, isFull: isFull) { done(result) } else { list(isFull: true, done: done) }
             }
         }
+        let parts = Array((earlier.map(\.path) + [directory]).enumerated().dropFirst(isFull ? 0 : earlier.count))
+        parts.gather(done: finish) { item, done in
+            files.list(item.element, after: start) { [self] result in
+                done(
+                    result.map { entries in
+                        guard isFull else { return Listing(part: item.offset, logs: entries.filter(Self.isLog)) }
+                        let offsets = wanted.filter { $0.part == item.offset }.map(\.offsets)
+                        return plan(entries, in: item.element, part: item.offset, needing: offsets)
+                    })
+            }
+        }
+    }
+
+    /// - Parameter entries: all of a directory.
+    private func plan(_ entries: [ImportFile], in path: String, part: Int, needing offsets: [ClosedRange<Int64>]) -> Listing {
+        let logs = entries.filter(Self.isLog)
+        let stretches = ImportRuns.stretches(among: logs) { file in
+            file.chunks.contains { summaries[$0.id] != nil } || offsets.contains { file.claimedOffsets?.overlaps($0) == true }
+        }
+        let skipped = Set(stretches.flatMap(\.files).map(\.name))
+        let names = Set(logs.map(\.name))
+        // Both kinds of file are named after their first record.
+        let unread = entries.filter { file in
+            guard file.name.hasSuffix(".parquet") else { return false }
+            return !(file.sources.map(names.isSuperset(of:)) ?? logs.first.map { $0.name < file.name } ?? false)
+        }
+        return Listing(
+            part: part, logs: logs.filter { !skipped.contains($0.name) }, stretches: stretches,
+            unreadFiles: unread.map { "\(path)/\($0.name)" })
     }
 
     /// The Kafka gateway sets a topic's record type with its first row, so the type must be read after the chunks are listed.
     private func inspect(_ chunks: [ImportFile.Chunk], done: @escaping ImportDone<Void>) {
         guard !chunks.isEmpty else { return done(.success(())) }
         files.layout(ofTopic: topicDirectory) { [self] result in
-            do throws(SourceFailure) { columns = try result.get()?.columns ?? columns } catch { return done(.failure(error)) }
+            do throws(SourceFailure) { rows.layout = try result.get() ?? rows.layout } catch { return done(.failure(error)) }
             summarize(chunks[...], done: done)
         }
     }
@@ -132,19 +202,46 @@ final class ImportPartition {
     }
 
     /// - Returns: false if a chunk must wait for a full listing.
-    private func add(_ logs: [ImportFile], isFull: Bool) -> Bool {
-        let spans = ImportOrder.sorted(logs.flatMap(distinctSpans))
-        let former = isFull ? exchange(&index, with: ImportIndex()).spans : []
+    private func add(_ listings: [Listing], isFull: Bool) -> Bool {
+        var spans: [ImportIndex.Span] = []
+        for listing in listings {
+            var own = listing.logs.flatMap(distinctSpans)
+            for stretch in listing.stretches {
+                if let span = span(of: stretch) { own.append(span) } else { needed.append((listing.part, stretch.claimedOffsets)) }
+            }
+            guard own.count(where: \.isSkipped) == listing.stretches.count else { return false }
+            for position in own.indices { own[position].part = listing.part }
+            spans += ImportOrder.sorted(own)
+        }
+        let former = isFull ? exchange(&index, with: ImportIndex()) : ImportIndex()
         let listedBefore = horizon
         horizon = max(horizon, spans.map(\.chunk.writtenAt).max() ?? .min)
-        defer { if !index.spans.starts(with: former) { isRenumbered = true } }
+        defer { if !index.keepsNumbering(of: former) { isRenumbered = true } }
         for span in spans where !index.contains(span.chunk) {
             guard index.continues(with: span) || isFull && span.chunk.writtenAt <= listedBefore else { return false }
             index.append(span)
         }
+        guard isFull else { return true }
+        unreadFiles = listings.flatMap(\.unreadFiles)
         // The interval grows with the directory, so that these listings take a small share of the filer's time.
-        if isFull { fullListingAt = files.now + max(Self.fullListingInterval, .milliseconds(20) * logs.count) }
+        let count = listings.reduce(0) { $0 + $1.logs.count + $1.stretches.flatMap(\.files).count }
+        fullListingAt = files.now + max(Self.fullListingInterval, .milliseconds(20) * count)
+        surveyAt = max(fullListingAt, files.now + Self.surveyInterval)
         return true
+    }
+
+    /// Nil if the files around it contradict its attributes.
+    private func span(of stretch: ImportRuns.Stretch) -> ImportIndex.Span? {
+        guard let before = distinctSpans(of: stretch.before).max(by: { $0.offsets.upperBound < $1.offsets.upperBound }),
+            let after = distinctSpans(of: stretch.after).min(by: { $0.offsets.lowerBound < $1.offsets.lowerBound }),
+            let file = stretch.files.first, let chunk = file.chunks.first
+        else { return nil }
+        let first = before.offsets.upperBound + 1
+        let last = after.offsets.lowerBound - 1
+        let errors = [stretch.claimedOffsets.lowerBound - first, stretch.claimedOffsets.upperBound - last]
+        guard first <= last, errors.allSatisfy({ $0 == 0 || $0 == 1 }), before.times.upperBound < after.times.lowerBound else { return nil }
+        let times = (before.times.upperBound + 1)...max(before.times.upperBound + 1, after.times.lowerBound - 1)
+        return ImportIndex.Span(chunk: chunk, file: file.name, offsets: first...last, times: times, isSkipped: true)
     }
 
     /// Leaves out copies: a broker that gets no response from the filer appends the same chunk to the file again.

@@ -1,7 +1,6 @@
 import Environment
 import KafkaRecords
 import NIOCore
-import RecordFormats
 
 /// Consecutive entries of a log file. Each is a Protobuf message, after its length in four bytes.
 struct ImportPiece {
@@ -29,8 +28,7 @@ struct ImportPiece {
     /// How the entries of a chunk become records.
     struct Conversion {
         var epoch: Int32
-        /// Of the topic's record type. Its rows become JSON.
-        var columns: Set<String>
+        var rows: ImportRows
         /// The records of earlier chunks, which are left out.
         var repeats: Set<Identity>
     }
@@ -62,9 +60,8 @@ struct ImportPiece {
     /// Numbers the entries from `base` on, and converts those in `wanted` to batches that end exactly where that range does.
     ///
     /// An entry without a key and a value is left out. Publishers write one when they close their stream.
-    func batches(base: Int64, wanted: Range<Int64>, _ conversion: Conversion) throws(RecordsError) -> ByteBuffer {
+    func batches(base: Int64, wanted: Range<Int64>, _ conversion: Conversion) throws -> ByteBuffer {
         let epoch = conversion.epoch
-        let columns = conversion.columns
         let repeats = conversion.repeats
         var output = ByteBuffer()
         var builder = RecordBatchBuilder()
@@ -78,18 +75,13 @@ struct ImportPiece {
                 options.partitionLeaderEpoch = epoch
                 builder = RecordBatchBuilder(options)
             }
-            let value = columns.isEmpty ? entry.value : entry.value.map { Self.readable($0, columns: columns) }
-            try builder.append(key: entry.key, value: value, timestamp: max(0, entry.nanoseconds / 1_000_000))
+            let (key, value) = try conversion.rows.convert(key: entry.key, value: entry.value)
+            try builder.append(key: key, value: value, timestamp: max(0, entry.nanoseconds / 1_000_000))
         }
         let last = wanted.upperBound - 1
         guard !builder.isEmpty else { return RecordBatchBuilder.empty(at: last, leaderEpoch: epoch) }
         output.writeImmutableBuffer(try builder.finish(lastOffsetDelta: Int32(clamping: last - builder.options.baseOffset)))
         return output
-    }
-
-    private static func readable(_ value: ByteBuffer, columns: Set<String>) -> ByteBuffer {
-        let json = SeaweedRow.json(of: [UInt8](buffer: value)[...], columns: columns, bytesMax: entryBytesMax)
-        return json.map { ByteBuffer(string: $0) } ?? value
     }
 
     private static func entry(_ message: ByteBuffer) -> Entry? {

@@ -137,6 +137,10 @@ struct ImportRecords {
 
     private static func code<Value>(of result: Result<Value, SourceFailure>) -> ErrorCode {
         guard case .failure(let failure) = result else { return .none }
-        return failure.kind == .timedOut ? .offsetNotAvailable : .kafkaStorageError
+        return switch failure.kind {
+        case .timedOut: .offsetNotAvailable
+        case .unsupported: .invalidRecord
+        default: .kafkaStorageError
+        }
     }
 }

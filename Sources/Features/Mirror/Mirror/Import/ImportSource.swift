@@ -1,5 +1,7 @@
 import DequeModule
 package import Environment
+package import FeatureInterfaces
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 package import NIOCore
@@ -11,18 +13,23 @@ package final class ImportSource: ImportServer {
     private struct Shared { weak var catalog: ImportCatalog? }
 
     private let files: any ImportFiles
-    private var catalogs: [String: Shared] = [:]
+    private let registry: any ImportRegistry
+    private var catalogs: [SourceAddress: Shared] = [:]
 
-    package init(_ files: any ImportFiles) { self.files = files }
+    package init(_ files: any ImportFiles, registry: any ImportRegistry) {
+        self.files = files
+        self.registry = registry
+    }
 
     /// - Parameters:
     ///   - address: it has a ``SourceAddress/importedNamespace``.
     ///   - closed: called at most once, if a request fails as a whole.
     package func connect(to address: SourceAddress, closed: @escaping (SourceFailure) -> Void) -> any ImportSession {
-        let namespace = address.importedNamespace ?? ""
-        let catalog = catalogs[namespace]?.catalog ?? ImportCatalog(namespace: namespace, files: files)
+        let catalog =
+            catalogs[address]?.catalog
+            ?? ImportCatalog(namespace: address.importedNamespace ?? "", format: address.importFormat, files: files, registry: registry)
         catalogs = catalogs.filter { $0.value.catalog != nil }
-        catalogs[namespace] = Shared(catalog: catalog)
+        catalogs[address] = Shared(catalog: catalog)
         return ImportConnection(to: address, catalog, closed: closed)
     }
 }
@@ -107,6 +114,7 @@ package final class ImportConnection: ImportSession {
         let records = ImportRecords(catalog: catalog)
         let groups = ImportGroups(catalog: catalog)
         let host = address.host
+        let port = Int32(address.port)
         switch api {
         case .apiVersions:
             var response = ApiVersionsResponse()
@@ -123,12 +131,16 @@ package final class ImportConnection: ImportSession {
                 var response = MetadataResponse()
                 response.clusterId = host
                 response.brokers = [.with { $0.host = host }]
+                response.brokers[0].port = port
                 do throws(SourceFailure) { response.topics = try result.get() } catch { return done(.failure(error)) }
                 done(.success(response))
             }
         case .describeConfigs:
             let names = try DescribeConfigsRequest.decode(body, version: version).resources.map(\.resourceName)
-            done(.success(DescribeConfigsResponse.with { $0.results = names.map(catalog.settings) }))
+            let results = Collector<DescribeConfigsResponse.DescribeConfigsResult>(count: names.count) { results in
+                done(.success(DescribeConfigsResponse.with { $0.results = results }))
+            }
+            for (position, name) in names.enumerated() { catalog.describeSettings(of: name) { results.set(position, $0) } }
         case .fetch: records.fetch(try .decode(body, version: version)) { done(.success($0)) }
         case .listOffsets: records.listOffsets(try .decode(body, version: version)) { done(.success($0)) }
         case .offsetForLeaderEpoch: records.findEpochEnds(try .decode(body, version: version)) { done(.success($0)) }
@@ -138,7 +150,7 @@ package final class ImportConnection: ImportSession {
                     FindCoordinatorResponse.with {
                         $0.nodeId = 0
                         $0.host = host
-                        $0.port = 0
+                        $0.port = port
                     }))
         case .listGroups: groups.list { done($0.map { $0 }) }
         case .describeGroups: groups.describe(try .decode(body, version: version)) { done($0.map { $0 }) }

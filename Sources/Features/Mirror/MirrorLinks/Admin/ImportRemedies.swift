@@ -1,15 +1,21 @@
 import ClusterMetadata
+import KafkaProtocol
 import PeerCalls
 
 /// Replaces the remedies that need a Kafka cluster as the source, such as the commands that ``ImportRules`` rejects.
 enum ImportRemedies {
+    static let forRows =
+        "Copy the gateway's schemas with `martlet schemas import --from URL`. A row needs its version in the subject TOPIC-key or "
+        + "TOPIC-value. The import resumes by itself"
+
     static func adapt(_ findings: [MirrorFinding], to link: MirrorLink?) -> [MirrorFinding] {
         guard let link, link.settings.importedNamespace != nil else { return findings }
-        return findings.map { MirrorFinding($0.severity, $0.code, $0.text, remedy: remedy(for: $0.code, of: link.name) ?? $0.remedy) }
+        return findings.map { MirrorFinding($0.severity, $0.code, $0.text, remedy: remedy(for: $0, of: link.name) ?? $0.remedy) }
     }
 
-    private static func remedy(for code: String, of link: String) -> String? {
-        switch code {
+    private static func remedy(for finding: MirrorFinding, of link: String) -> String? {
+        switch finding.code {
+        case FindingCode.partitionStalled.text where finding.text.hasSuffix("\(ErrorCode.invalidRecord)"): forRows
         case FindingCode.sourceUnavailable.text:
             "Check the filers in seaweedmq.filer. If they are lost, run `martlet mirror promote \(link) --force`"
         case FindingCode.partitionStalled.text: "Check SeaweedFS, and the log of the partition's leader. The import resumes by itself"

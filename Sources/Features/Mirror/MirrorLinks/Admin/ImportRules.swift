@@ -18,7 +18,8 @@ enum ImportRules {
                 "has one address, seaweedmq://NAMESPACE, with letters, digits, '.', '_' and '-' in the namespace")
             try checkOptions(settings.security, forwards: settings.forwardsWrites, copies: settings.copiesAcls || settings.copiesQuotas)
         case .update(let link, let changes) where imports(link):
-            try reject(changes.bootstrap.map { $0 != image.mirrors.link(link)?.settings.bootstrap } ?? false, "cannot change its source")
+            let hosts = image.mirrors.link(link)?.settings.bootstrap.map(\.host)
+            try reject(changes.bootstrap.map { $0.map(\.host) != hosts } ?? false, "cannot change its source")
             try checkOptions(
                 changes.security, forwards: changes.forwardsWrites == true,
                 copies: changes.copiesAcls == true || changes.copiesQuotas == true)
@@ -29,6 +30,23 @@ enum ImportRules {
         case .reverse(_, _, let bootstrap, _, _): try rejectImports(among: bootstrap)
         case .yield(_, _, let settings, _, _): try rejectImports(among: settings.bootstrap)
         default: return
+        }
+    }
+
+    /// Gives a new link the newest format that all nodes have, and an existing one its own.
+    static func withFormat(_ operation: MirrorOperation, in image: MetadataImage) -> MirrorOperation {
+        func imported(by link: String) -> SourceAddress? {
+            image.mirrors.link(link)?.settings.bootstrap.first { $0.importedNamespace != nil }
+        }
+        switch operation {
+        case .create(let link, var settings, let isDryRun) where settings.importedNamespace != nil:
+            let newest: ImportFormat = image.featureLevel >= FeatureLevel.gatewayImports ? .gateway : .first
+            settings.bootstrap[0].importFormat = imported(by: link)?.importFormat ?? newest
+            return .create(link: link, settings: settings, isDryRun: isDryRun)
+        case .update(let link, var changes) where imported(by: link) != nil:
+            changes.bootstrap = nil
+            return .update(link: link, changes: changes)
+        default: return operation
         }
     }
 

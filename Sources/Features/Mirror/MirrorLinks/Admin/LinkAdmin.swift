@@ -32,7 +32,7 @@ struct LinkAdmin {
 
     private func dispatch(_ operation: MirrorOperation) throws(MirrorReply) {
         try ImportRules.check(operation, in: context.image)
-        switch operation {
+        switch ImportRules.withFormat(operation, in: context.image) {
         case .status(let name, let withPartitions):
             let names = name.isEmpty ? context.image.mirrors.links.map(\.name) : [name]
             let targets = try names.map { name throws(MirrorReply) in try target(name) }
@@ -50,6 +50,9 @@ struct LinkAdmin {
             try LinkSetup(admin: self).delete(target(name), deletesTopics: deletesTopics, isDryRun: isDryRun)
         case .promote(let name, let topics, let options):
             try LinkPromotion(admin: self, target: target(name, topics)).promote(options) { postpone(operation, by: $0) }
+        case .promoteDespiteDifferences(let name, let topics, let options):
+            let promotion = LinkPromotion(admin: self, target: try target(name, topics), acceptsDifferences: true)
+            try promotion.promote(options) { postpone(operation, by: $0) }
         case .reverse(let name, let topics, let bootstrap, let security, let isDryRun):
             try LinkReversal(admin: self).reverse(target(name, topics), bootstrap: bootstrap, security: security, isDryRun: isDryRun)
         case .yield(let name, let cluster, let settings, let topics, let isDryRun):

@@ -7,6 +7,8 @@ import PeerCalls
 struct LinkPromotion {
     let admin: LinkAdmin
     let target: LinkTarget
+    /// Whether an import may differ from SeaweedMQ.
+    var acceptsDifferences = false
 
     private var context: LinkContext { admin.context }
     private var name: String { target.link.name }
@@ -16,7 +18,8 @@ struct LinkPromotion {
         guard !target.topics.isEmpty else { throw MirrorReply(.unknownTopicOrPartition, "the link \(name) has no topics") }
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return resume() }
-        check(clients: options.ignoresClients ? .warning : .blocker) { topics, findings in
+        check(clients: options.ignoresClients ? .warning : .blocker) { topics, checked in
+            let findings = acceptsDifferences ? checked : checked.map(ImportFindings.blocking)
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
             if !options.isDryRun, blockers == [FindingCode.producerOnSource.text], postpone(context.limits.groupQuiet) { return }
@@ -108,7 +111,9 @@ struct LinkPromotion {
             let words = LinkFindings(link: name, topics: topics, progress: progress)
             // Nothing blocks a forced promotion.
             var uncopied = target.session.access.findings.filter { $0.severity != .blocker }
-            uncopied += target.session.topics.findings.filter { $0.code == FindingCode.schemasNotCopied.text }
+            uncopied += target.session.topics.findings.filter {
+                $0.code == FindingCode.schemasNotCopied.text || ImportFindings.isAcceptable($0)
+            }
             let missing = words.missingSchemas(in: context.image, .warning) + uncopied
             let uncounted = words.leaderless.map {
                 MirrorFinding(.partitionUnavailable, "\($0.text), so the loss may be larger", as: .warning)

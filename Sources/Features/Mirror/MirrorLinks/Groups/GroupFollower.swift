@@ -12,6 +12,7 @@ import PeerCalls
 final class GroupFollower {
     private struct Known {
         var watch: CommitWatch?
+        var observedAt = Instant.origin
         var outcome: GroupPass.Outcome?
         /// Since when the state and the failure of ``outcome`` have been the same.
         var since: Instant
@@ -28,6 +29,8 @@ final class GroupFollower {
     private static let batchSize = 128
     /// A group that reads none of the link's topics is checked in one of this many rounds.
     private static let unrelatedRounds = 5
+    /// An import checks an idle group in one of this many rounds, because that takes a request to the filer for each partition.
+    private static let idleImportRounds = 30
     /// Further requests are not held, but get their retriable error at once.
     private static let waitingMax = 1000
     /// Further groups cannot move until some have expired in both clusters.
@@ -134,14 +137,28 @@ final class GroupFollower {
         var watch = known[name]?.watch ?? CommitWatch(remote, at: context.now)
         watch.observe(remote, at: context.now)
         known[name, default: Known(since: context.now)].watch = watch
+        known[name]?.observedAt = context.now
         return watch
+    }
+
+    /// Arrivals and promotions still read such a group afresh.
+    private func isIdleImport(_ entry: Known, of link: MirrorLink) -> Bool {
+        guard link.settings.importedNamespace != nil, let watch = entry.watch, entry.outcome?.status.hasFailed == false else {
+            return false
+        }
+        let patience = watch.patience(quiet: context.limits.groupQuiet)
+        // Its status changes at both of these times.
+        let isSettled = entry.observedAt - watch.since >= patience
+        let isQuiet = !watch.hasSeenCommit && entry.observedAt - watch.since >= context.limits.groupQuiet
+        return (isSettled || isQuiet && context.now - watch.since < patience) && !isHeld(entry)
+            && context.now - entry.observedAt < context.limits.offsetInterval * Self.idleImportRounds
     }
 
     // MARK: - Rounds
 
     func round(done: @escaping (Duration) -> Void) {
         rounds += 1
-        guard exchange(&examinesAll, with: false) else { return round(isComplete: rounds % Self.unrelatedRounds == 0, done: done) }
+        guard exchange(&examinesAll, with: false) else { return round(isComplete: false, done: done) }
         // With older metadata than the controller's, this node could miss that there is work.
         context.change({ _ in [] }) { [self] isConfirmed in
             guard !isConfirmed else { return round(isComplete: true, done: done) }
@@ -165,7 +182,8 @@ final class GroupFollower {
             preparePass(for: nil) { [self] pass in
                 guard let pass else { return finish([], "the controller is unavailable") }
                 let names = groups(of: pass, listed: listed, isListComplete: listFailure == nil).filter { name in
-                    isComplete || known[name].map { $0.outcome == nil || status($0) != nil } ?? true
+                    guard !isComplete, let entry = known[name], entry.outcome != nil else { return true }
+                    return !isIdleImport(entry, of: pass.link) && (rounds % Self.unrelatedRounds == 0 || status(entry) != nil)
                 }
                 // Without a broker that responds, each batch would wait for its own timeout.
                 let groups = listFailure != nil && listed.isEmpty ? [] : names.map { (name: $0, kind: listed[$0]) }

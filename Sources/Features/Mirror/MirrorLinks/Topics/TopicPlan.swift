@@ -145,6 +145,7 @@ struct TopicPlan: Sendable {
         let broker = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
         var configs = [String: String]()
         var omitted: [String] = []
+        findings += ImportFindings(link: link, topic: topic).findings(in: settings, image)
         for setting in settings where setting.origin != .builtIn || MirroredSettings.essential.contains(setting.name) {
             if setting.name == TopicConfigs.remoteStorageEnable.name, setting.value == "true", image.topics[topic]?.writesToArchive != true
             {

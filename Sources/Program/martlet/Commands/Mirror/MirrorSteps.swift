@@ -27,6 +27,7 @@ struct PromoteMirror: AsyncParsableCommand {
     @Flag(help: "Do not contact the source. Records that were not copied are lost, and open transactions are aborted.") var force = false
     @Flag(help: "Promote although groups or producers remain on the source, cut off from this cluster, or settings are not copied.")
     var ignoreClients = false
+    @Flag(help: "Promote although an import lacks records of SeaweedMQ, or has other offsets or bytes.") var acceptDifferences = false
     @OptionGroup var mode: ExecutionFlags
     @OptionGroup var output: MirrorOutput
     @OptionGroup var cluster: ClusterOptions
@@ -36,8 +37,12 @@ struct PromoteMirror: AsyncParsableCommand {
         options.isDryRun = !mode.execute
         options.isForced = force
         options.ignoresClients = ignoreClients
-        try await output.run(
-            .promote(link: link, topics: NamePatterns.split(topics), options: options), on: cluster, isDryRun: !mode.execute)
+        let names = NamePatterns.split(topics)
+        let operation: MirrorOperation =
+            acceptDifferences
+            ? .promoteDespiteDifferences(link: link, topics: names, options: options)
+            : .promote(link: link, topics: names, options: options)
+        try await output.run(operation, on: cluster, isDryRun: !mode.execute)
     }
 }
 

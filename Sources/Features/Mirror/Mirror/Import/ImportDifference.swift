@@ -1,0 +1,20 @@
+/// What a client would find different from SeaweedMQ in an imported topic. The source reports each as a setting of the topic, whose
+/// value has the details.
+package enum ImportDifference: String, CaseIterable, Sendable {
+    /// The files have not all been listed yet.
+    case unchecked
+    /// Parquet files whose log files are gone.
+    case parquetFiles
+    /// Earlier generations that the link's format leaves out.
+    case generations
+    /// Partitions whose records have other offsets.
+    case offsets
+    /// Rows that become JSON, because their subjects have no schema.
+    case jsonRows
+    /// Rows that become JSON, because of the link's format.
+    case formerRows
+    /// Rows of the gateway that wait for their schemas.
+    case missingSchemas
+
+    package var setting: String { "martlet.import.\(rawValue)" }
+}

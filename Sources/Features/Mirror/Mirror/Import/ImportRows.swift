@@ -1,0 +1,53 @@
+import Environment
+import NIOCore
+import RecordFormats
+
+/// Converts a topic's rows to what Kafka's consumers get.
+struct ImportRows {
+    /// Gets the schemas of one topic's subjects.
+    typealias Lookup = (@escaping ImportDone<GatewaySchemas>) -> Void
+
+    /// The tag of a row's first field.
+    private static let firstByte: UInt8 = 0x0A
+
+    /// Nil until it has been read.
+    var layout: ImportLayout?
+    /// Nil if all rows become JSON.
+    private let lookup: Lookup?
+    private var schemas: GatewaySchemas?
+
+    init(_ lookup: Lookup?) { self.lookup = lookup }
+
+    /// Adds the current schemas if a piece has rows, so that other records do not depend on the registry.
+    func load(for piece: ImportPiece, done: @escaping ImportDone<ImportRows>) {
+        func isRow(_ value: ByteBuffer) -> Bool {
+            value.readableBytesView.first == Self.firstByte && GatewaySchemas.isRow([UInt8](buffer: value))
+        }
+        guard let lookup, piece.entries.contains(where: { $0.value.map(isRow) == true }) else { return done(.success(self)) }
+        lookup { result in
+            done(
+                result.map { schemas in
+                    var rows = self
+                    rows.schemas = schemas
+                    return rows
+                })
+        }
+    }
+
+    /// - Throws: a failure of kind `unsupported` if a row lacks its schema. It must not become JSON, because an imported record stays.
+    func convert(key: ByteBuffer?, value: ByteBuffer?) throws(SourceFailure) -> (key: ByteBuffer?, value: ByteBuffer?) {
+        guard let layout, let value, schemas != nil || !layout.columns.isEmpty else { return (key, value) }
+        let bytes = [UInt8](buffer: value)
+        // Repartitioning a topic removes its record type, and the gateway does not set it again.
+        let needsSchema = layout.isTypedByGateway || layout.columns.isEmpty
+        do throws(FormatError) {
+            if let restored = try schemas?.restore(key: key.map { [UInt8](buffer: $0) }, value: bytes, needsSchema: needsSchema) {
+                return (restored.key.map { ByteBuffer(bytes: $0) }, restored.value.map { ByteBuffer(bytes: $0) })
+            }
+        } catch {
+            throw SourceFailure(.unsupported, "a row cannot be encoded: \(error)")
+        }
+        let json = SeaweedRow.json(of: bytes[...], columns: layout.columns, bytesMax: ImportPiece.entryBytesMax)
+        return (key, json.map { ByteBuffer(string: $0) } ?? value)
+    }
+}
