@@ -177,13 +177,14 @@ final class GroupFollower {
             known = NameTable()
             return MirroredGroupStore.read(nil, on: context.gateway) { finish($0.shards, nil) }
         }
-        list(withSettings: isComplete) { [self] listed, listFailure in
+        let includesUnrelated = isComplete || rounds % Self.unrelatedRounds == 0
+        list(withSettings: includesUnrelated) { [self] listed, listFailure in
             takenOver = Set(arrivals.names.map(Name.init))
             preparePass(for: nil) { [self] pass in
                 guard let pass else { return finish([], "the controller is unavailable") }
                 let names = groups(of: pass, listed: listed, isListComplete: listFailure == nil).filter { name in
                     guard !isComplete, let entry = known[name], entry.outcome != nil else { return true }
-                    return !isIdleImport(entry, of: pass.link) && (rounds % Self.unrelatedRounds == 0 || status(entry) != nil)
+                    return !isIdleImport(entry, of: pass.link) && (includesUnrelated || status(entry) != nil)
                 }
                 // Without a broker that responds, each batch would wait for its own timeout.
                 let groups = listFailure != nil && listed.isEmpty ? [] : names.map { (name: $0, kind: listed[$0]) }
