@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from adapters import Confluent, Java
 from confluent_kafka import Producer
 
+from adapters import Confluent, Java
 from harness.mirror import Site
 from harness.node import Node
 from harness.waiting import DEADLINE, until

@@ -34,6 +34,9 @@ package struct BoundedKey<Value: Sendable>: Sendable {
         self.init(own: own, value, bounds, rule, listsBounds: false, documentation)
     }
 
+    /// The name of the group's setting.
+    package var name: String { entry.config.name }
+
     /// The group's own value, or else the broker's.
     package func value(in own: [String: String]?, _ broker: BrokerSettings) -> Value {
         standard.parse(own?[entry.config.name]) ?? broker[standard]

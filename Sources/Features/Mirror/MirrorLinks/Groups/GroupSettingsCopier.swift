@@ -15,8 +15,8 @@ struct GroupSettingsPlan: Sendable {
 
     /// These decide when a member or its records are given up, so they are copied even if they are only the source's defaults.
     private static let essential: Set<String> = [
-        "share.record.lock.duration.ms", "share.delivery.count.limit", "share.session.timeout.ms",
-        "consumer.session.timeout.ms",
+        ShareDeliveryConfigs.lockMilliseconds.name, ShareDeliveryConfigs.deliveryCountLimit.name, ShareMemberConfigs.sessionTimeout.name,
+        BrokerConfigs.groupConsumerSessionTimeout.name,
     ]
 
     let link: String
