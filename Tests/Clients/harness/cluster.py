@@ -74,12 +74,14 @@ class Cluster:
             node.wait_ready(timeout)
         self.wait_healthy(timeout)
 
-    def add(self) -> Node:
-        """One more node, which joins those that are there."""
+    def add(self, *arguments: str, data: pathlib.Path | None = None) -> Node:
+        """One more node, which joins those that are there. `data` is a folder elsewhere for its data."""
         number = len(self.nodes) + 1
         node = Node(self.directory / f"node-{number}", self.config, self.certificates)
         node.arguments = ["--node-id", str(number), "--peers", self.peers, "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}"]
-        node.arguments += self.security(number)
+        node.arguments += [*self.security(number), *arguments]
+        if data:
+            (node.directory / "data").symlink_to(data)
         self.nodes.append(node)
         node.start()
         return node

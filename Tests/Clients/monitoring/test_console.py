@@ -15,6 +15,7 @@ from harness.cluster import Cluster
 from harness.console import TOKEN, Api
 from harness.flow import Flow
 from harness.node import NODES, Node
+from harness.racks import fill, start_in_racks
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
@@ -615,3 +616,14 @@ def test_a_share_group_shows_its_unfinished_records_and_redrives_dead_letters(pa
     assert run("consume", name, "--share-group", name, "--max", "1") == "3\n"
     run("groups", "delete", name)
     run("topics", "delete", name, f"dlq.{name}")
+
+
+def test_the_first_page_draws_the_nodes_by_rack(page: Page, new_cluster: Callable[..., Cluster]) -> None:
+    racked = start_in_racks(new_cluster(3, {"admin.token": TOKEN, "console.listener": "plaintext", "limits.groups.shards": 2}, start=False), "aab")
+    fill(racked, "t", [100_000] * 3)
+    visit(page, racked, "cluster")
+    rack = page.get_by_role("region", name="Rack a", exact=True)
+    expect(rack.get_by_role("region")).to_have_count(2)
+    expect(rack).to_contain_text(re.compile(r"5\d\d(\.\d)? KiB · leads 2 partitions"))
+    expect(page.get_by_role("status")).to_contain_text("survives the loss of any one node, but not of a rack")
+    photograph(page, "racks")
