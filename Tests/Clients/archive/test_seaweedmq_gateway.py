@@ -9,6 +9,7 @@ from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from adapters import Confluent, Java
+from adapters.base import ClientError
 from harness.isolation import run_isolated
 from harness.node import Node
 from harness.queue import SeaweedQueue
@@ -118,6 +119,10 @@ def check_differences(node: Node, queue: SeaweedQueue) -> None:
     parts = {"key": "keys", "value": "empty-values", "headers": "headers", "timestamp": "timestamps", "offset": "offsets"}
     seen = {kind for part, kind in parts.items() if any(getattr(own, part) != getattr(other, part) for own, other in zip(here, there))}
     assert Confluent(GATEWAY).describe_configs("other")["retention.ms"] != Confluent(node.address).describe_configs("shapes")["retention.ms"]
+    times = [Confluent(address).offset_for_time(topic, 0, BASE + 3000) for address, topic in ((node.address, "shapes"), (GATEWAY, "other"))]
+    assert times == [4, 0]
+    with pytest.raises(ClientError, match="not supported"):
+        Confluent(GATEWAY).create_partitions("other", 2)
     kinds = seen | {"name", "settings", "requests"}
     assert check(node, "shapes", "reader", status=1) == kinds and len(seen) == len(parts)
     check(node, "shapes", "reader", *(kinds - {"headers"}), status=1)

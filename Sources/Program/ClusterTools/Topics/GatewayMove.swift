@@ -62,7 +62,9 @@ package struct GatewayMove {
         let positions = try await PublishedPositions(of: selection, here)
         let name = NamespacedName(positions.destination)?.name ?? topic
         if name != topic { note(.name, "the topic is called \(name) at the gateway") }
-        note(.requests, "the gateway has no transactions, idempotence, authentication, cooperative rebalancing or most admin requests")
+        note(
+            .requests,
+            "the gateway lacks transactions, idempotence, security, cooperative rebalancing, search by timestamp and most admin requests")
         try await checkSettings()
         try await checkGroup()
         guard found.allSatisfy(\.kind.isAcceptable) else { return }
