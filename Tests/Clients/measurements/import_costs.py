@@ -6,6 +6,7 @@ unshare --net sh -c 'ip link set lo up && ../../.build/clients-venv/bin/python -
 """
 
 import argparse
+import contextlib
 import http.client
 import http.server
 import json
@@ -45,6 +46,11 @@ class Relay(http.server.BaseHTTPRequestHandler):
         super().setup()
         self.filer = http.client.HTTPConnection(self.server.filer, timeout=DEADLINE)
 
+    def handle(self) -> None:
+        # The node is killed.
+        with contextlib.suppress(ConnectionResetError, BrokenPipeError):
+            super().handle()
+
     def do_GET(self) -> None:
         self.server.paths.append(self.path)
         self.filer.request("GET", self.path, headers={name: self.headers[name] for name in ("accept", "range") if name in self.headers})
@@ -59,13 +65,13 @@ class Relay(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def write_chunks(queue: SeaweedQueue, count: int) -> None:
-    """Into partition 0. A timestamp that is more than the flush interval ahead makes the broker flush."""
+def write_chunks(queue: SeaweedQueue, chunks: range) -> None:
+    """Two records each, into partition 0. A timestamp that is more than the flush interval ahead makes the broker flush."""
     first = queue.assignments("kafka", "orders")[0]["partition"]
     partition = field(1, first["ringSize"]) + field(3, first["rangeStop"]) + field(4, int(first["unixTimeNs"]))
     start = field(1, field(1, field(1, b"kafka") + field(2, b"orders")) + field(2, partition))
     now = time.time_ns()
-    records = [field(2, field(2, b"value") + field(3, now + number // 2 * 10**10 + number)) for number in range(2 * count)]
+    records = [field(2, field(2, b"value") + field(3, now + number // 2 * 10**10 + number)) for number in range(2 * chunks.start, 2 * chunks.stop)]
     with grpc.insecure_channel(queue.broker, options=[("grpc.enable_http_proxy", 0)]) as channel:
         responses = list(channel.stream_stream("/messaging_pb.SeaweedMessaging/PublishMessage")(iter([start, *records]), timeout=600))
     assert len(responses) > len(records), responses[-1]
@@ -90,23 +96,19 @@ def main() -> None:
     filer = CountingFiler(queue)
     with tempfile.TemporaryDirectory() as directory:
         node = Node(pathlib.Path(directory), {"seaweedmq.broker": queue.broker, "seaweedmq.filer": f"127.0.0.1:{filer.server_port}"})
-
-        def await_last_record() -> None:
-            until("the topic is imported", lambda: node.martlet("mirror", "status", "weed", "-o", "json").count('"lag_records":0'), timeout=300, pause=2)
-            Confluent(node.address).consume("orders", 0, 2 * options.chunks - 1, 1, timeout=300)
-
         try:
             queue.start()
             configure = f"mq.topic.configure -namespace kafka -topic orders -partitionCount {PARTITIONS}"
             until("the topic exists", lambda: queue.shell(configure) and queue.assignments("kafka", "orders"), pause=2)
-            write_chunks(queue, options.chunks)
+            write_chunks(queue, range(options.chunks))
             node.start()
             node.martlet("mirror", "create", "weed", "--from", "seaweedmq://kafka", "--topics", "orders")
-            await_last_record()
+            Confluent(node.address).consume("orders", 0, 2 * options.chunks - 1, 1, timeout=300)
             node.kill()
+            write_chunks(queue, range(options.chunks, options.chunks + 1))
             filer.paths.clear()
             node.start()
-            await_last_record()
+            Confluent(node.address).consume("orders", 0, 2 * options.chunks + 1, 1, timeout=300)
             print(f"a restart read {len({path for path in filer.paths if 'proxyChunkId' in path})} of {options.chunks} chunks", flush=True)
             write_groups(queue, options.groups)
             time.sleep(20)
