@@ -52,6 +52,8 @@ public protocol NodeEnvironment: Sendable {
     var largeBatchLane: any Lane { get }
     /// Computes the assignments of large consumer groups.
     var assignmentLane: any Lane { get }
+    /// Plans the moves of replicas.
+    var planningLane: any Lane { get }
     /// The object store for tiered storage; nil if there is none.
     var archive: (any ObjectStore)? { get }
     /// Uploads to the archive. Jobs may run concurrently.
@@ -72,6 +74,7 @@ extension NodeEnvironment {
     public var validationLanes: [any Lane] { [readLane] }
     public var largeBatchLane: any Lane { readLane }
     public var assignmentLane: any Lane { readLane }
+    public var planningLane: any Lane { readLane }
     public var archive: (any ObjectStore)? { nil }
     public var archivingLane: any Lane { backgroundLane }
     public var retrievalLane: any Lane { readLane }

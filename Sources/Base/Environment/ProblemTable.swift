@@ -51,7 +51,8 @@ extension NodeProblem.Kind {
     package static let rackMajority = Self("rack_majority", .warning, mayStop: .anyNode)
     /// A node has no rack, although other nodes have one. Remedy: Set its `broker.rack`, and restart it. Alert: MartletRackRisk.
     package static let rackMissing = Self("rack_missing", .warning, mayStop: .anyNode)
-    /// Healing, balancing or a decommission cannot proceed. Remedy: Remove the cause that the problem names. Alert: MartletPlacementBlocked.
+    /// Healing, balancing or a decommission cannot proceed. Remedy: Remove the cause that the problem names. Alert:
+    /// MartletPlacementBlocked.
     package static let placementBlocked = Self("placement_blocked", .warning, mayStop: .anyNode)
     /// A node's replicas take 80% of the space that it can use, or less than 2% of its volume is free. Remedy: Run `martlet cluster
     /// balance`, add a node, enlarge the disk or shorten the retention. Alert: MartletDiskFilling.

@@ -44,14 +44,20 @@ package struct HealthFacts: Sendable {
         /// Replicas that are offline, lagging or not voters yet.
         package var missing: [NodeID]
         package var isMoving: Bool
+        /// The replicas before the reassignment in progress; nil if there is none, or if the release does not report them.
+        package var former: [NodeID]?
 
-        package init(topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false) {
+        package init(
+            topic: String, index: Int32, leader: NodeID?, replicas: [NodeID], missing: [NodeID] = [], isMoving: Bool = false,
+            former: [NodeID]? = nil
+        ) {
             self.topic = topic
             self.index = index
             self.leader = leader
             self.replicas = replicas
             self.missing = missing
             self.isMoving = isMoving
+            self.former = former
         }
     }
 

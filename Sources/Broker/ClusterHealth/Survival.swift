@@ -46,17 +46,21 @@ struct SurvivalRules {
             judgesRacks && replicas.count >= Self.racksMin && !tolerance(replicas, without: []).survivesRack
         }
         let down = Array(down)
-        let ofVoters = tolerance(facts.metadataVoters, without: down)
+        // The facts do not say which voter lags, or is still joining.
+        let lagging =
+            facts.shardsUnderReplicated > 0 && !facts.metadataVoters.contains(where: down.contains) ? facts.metadataVoters.suffix(1) : []
+        let ofVoters = tolerance(facts.metadataVoters, without: down + lagging)
         var weakest = (nodes: ofVoters.nodes, name: Self.votersName)
         var survivesRack = ofVoters.survivesRack
         areVotersExposed = isExposed(facts.metadataVoters)
         for partition in facts.partitions {
             // The old replicas of a reassignment vote until the new ones have caught up.
-            let own = tolerance(partition.replicas, without: partition.isMoving ? down : partition.missing)
+            let voters = partition.former ?? partition.replicas
+            let own = tolerance(voters, without: partition.isMoving ? partition.missing + down : partition.missing)
             if own.nodes < weakest.nodes { weakest = (own.nodes, partition.name) }
             guard !own.survivesRack else { continue }
             survivesRack = false
-            if isExposed(partition.replicas) { exposed.add(partition.name) }
+            if isExposed(voters) { exposed.add(partition.name) }
         }
         survival = Survival(nodes: max(0, weakest.nodes), rack: names.isEmpty ? nil : survivesRack, weakest: weakest.name)
     }

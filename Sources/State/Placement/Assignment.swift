@@ -29,13 +29,17 @@ struct Assignment {
     private(set) var reasons: [MoveReason?] = []
     private var original: [Int] = []
     private var firstSlots = [0]
-    /// The bytes on each disk, and those on their way to it. Those that leave still count, because they may leave last.
-    private var occupied: [Int64]
+    /// The bytes that belong on each disk, also those that it is still copying after a loss. Those that leave still count, because they
+    /// may leave last.
+    private var settled: [Int64]
+    /// The bytes that reassignments and this plan bring to each disk.
+    private var arriving: [Int64]
 
     init(_ topology: Topology) {
         self.topology = topology
         loads = Array(repeating: 0, count: topology.count)
-        occupied = topology.nodes.map { $0.disk?.storedBytes ?? 0 }
+        settled = loads
+        arriving = loads
     }
 
     /// A partition with a replica on an unknown node gets no slots, and so never changes.
@@ -47,7 +51,11 @@ struct Assignment {
             if nodes.count < partition.replicas.count { nodes = [] }
             for node in nodes {
                 loads[node] += partition.bytes + Self.replicaOverhead
-                if partition.former?.contains(topology.nodes[node].id) == false { occupied[node] += partition.bytes }
+                if partition.former?.contains(topology.nodes[node].id) == false {
+                    arriving[node] += partition.bytes
+                } else {
+                    settled[node] += partition.bytes
+                }
             }
             isFree.append(partition.manual == nil && partition.former == nil && nodes.allSatisfy { topology.nodes[$0].isUp })
             if partition.manual == nil, nodes.count == partition.replicas.count {
@@ -117,7 +125,8 @@ struct Assignment {
         guard let disk = topology.nodes[node].disk else { return true }
         guard need == .optional ? !disk.isFilling : !disk.isNearlyFull else { return false }
         let partition = partitionOfSlot[slot]
-        return Double(occupied[node]) + Double(partitions[partition].bytes) <= disk.usableBytes * need.rawValue || had(partition, on: node)
+        let needed = Double(max(disk.storedBytes, settled[node])) + Double(arriving[node] + partitions[partition].bytes)
+        return needed <= disk.usableBytes * need.rawValue || had(partition, on: node)
     }
 
     /// Whether balancing may move the replica there. It never brings replicas closer together, and never fills a disk.
@@ -159,7 +168,7 @@ struct Assignment {
         guard node != Self.vacant else { return }
         let partition = partitionOfSlot[slot]
         loads[node] += sign * weight(of: slot)
-        if !had(partition, on: node) { occupied[node] += sign * partitions[partition].bytes }
+        if !had(partition, on: node) { arriving[node] += sign * partitions[partition].bytes }
     }
 
     /// A partition keeps its most urgent reason, unless its moves have been undone.

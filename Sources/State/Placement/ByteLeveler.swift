@@ -96,7 +96,8 @@ struct ByteLeveler {
 
     /// - Returns: whether anything has moved.
     private mutating func exchange(_ attempt: Attempt, mean: Double, in assignment: inout Assignment) -> Bool {
-        let (heavy, light) = (attempt.heavy, attempt.light)
+        let heavy = attempt.heavy
+        let light = attempt.light
         let weights = assignment.topology.weights
         // Shifting this much would leave the two as uneven as they are.
         let gap = 2 * (assignment.relativeLoad(of: heavy) - assignment.relativeLoad(of: light)) / (1 / weights[heavy] + 1 / weights[light])

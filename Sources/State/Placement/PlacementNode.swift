@@ -35,7 +35,7 @@ package struct DiskSpace: Sendable, Equatable {
     package static let fillingShare = 0.8
     /// From this share on, moves to the disk are cancelled.
     private static let nearlyFullShare = 0.95
-    /// A volume with less than this share free is filling, whichever program has filled it.
+    /// A volume with less than this share free is filling, whatever has filled it. With half as much, it is nearly full.
     private static let volumeShareMin = 0.02
 
     /// The size of the volume. It decides the node's share of the replicas.
@@ -57,5 +57,7 @@ package struct DiskSpace: Sendable, Equatable {
         Double(storedBytes) >= usableBytes * Self.fillingShare || Double(roomBytes) < Double(volumeBytes) * Self.volumeShareMin
     }
 
-    package var isNearlyFull: Bool { Double(storedBytes) >= usableBytes * Self.nearlyFullShare }
+    package var isNearlyFull: Bool {
+        Double(storedBytes) >= usableBytes * Self.nearlyFullShare || Double(roomBytes) < Double(volumeBytes) * Self.volumeShareMin / 2
+    }
 }

@@ -43,6 +43,8 @@ package struct PlacementObstacle: Sendable, Equatable {
         case noMajority
         case placedManually
         case noOtherNode
+        /// The node's own disk is filling.
+        case noSpaceElsewhere
         /// The node that should get them is down, is cordoned, or lacks the space.
         case down(NodeID)
         case cordoned(NodeID)
@@ -61,6 +63,7 @@ package struct PlacementObstacle: Sendable, Equatable {
         case .noMajority: "most of the replicas are down"
         case .placedManually: "they were placed manually"
         case .noOtherNode: "every other node already has a replica"
+        case .noSpaceElsewhere: "its disk is filling, but no other node can take them"
         case .down(let target): "node \(target) should get them, and is down"
         case .cordoned(let target): "node \(target) should get them, and is cordoned"
         case .noSpace(let target): "node \(target) should get them, and lacks the disk space"

@@ -18,12 +18,12 @@ struct Repairs {
 
     mutating func evacuate(_ assignment: inout Assignment) {
         guard topology.nodes.contains(where: { $0.fate != .stays }) else { return }
-        for (topic, partitions) in assignment.topics.enumerated() {
+        for partitions in assignment.topics {
             assignment.countReplicas(of: partitions, in: &choice.shares)
             for slot in assignment.slots(of: partitions) {
                 let node = topology.nodes[assignment.nodeOfSlot[slot]]
                 guard node.fate != .stays, let cause = evacuate(slot, from: node, &assignment) else { continue }
-                note(cause, on: node.id, topic: topic, partition: assignment.partitionOfSlot[slot] - partitions.lowerBound)
+                note(cause, for: slot, in: assignment)
             }
         }
     }
@@ -35,28 +35,40 @@ struct Repairs {
         // A decommission does not ask: after a recovery, a partition has a leader although most of its replicas are lost.
         if node.fate == .dead, !hasMajority(partition.replicas), partition.former.map(hasMajority) != true { return .noMajority }
         func mates(_ candidate: Int) -> Int { assignment.rackMates(of: candidate, in: slot) }
-        let others = topology.nodes.indices.filter {
-            topology.nodes[$0].fate == .stays && assignment.slot(of: $0, in: assignment.partitionOfSlot[slot]) == nil
-        }
-        guard let ideal = others.min(by: { mates($0) < mates($1) }) else { return .noOtherNode }
+        guard let ideal = idealNode(for: slot, in: assignment, includingDead: node.fate != .dead) else { return .noOtherNode }
         let matesMax = node.fate == .leaves(acceptsFewerRacks: false) ? max(mates(ideal), mates(assignment.nodeOfSlot[slot])) : .max
-        guard let target = choice.target(for: slot, in: assignment), mates(target) <= matesMax else {
-            let wanted = topology.nodes[ideal]
-            return !wanted.isUp ? .down(wanted.id) : wanted.isCordoned ? .cordoned(wanted.id) : .noSpace(wanted.id)
-        }
+        guard let target = choice.target(for: slot, in: assignment), mates(target) <= matesMax else { return refusal(of: ideal) }
         choice.move(slot, to: target, in: &assignment, because: node.fate == .dead ? .deadNode(node.id) : .leavingNode(node.id))
         return nil
+    }
+
+    /// The node that would keep the racks furthest apart, whether or not it can take the replica now.
+    private func idealNode(for slot: Int, in assignment: Assignment, includingDead: Bool) -> Int? {
+        let others = topology.nodes.indices.filter { node in
+            let fate = topology.nodes[node].fate
+            return (fate == .stays || includingDead && fate == .dead)
+                && assignment.slot(of: node, in: assignment.partitionOfSlot[slot]) == nil
+        }
+        return others.min { assignment.rackMates(of: $0, in: slot) < assignment.rackMates(of: $1, in: slot) }
+    }
+
+    private func refusal(of node: Int) -> PlacementObstacle.Cause {
+        let wanted = topology.nodes[node]
+        return !wanted.isUp ? .down(wanted.id) : wanted.isCordoned ? .cordoned(wanted.id) : .noSpace(wanted.id)
     }
 
     private func hasMajority(_ replicas: [NodeID]) -> Bool {
         replicas.count { topology.position(of: $0).map { topology.nodes[$0].isUp } ?? false } > replicas.count / 2
     }
 
-    private mutating func note(_ cause: PlacementObstacle.Cause, on node: NodeID, topic: Int, partition: Int) {
+    private mutating func note(_ cause: PlacementObstacle.Cause, for slot: Int, in assignment: Assignment) {
+        let node = topology.nodes[assignment.nodeOfSlot[slot]].id
+        let partition = assignment.partitionOfSlot[slot]
         if let known = obstacles.firstIndex(where: { $0.node == node && $0.cause == cause }) {
             obstacles[known].count += 1
-        } else {
-            obstacles.append(PlacementObstacle(node: node, cause: cause, topic: topic, partition: partition))
+        } else if let topic = assignment.topics.firstIndex(where: { $0.contains(partition) }) {
+            let index = partition - assignment.topics[topic].lowerBound
+            obstacles.append(PlacementObstacle(node: node, cause: cause, topic: topic, partition: index))
         }
     }
 
@@ -83,9 +95,16 @@ struct Repairs {
             !assignment.faultTolerance(of: partition).survivesRack
         else { return false }
         let movable = crowded.filter { placed.manual == nil || $0 != slots.lowerBound }
-        guard let slot = choice.worstSlot(among: movable, in: assignment), let target = choice.target(for: slot, in: assignment),
-            assignment.rackMates(of: target, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
-        else { return false }
+        guard let slot = choice.worstSlot(among: movable, in: assignment) else { return false }
+        func isBetter(_ node: Int) -> Bool {
+            assignment.rackMates(of: node, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
+        }
+        guard let target = choice.target(for: slot, in: assignment), isBetter(target) else {
+            if let ideal = idealNode(for: slot, in: assignment, includingDead: false), isBetter(ideal) {
+                note(refusal(of: ideal), for: slot, in: assignment)
+            }
+            return false
+        }
         let rack = topology.nodes[assignment.nodeOfSlot[slot]].rack ?? ""
         choice.move(slot, to: target, in: &assignment, because: .rackMajority(rack))
         return true
@@ -107,6 +126,11 @@ struct Repairs {
                 guard let target else { continue }
                 excess -= Double(bytes(slot))
                 assignment.move(slot, to: target, because: .fillingDisk(record.id))
+            }
+            guard excess > disk.usableBytes * (DiskSpace.fillingShare - Self.relievedShare) else { continue }
+            for slot in own where assignment.nodeOfSlot[slot] == node && bytes(slot) > 0 {
+                let isManual = assignment.partitions[assignment.partitionOfSlot[slot]].manual != nil
+                note(isManual ? .placedManually : .noSpaceElsewhere, for: slot, in: assignment)
             }
         }
     }

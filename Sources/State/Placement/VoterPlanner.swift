@@ -37,10 +37,17 @@ package struct VoterPlanner: Sendable {
             return fewer
         }
         if next.count < Self.votersMin { return reshaped(next, to: Self.votersMin) ?? next }
-        guard improves, nodes.allSatisfy({ $0.isUp || !next.contains($0.id) }) else { return next }
+        guard improves, nodes.allSatisfy({ $0.isUp || $0.fate == .dead || !next.contains($0.id) }) else { return next }
         let present = tolerance(of: next)
         let options = [max(Self.votersMax, next.count), next.count, Self.votersMin].lazy.compactMap { reshaped(next, to: $0) }
         return options.first { tolerance(of: $0).covers(present) && tolerance(of: $0) != present } ?? next
+    }
+
+    /// Why a leaving voter can be neither replaced nor dropped; nil if there is no such voter.
+    package func obstacle(for current: [NodeID]) -> PlacementObstacle? {
+        let next = voters(after: current, improves: false) { _ in true }
+        let leaving = nodes.filter { $0.fate != .stays && $0.fate != .dead }.map(\.id)
+        return planner.plan([[PlacedPartition(next)]], scope: .departures).obstacles.first { leaving.contains($0.node) }
     }
 
     /// Below three voters only if the cluster has no other node, and with an operator's consent if a failure then stops it.

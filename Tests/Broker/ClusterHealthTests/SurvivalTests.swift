@@ -4,7 +4,9 @@ import Testing
 
 struct SurvivalTests {
     /// One node for each letter, which is its rack. `-` is none.
-    private func verdict(_ racks: String, voters: [Int32] = [1, 2, 3], partition: [Int32], missing: [Int32] = []) -> HealthVerdict {
+    private func verdict(_ racks: String, voters: [Int32] = [1, 2, 3], partition: [Int32], missing: [Int32] = [], former: [Int32]? = nil)
+        -> HealthVerdict
+    {
         var facts = HealthFacts(now: WallTime(milliseconds: 0))
         facts.nodes = racks.enumerated().map { index, rack in
             var node = HealthFacts.Node(NodeID(Int32(index + 1)), contact: .responds)
@@ -15,7 +17,7 @@ struct SurvivalTests {
         facts.partitions = [
             .init(
                 topic: "t", index: 0, leader: NodeID(partition[0]), replicas: partition.map { NodeID($0) },
-                missing: missing.map { NodeID($0) })
+                missing: missing.map { NodeID($0) }, isMoving: former != nil, former: former?.map { NodeID($0) })
         ]
         return HealthVerdict(facts)
     }
@@ -31,6 +33,12 @@ struct SurvivalTests {
         #expect(verdict("---", partition: [1]).survival?.nodes == 0)
         #expect(verdict("abc", partition: [1, 2, 3]).survival?.rack == true)
         #expect(verdict("abc", partition: [1, 2, 3], missing: [3]).survival?.rack == false)
+    }
+
+    @Test func aReassignmentCountsOnlyWhenItHasEnded() {
+        #expect(verdict("abca", partition: [4, 2, 3], missing: [4], former: [1, 2, 3]).survival?.rack == true)
+        let repair = verdict("abca", partition: [1, 2, 3], missing: [3], former: [1, 2, 4])
+        #expect(repair.survival?.rack == false && repair.problems.contains { $0.kind == .rackMajority })
     }
 
     @Test func aRackWithAMajorityIsAWarningOnlyIfThereAreRacksToAvoidIt() {

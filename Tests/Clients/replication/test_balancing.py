@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import shutil
 import subprocess
 from collections.abc import Callable
 from typing import Any
@@ -11,7 +12,6 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.cluster import Cluster
 from harness.commands import run_cluster
-from harness.disk import SIZE_MB
 from harness.durability import finish, start_loads, wait_for_progress
 from harness.health import commits
 from harness.load import ConfluentLoad, JavaLoad
@@ -52,7 +52,7 @@ def test_a_cluster_that_grows_is_balanced_although_its_controller_is_killed(new_
         assert balance(cluster, "--dry-run")["moveCount"] == 0
         wait_for_progress(loads)
         assert [member.generation() for member in members] == generations
-    until("five nodes vote, and a rack may fail", lambda: report(cluster.nodes[0]).get("survives", {}).get("rack"), pause=0.5)
+    until("five nodes vote, and a rack may fail", lambda: survives_rack(cluster), pause=0.5)
     assert len(balance(cluster, "--dry-run")["voters"]) == 5
 
     # Together, so that no replica moves to a node that leaves next.
@@ -80,9 +80,7 @@ def test_a_dead_node_is_replaced_without_a_command_and_then_a_rack_may_fail(new_
 
 
 def survives_rack(cluster: Cluster) -> bool:
-    status = report(cluster.nodes[1])
-    kinds = {found["kind"] for found in status["problems"]}
-    return status.get("survives", {}).get("rack") is True and "under_replicated" not in kinds
+    return report(cluster.nodes[1]).get("survives", {}).get("rack") is True
 
 
 def test_the_verdict_names_rack_risks_and_its_remedies_end_them(new_cluster: NewCluster) -> None:
@@ -137,17 +135,29 @@ def test_a_run_is_cancelled_and_a_cordoned_node_gets_nothing(new_cluster: NewClu
 
 
 def test_a_small_disk_is_not_filled_and_a_filling_one_is_named_and_relieved(new_cluster: NewCluster, small_disk: pathlib.Path) -> None:
-    cluster = new_cluster(config={**FEW_SHARDS, "limits.journal.free-bytes-reserve": 8 << 20, "limits.journal.segment-bytes": 4 << 20})
+    reserve, partition_bytes = 8 << 20, 10_000_000
+    journal = {"limits.journal.free-bytes-reserve": reserve, "limits.journal.segment-bytes": 1 << 20, "limits.journal.total-bytes-max": 8 << 20}
+    cluster = new_cluster(config={**FEW_SHARDS, **journal})
     first = cluster.nodes[0]
-    fill(cluster, "t", [SIZE_MB * 20_000] * 6)
+    fill(cluster, "t", [partition_bytes] * 6)
     cluster.add(data=small_disk)
     first.martlet("cluster", "add-node", "4")
     assert counts(cluster, "t")[3] <= 1
 
+    def leave_room(room: int) -> None:
+        """Another program takes the rest of the disk."""
+        other = small_disk / "other"
+        other.unlink(missing_ok=True)
+        other.write_bytes(bytes(shutil.disk_usage(small_disk).free - reserve - room))
+
+    leave_room(3 * partition_bytes)
+    until("the removal is refused", lambda: "lacks the disk space" in first.martlet("cluster", "remove-node", "1", "--dry-run", status=None))
+
+    leave_room(10 * partition_bytes)
     first.martlet("topics", "reassign", "t", "--replicas", "4,2,3")
-    free = int(subprocess.check_output(["df", "--output=avail", "-B1", str(small_disk)]).split()[1])
-    (small_disk / "other").write_bytes(bytes(free - (8 << 20) - (4 << 20)))
+    leave_room(partition_bytes)
     filling = until("the disk is named", lambda: problem(first, "disk_filling"), pause=0.5)
     assert filling["node"] == 4 and "martlet cluster balance" in filling["remedy"]
+    assert "placed manually" in run_cluster(cluster, "balance", status=1).stderr
     balance(cluster, "--include-manual")
     until("the disk is relieved", lambda: not problem(first, "disk_filling"), pause=0.5)

@@ -126,7 +126,8 @@ struct HealingTests {
         var queue = MoveQueue(MovePlan(rules(.balance), sizes: Dictionary(uniqueKeysWithValues: groups.map { ($0, 1 << 30) })))
         let first = queue.take(in: image, conditions)
         apply(MoveQueue.begin(first, in: image).commands)
-        let none = queue.take(in: image, conditions)
+        // The copies go on without another replica of their partitions.
+        let none = queue.take(in: image, NodeConditions(down: [NodeID(3)]))
         apply([.endMoves([first[0].group])])
         let next = queue.take(in: image, conditions)
         #expect(first.count == 20 && none.isEmpty && next.count == 1)

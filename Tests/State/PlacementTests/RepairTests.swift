@@ -9,6 +9,9 @@ struct RepairTests {
         layout[3].fate = .leaves(acceptsFewerRacks: false)
         layout[6].isUp = false
         #expect(layout.plan(.departures).moves.isEmpty && layout.plan(.departures).obstacles.map(\.cause) == [.down(NodeID(6))])
+        layout[6].fate = .dead
+        #expect(layout.plan(.departures).moves.isEmpty)
+        layout[6].fate = .stays
         layout[3].fate = .leaves(acceptsFewerRacks: true)
         #expect(layout.plan(.departures).moves.count == 1)
         layout[6].isUp = true
@@ -37,6 +40,23 @@ struct RepairTests {
         layout[4].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 100)
         let plan = layout.plan(.departures)
         #expect(plan.moves.count == 2 && plan.obstacles.map(\.cause) == [.noSpace(NodeID(4))])
+    }
+
+    @Test func aNodeThatIsCopyingItsReplicasAgainKeepsTheSpaceForThem() {
+        var layout = TestLayout("----")
+        layout.addTopic([[2, 3, 4]], bytes: 80)
+        layout.addTopic([[1, 2, 3]], bytes: 20)
+        layout[1].fate = .leaves(acceptsFewerRacks: false)
+        layout[4].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 100)
+        #expect(layout.plan(.departures).obstacles.map(\.cause) == [.noSpace(NodeID(4))])
+    }
+
+    @Test func aRackOrADiskThatCannotBeRelievedIsAnObstacle() {
+        var layout = TestLayout("aabc")
+        layout.addTopic([[1, 2, 3]], bytes: 90)
+        layout[3].disk = DiskSpace(volumeBytes: 100, storedBytes: 90, roomBytes: 10)
+        layout[4].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 50)
+        #expect(layout.plan().obstacles.map(\.cause) == [.noSpace(NodeID(4)), .noSpaceElsewhere])
     }
 
     @Test func racksAreRepairedWithOneCopyEachAndOnlyWhereNeeded() {
@@ -88,6 +108,8 @@ struct VoterTests {
         var layout = TestLayout("abcabc")
         layout[3].fate = .leaves(acceptsFewerRacks: false)
         #expect(voters(layout, [1, 2, 3], improves: false) == [1, 2, 6])
+        layout[6].isCordoned = true
+        #expect(VoterPlanner(layout.nodes).obstacle(for: [1, 2, 3].map { NodeID($0) })?.cause == .cordoned(NodeID(6)))
     }
 
     @Test func fiveVotersBecomeThreeIfFourWouldNotSurviveARack() {
@@ -97,11 +119,14 @@ struct VoterTests {
         #expect(next == [1, 2, 3])
     }
 
-    @Test func aDeadVoterIsReplacedButNeverDropped() {
+    @Test func aDeadVoterIsReplacedOrDroppedIfTheOthersThenSurviveMore() {
         var layout = TestLayout("-----")
         layout[2].isUp = false
         layout[2].fate = .dead
         #expect(voters(layout, [1, 2, 3, 4, 5]) == [1, 2, 3, 4, 5])
         #expect(!voters(layout, [1, 2, 3]).contains(2))
+        layout[4].isUp = false
+        layout[4].fate = .dead
+        #expect(voters(layout, [1, 2, 3, 4, 5]) == [1, 3, 5])
     }
 }

@@ -59,7 +59,7 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
         }
         // A partition that is assigned to the whole cluster keeps its replicas.
         let staying = moves.indices.filter { cluster.meansWholeCluster(moves[$0].replicas ?? [], in: request) }
-        let isManual = !message.isPlanned
+        let isManual = !message.isPlanned && staying.count < moves.count
         let conditions = cluster.conditions
         controllerClient.perform { image -> MetadataDecision<[OperationError?]> in
             var moves = moves

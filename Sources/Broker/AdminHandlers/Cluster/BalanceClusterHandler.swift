@@ -6,15 +6,25 @@ import KafkaMessages
 import KafkaProtocol
 
 /// Serves `martlet cluster balance`. The plan in the reply is this node's own: the controller computes the same one, and carries it out.
-struct BalanceClusterHandler: AdminHandler {
+final class BalanceClusterHandler: AdminHandler {
     static let access = OperationAccess.checkedByHandler
     /// The most moves that a reply lists.
-    private static let movesMax = 100_000
+    private static let movesMax = 10_000
+    /// Further requests to a core are rejected, so that they cannot delay the controller's own plans for long.
+    private static let plansMax = 2
 
-    let cluster: ClusterState
-    let accessControl: AccessControl
-    let controllerClient: ControllerClient
-    let survey: MoveSurvey
+    private let cluster: ClusterState
+    private let accessControl: AccessControl
+    private let controllerClient: ControllerClient
+    private let survey: MoveSurvey
+    private var plans = 0
+
+    init(cluster: ClusterState, accessControl: AccessControl, controllerClient: ControllerClient, survey: MoveSurvey) {
+        self.cluster = cluster
+        self.accessControl = accessControl
+        self.controllerClient = controllerClient
+        self.survey = survey
+    }
 
     /// A plan needs Describe on the cluster, and a change needs Alter.
     func handle(_ operation: BalanceCluster, _ request: Request, respond: @escaping (BalanceClusterReply) -> Void) {
@@ -66,13 +76,16 @@ struct BalanceClusterHandler: AdminHandler {
     }
 
     private func plan(_ operation: BalanceCluster, respond: @escaping (BalanceClusterReply) -> Void) {
+        guard plans < Self.plansMax else { return respond(Self.failure(.requestTimedOut, "the node is busy with other plans")) }
+        plans += 1
         let actual = cluster.metadata
         let leaving = Set(operation.leaving.map { NodeID($0) }).filter { actual.nodes[$0] != nil }
         var image = actual.assuming(leaving: leaving, hasConsent: operation.acceptsFewerRacks)
         if operation.includesManual { image.replay(.placement(.forgetManual)) }
         let rules = PlacementRules(image, cluster.conditions, mode: operation.leaving.isEmpty ? .balance : .off)
         let mode = mode
-        survey.plan(rules) { plan in
+        survey.plan(rules) { [weak self] plan in
+            self?.plans -= 1
             var reply = BalanceClusterReply()
             reply.errorMessage = nil
             reply.mode = mode.rawValue
@@ -82,7 +95,7 @@ struct BalanceClusterHandler: AdminHandler {
             reply.manualCount = Int32(clamping: rules.image.placement.manual.count)
             reply.runningCount = Int32(clamping: plan.running.count)
             reply.moveCount = Int32(clamping: plan.moves.count)
-            reply.copiedBytes = plan.moves.reduce(0) { $0 + $1.copiedBytes }
+            reply.copiedBytes = plan.copiedBytes
             reply.voters = (actual.shards?.replicas ?? []).map(\.rawValue)
             reply.plannedVoters = rules.voters.map(\.rawValue)
             reply.moves = plan.moves.prefix(max(0, min(Int(operation.movesMax), Self.movesMax))).map(Self.describe)
@@ -90,7 +103,7 @@ struct BalanceClusterHandler: AdminHandler {
         }
     }
 
-    private static func describe(_ move: PlannedMove) -> BalanceClusterReply.BalanceMove {
+    private static func describe(_ move: PlannedReassignment) -> BalanceClusterReply.BalanceMove {
         .with {
             $0.topic = move.topic
             $0.partition = move.partition

@@ -127,6 +127,9 @@ struct DescribeNodeHandler: AdminHandler {
                     .with {
                         $0.topic = name
                         $0.partitions = moving
+                        $0.former = moving.map { index in
+                            .with { $0.nodes = (image.moves[partitions[Int(index)].group] ?? []).map(\.rawValue) }
+                        }
                     })
             }
         }

@@ -93,7 +93,7 @@ package final class NodeHealth: Sendable {
                         topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
                         replicas: partition.replicas,
                         missing: partition.replicas.filter { !presence.isServing($0) || lagging.contains($0) },
-                        isMoving: image.moves[partition.group] != nil))
+                        isMoving: image.moves[partition.group] != nil, former: image.moves[partition.group]))
             }
         }
         return facts

@@ -72,7 +72,9 @@ package final class LiveCluster: Sendable {
     package func conditions(in image: MetadataImage) -> NodeConditions {
         var conditions = conditionTable.current
         let presence = presence
-        let outages = conditions.outages
+        // The table does not know yet that a long outage is ending.
+        let hasOneReturned = conditions.outages.contains { $0.value == .dead && presence.isServing($0.key) }
+        let outages = hasOneReturned ? [:] : conditions.outages
         conditions.outages = [:]
         for node in image.nodes.keys where !presence.isHere(node) { conditions.outages[node] = outages[node] ?? .down }
         return conditions

@@ -38,6 +38,7 @@ package struct MoveSurvey {
 
     private func plan(_ rules: PlacementRules, sizes: [ReplicaSizes]?, done: @escaping (MovePlan) -> Void) {
         runtime.runOnLane(
+            runtime.environment.planningLane,
             work: { _ in
                 let largest = sizes.map {
                     Dictionary($0.flatMap(\.replicas).map { ($0.group, Self.plausible($0.bytes)) }, uniquingKeysWith: max)

@@ -50,8 +50,10 @@ final class ConditionWatch: CoreService {
         let presence = context.liveCluster.presence
         // A node that is cut off cannot know which others are down.
         let down = presence.lacksMajority(image.shards?.replicas ?? []) ? [] : image.nodes.keys.filter { !presence.isServing($0) }
-        downSince = Dictionary(uniqueKeysWithValues: down.map { ($0, downSince[$0] ?? now) })
         let healDelay = context.limits.metadata.healDelay
+        // A long outage is ending, and its other nodes will probably follow.
+        if downSince.contains(where: { now - $0.value >= healDelay && !down.contains($0.key) }) { downSince = [:] }
+        downSince = Dictionary(uniqueKeysWithValues: down.map { ($0, downSince[$0] ?? now) })
         context.liveCluster.conditionTable.note(
             downSince.mapValues { now - $0 >= healDelay ? .dead : now - $0 >= Self.absenceMin ? .absent : .down })
     }

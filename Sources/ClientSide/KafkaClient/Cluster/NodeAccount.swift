@@ -112,6 +112,8 @@ public struct NodeAccount: Hashable, Sendable {
     public var shardsWithoutLeader = 0
     /// Partitions that are being reassigned.
     public var moves: [TopicPartition] = []
+    /// Their replicas before that. Empty for releases up to 0.5.0.
+    package var formerReplicas: [TopicPartition: [Int32]] = [:]
     /// How the registered security settings of each node differ from the cluster's.
     public var securityProblems: [Int32: [Problem]] = [:]
     /// How many entries the node has dropped from ``refusals`` since it started.
@@ -168,6 +170,11 @@ extension KafkaConnection {
         account.metadataVoters = response.metadataVoters
         account.shardsWithoutLeader = Int(response.shardsWithoutLeader)
         account.moves = response.moves.flatMap { move in move.partitions.map { TopicPartition(move.topic, $0) } }
+        for move in response.moves {
+            for (index, former) in zip(move.partitions, move.former) {
+                account.formerReplicas[TopicPartition(move.topic, index)] = former.nodes
+            }
+        }
         return account
     }
 }

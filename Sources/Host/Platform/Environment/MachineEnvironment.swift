@@ -16,6 +16,7 @@ package final class MachineEnvironment: NodeEnvironment {
     package let validationLanes: [any Lane]
     package let largeBatchLane: any Lane
     package let assignmentLane: any Lane
+    package let planningLane: any Lane
     package let archive: (any ObjectStore)?
     package let archivingLane: any Lane
     package let retrievalLane: any Lane
@@ -52,6 +53,7 @@ package final class MachineEnvironment: NodeEnvironment {
         validationLanes = (0..<cores.coreCount).map { ThreadLane(name: "validate-\($0)") }
         largeBatchLane = ThreadLane(name: "large-batches")
         assignmentLane = ThreadLane(name: "assignments")
+        planningLane = ThreadLane(name: "planning")
         self.archive = archive
         // These threads mostly wait for the object store.
         // Besides its uploads, each core exports offsets, and the node has a few jobs of its own.

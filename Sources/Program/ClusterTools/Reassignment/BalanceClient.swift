@@ -48,7 +48,7 @@ package struct BalanceClient {
     }
 
     /// Waits until the run has ended. Copying may take any time.
-    /// - Throws: if the run stays paused, is cancelled, or leaves replicas on a dead or leaving node.
+    /// - Throws: if the run stays paused, is cancelled, or leaves replicas where they must not stay.
     package func awaitEnd() async throws {
         var last: (line: String, since: ContinuousClock.Instant)?
         while true {
@@ -71,9 +71,8 @@ package struct BalanceClient {
 
     private static func checkResult(_ status: BalanceClusterReply) throws(KafkaClientError) {
         if let obstacle = status.obstacles.first { throw .invalid("the run has ended, but \(obstacle.plain())") }
-        guard status.moveCount > 0 else { return }
-        throw .invalid(
-            "the run has ended with \(Int(status.moveCount).counting("move")) left: it was cancelled, or the cluster has changed")
+        guard status.moveCount + status.runningCount > 0 || status.pause != nil else { return }
+        throw .invalid("the run has ended before the cluster was balanced: it was cancelled, or the cluster has changed")
     }
 
     /// Why the controller could not move all replicas off these nodes; nil if it could, or if it runs a release without the planner.

@@ -51,13 +51,7 @@ extension KafkaClient {
             let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
             let status = try await DescribeNode().send(with: self, to: .controller) ?? response
             for broker in response.brokers {
-                // A node is fenced only after seconds of silence. Martlet also reports which nodes it hears now.
-                let isHeard = status.nodeId < 0 || status.nodeId == broker.brokerId || status.heardNodes.contains(broker.brokerId)
-                nodes[broker.brokerId] = ClusterLayout.Node(rack: broker.rack, isUp: isHeard && !broker.isFenced)
-            }
-            for node in status.nodeStates {
-                nodes[node.nodeId]?.isCordoned = node.isCordoned
-                nodes[node.nodeId]?.disk = DiskSpace(node)
+                nodes[broker.brokerId] = ClusterLayout.Node(broker, in: status)
             }
         }
         let partitions = view.topics.flatMap { topic in
@@ -145,11 +139,16 @@ extension KafkaClient {
     }
 }
 
-extension DiskSpace {
-    /// Nil if the node has not reported its disk.
-    init?(_ node: DescribeClusterResponse.RegisteredNode) {
-        guard node.volumeBytes > 0 else { return nil }
-        self.init(volumeBytes: node.volumeBytes, storedBytes: node.storedBytes, roomBytes: node.roomBytes)
+extension ClusterLayout.Node {
+    fileprivate init(_ broker: DescribeClusterResponse.DescribeClusterBroker, in status: DescribeClusterResponse) {
+        // A node is fenced only after seconds of silence. Martlet also reports which nodes it hears now.
+        let isHeard = status.nodeId < 0 || status.nodeId == broker.brokerId || status.heardNodes.contains(broker.brokerId)
+        self.init(rack: broker.rack, isUp: isHeard && !broker.isFenced)
+        guard let node = status.nodeStates.first(where: { $0.nodeId == broker.brokerId }) else { return }
+        isCordoned = node.isCordoned
+        if node.volumeBytes > 0 {
+            disk = DiskSpace(volumeBytes: node.volumeBytes, storedBytes: node.storedBytes, roomBytes: node.roomBytes)
+        }
     }
 }
 

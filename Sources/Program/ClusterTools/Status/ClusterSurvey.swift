@@ -98,7 +98,8 @@ struct ClusterSurvey {
                     HealthFacts.Partition(
                         topic: topic.name, index: partition.index, leader: partition.leader < 0 ? nil : NodeID(partition.leader),
                         replicas: partition.replicas.map { NodeID($0) }, missing: missing.map { NodeID($0) },
-                        isMoving: moves.contains(TopicPartition(topic.name, partition.index))))
+                        isMoving: moves.contains(TopicPartition(topic.name, partition.index)),
+                        former: newest?.formerReplicas[TopicPartition(topic.name, partition.index)]?.map { NodeID($0) }))
             }
         }
         return facts

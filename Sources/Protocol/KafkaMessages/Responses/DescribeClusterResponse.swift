@@ -736,18 +736,62 @@ extension DescribeClusterResponse {
         public var topic: String = ""
         /// All versions.
         public var partitions: [Int32] = []
+        /// All versions, tag 0.
+        public var former: [FormerReplicas] = []
 
         public init() {}
 
         public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
             self.topic = try reader.string(true)
             self.partitions = try reader.int32s(true)
-            try reader.skipTags()
+            var tags = try reader.tagCount()
+            while tags > 0 {
+                let tag = try reader.openTag()
+                switch tag.number {
+                case 0:
+                    let formerCount = try reader.arrayCount(true, wireBytes: 2, memoryBytes: MemoryLayout<FormerReplicas>.stride)
+                    self.former = []
+                    self.former.reserveCapacity(formerCount)
+                    for _ in 0..<formerCount { self.former.append(try FormerReplicas(from: &reader, version: version)) }
+                default: reader.skipTag()
+                }
+                try reader.closeTag(tag)
+                tags -= 1
+            }
         }
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.string(self.topic, true)
             writer.int32s(self.partitions, true)
+            var tags: UInt32 = 0
+            let hasFormer = !self.former.isEmpty
+            if hasFormer { tags += 1 }
+            writer.tagCount(tags)
+            if hasFormer {
+                let mark = writer.beginTag(0)
+                writer.arrayCount(self.former.count, true)
+                for index in self.former.indices { self.former[index].write(to: &writer, version: version) }
+                writer.endTag(mark)
+            }
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct FormerReplicas: WireStruct {
+        /// All versions.
+        public var nodes: [Int32] = []
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.nodes = try reader.int32s(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.int32s(self.nodes, true)
             writer.noTags()
         }
     }

@@ -21,7 +21,8 @@ struct PlacementLaws {
         var situations: Set<GrowthSimulation.Situation> = []
         func judge(_ name: String, from old: [NodeID], to new: [NodeID], isManual: Bool) throws(SimulationFailure) {
             guard Set(old) != Set(new), !old.contains(where: { image.state(of: $0) == .leaving }) else { return }
-            let (was, becomes) = (Self.survival(of: old, without: lost, image), Self.survival(of: new, without: lost, image))
+            let was = Self.survival(of: old, without: lost, image)
+            let becomes = Self.survival(of: new, without: lost, image)
             guard !isManual, becomes.nodes >= was.nodes, becomes.rack || !was.rack else {
                 throw SimulationFailure(.safety, "\(name) moves from \(old) to \(new): it survived \(was), and now survives \(becomes)")
             }

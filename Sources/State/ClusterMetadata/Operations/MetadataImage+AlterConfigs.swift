@@ -39,7 +39,12 @@ extension MetadataImage {
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         try AdvertisedAddresses.check(configs, of: alteration.resource, in: self)
-        if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
+        if case .clusterDefaults = alteration.resource {
+            try checkDowngrade(in: configs)
+            guard BrokerConfigs.cordonedLogDirs.value(in: configs).isEmpty else {
+                throw OperationError(.invalidRequest, "\(BrokerConfigs.cordonedLogDirs.name) is a per-node setting: specify the node")
+            }
+        }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigUpdate(name: $0, value: configs[$0]) }
         try mirrors.checkSettings(changes, of: alteration.resource, among: topics)

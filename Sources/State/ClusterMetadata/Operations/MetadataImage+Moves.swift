@@ -29,8 +29,7 @@ extension MetadataImage {
         var manual: [ManualPlacement: [RaftGroupID]] = [:]
         let outcomes = wanted.map { move -> OperationError? in
             do throws(OperationError) {
-                guard let command = try command(for: move, changesFactor, placer) else { return nil }
-                commands.append(command)
+                if let command = try command(for: move, changesFactor, placer) { commands.append(command) }
                 if isManual, let replicas = move.replicas, let partition = partition(move.topic, move.partition) {
                     manual[Set(replicas) == Set(partition.replicas) ? .leader : .replicas, default: []].append(partition.group)
                 }

@@ -1,7 +1,7 @@
 package import Environment
 
 // What an operation would count towards `controller_mutation_rate`. Each is checked by itself, because the quota may reject other
-// operations of the same request. Placing one partition stands for placing all, so that a check costs no more than the request's size.
+// operations of the same request. Placing one partition stands for placing all, so that a check does not depend on the number requested.
 extension MetadataImage {
     /// - Returns: the partitions that the topic would have; 0 if it would be rejected.
     package func partitionsCreated(by topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits) -> Int {

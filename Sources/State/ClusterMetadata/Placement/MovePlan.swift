@@ -3,7 +3,7 @@ package import KafkaProtocol
 package import Placement
 
 /// A reassignment that the controller has planned.
-package struct PlannedMove: Sendable {
+package struct PlannedReassignment: Sendable {
     package let topic: String
     package let topicID: KafkaUUID
     package let partition: Int32
@@ -26,22 +26,21 @@ package struct PlannedMove: Sendable {
 /// The planner's result for a cluster. It takes time in proportion to the partitions, so compute it on a worker thread.
 package struct MovePlan: Sendable {
     /// The most urgent first. Those of one kind alternate between the topics.
-    package private(set) var moves: [PlannedMove] = []
+    package private(set) var moves: [PlannedReassignment] = []
     /// The reassignments in progress that no operator has chosen.
-    package private(set) var running: [PlannedMove] = []
-    /// What keeps replicas on dead or leaving nodes, as sentences without a full stop.
+    package private(set) var running: [PlannedReassignment] = []
+    /// What keeps replicas on nodes that they should leave, as sentences without a full stop.
     package private(set) var obstacles: [(node: NodeID, text: String)] = []
-
-    package init() {}
+    package private(set) var copiedBytes: Int64 = 0
 
     /// - Parameter sizes: of the partitions that are not empty; nil if they are unknown.
     package init(_ rules: PlacementRules, sizes: [RaftGroupID: Int64]?) {
         let image = rules.image
         let topics = image.topics.values.sorted { $0.name < $1.name }
         let refusing = rules.nodes.filter(rules.refusesCopies).map(\.id)
-        func move(_ topic: TopicRecord, _ index: Int, from: [NodeID], to: [NodeID], _ reason: MoveReason?) -> PlannedMove {
+        func move(_ topic: TopicRecord, _ index: Int, from: [NodeID], to: [NodeID], _ reason: MoveReason?) -> PlannedReassignment {
             let group = topic.partitions[index].group
-            return PlannedMove(
+            return PlannedReassignment(
                 topic: topic.name, topicID: topic.id, partition: Int32(index), group: group, from: from, to: to,
                 bytes: sizes.map { $0[group] ?? 0 }, reason: reason)
         }
@@ -69,6 +68,11 @@ package struct MovePlan: Sendable {
                 "\(topics[obstacle.topic].name)-\(obstacle.partition)" + (obstacle.count > 1 ? " and \(obstacle.count - 1) more" : "")
             return (obstacle.node, "the replicas of \(name) stay on node \(obstacle.node): \(obstacle.explanation)")
         }
+        if let obstacle = VoterPlanner(rules.nodes).obstacle(for: image.shards?.replicas ?? []) {
+            let text = "the replicas of the metadata and the coordinators stay on node \(obstacle.node): \(obstacle.explanation)"
+            obstacles.append((obstacle.node, text))
+        }
+        copiedBytes = moves.reduce(0) { $0 + $1.copiedBytes }
     }
 
     package var isEmpty: Bool { moves.isEmpty && running.isEmpty && obstacles.isEmpty }

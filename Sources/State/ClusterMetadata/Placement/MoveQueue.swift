@@ -11,8 +11,8 @@ package struct MoveQueue: Sendable {
     private static let costMax = 50
     private static let bytesPerCost: Int64 = 256 << 10
 
-    private var waiting: ArraySlice<PlannedMove> = []
-    private var running: [PlannedMove] = []
+    private var waiting: ArraySlice<PlannedReassignment> = []
+    private var running: [PlannedReassignment] = []
 
     package init() {}
 
@@ -28,11 +28,11 @@ package struct MoveQueue: Sendable {
     package mutating func dropWaitingMoves() { waiting = [] }
 
     /// The moves that fit into the window now. Call it again only when the image reflects them.
-    package mutating func take(in image: MetadataImage, _ conditions: NodeConditions) -> [PlannedMove] {
+    package mutating func take(in image: MetadataImage, _ conditions: NodeConditions) -> [PlannedReassignment] {
         running.removeAll { image.moves[$0.group] == nil }
         // A move that waits for a node must not hold up the others.
-        var used = running.filter { $0.to.allSatisfy { conditions.outages[$0] == nil } }.reduce(0) { $0 + Self.cost(of: $1) }
-        var taken: [PlannedMove] = []
+        var used = running.filter { $0.adding.allSatisfy { conditions.outages[$0] == nil } }.reduce(0) { $0 + Self.cost(of: $1) }
+        var taken: [PlannedReassignment] = []
         while let next = waiting.first, next.reason == nil || used + Self.cost(of: next) <= Self.window {
             if next.reason != nil { used += Self.cost(of: next) }
             taken.append(next)
@@ -42,14 +42,14 @@ package struct MoveQueue: Sendable {
         return taken
     }
 
-    private static func cost(of move: PlannedMove) -> Int {
+    private static func cost(of move: PlannedReassignment) -> Int {
         let copies = move.adding.count
         guard copies > 0 else { return 1 }
         return copies * Int(min(Int64(costMax), 1 + (move.bytes ?? .max) / bytesPerCost))
     }
 
     /// Begins those of the moves whose partitions and nodes are still as the plan found them.
-    package static func begin(_ moves: [PlannedMove], in image: MetadataImage) -> MetadataDecision<Void> {
+    package static func begin(_ moves: [PlannedReassignment], in image: MetadataImage) -> MetadataDecision<Void> {
         let receivers = Set(image.nodesForReplicas.map(\.id))
         let current = moves.filter { move in
             guard let partition = image.partition(move.topic, move.partition), partition.group == move.group,

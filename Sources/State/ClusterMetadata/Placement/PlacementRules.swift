@@ -67,6 +67,7 @@ package struct PlacementRules: Sendable {
         if scope == .balance || nodes.contains(where: { $0.fate != .stays && image.placement.totals.replicas(on: $0.id) > 0 }) {
             return true
         }
+        if nodes.contains(where: { $0.fate != .stays && image.shards?.replicas.contains($0.id) == true }) { return true }
         if !image.moves.isEmpty, nodes.contains(where: refusesCopies) { return true }
         let racks = nodes.compactMap(\.rack)
         let distinct = Set(racks).count

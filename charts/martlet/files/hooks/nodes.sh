@@ -58,5 +58,5 @@ admit() {
     record leaving "$(without "$(recorded leaving)" "$1")"
 }
 
-# The nodes that get a share of the replicas.
-added_nodes() { [ "$REBALANCE" = false ] || seq 3 $((REPLICAS - 1)); }
+# The nodes that get a share of the replicas. Other upgrades must not balance the cluster.
+added_nodes() { [ "$REBALANCE" = false ] || union "$(recorded joining)" | awk -v count="$REPLICAS" '$1 < count + 0'; }
