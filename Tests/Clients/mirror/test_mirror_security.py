@@ -1,6 +1,8 @@
 """Links to sources with TLS and SASL, who may create them, and what happens to their secrets."""
 
 import pathlib
+import re
+import shlex
 import shutil
 import subprocess
 import time
@@ -207,21 +209,32 @@ def test_a_promotion_waits_until_the_source_shows_its_transactional_ids(link: Li
 
 def test_the_acls_for_purges_and_group_settings_are_named(link: Link, source: Node, tmp_path: pathlib.Path) -> None:
     source.martlet("users", "set", "modest", stdin=f"{SECRET}\n")
-    acls.acls(source, "add", "modest", "--topic", link.name, "--allow", "Read,Write,DescribeConfigs")
+    link.source.write(topic := link.source.create(f"{link.name}-keys-repartition"), 2)
+    acls.acls(source, "add", "modest", "--topic", link.name, "--topic", topic, "--allow", "Read,Write,DescribeConfigs")
     acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "Describe")
     link.source.run("groups", "configure", link.name, "--config=share.isolation.level=read_committed")
     link.source.run("consume", link.name, "--share-group", link.name)
     link.create(properties(tmp_path, with_tls(source.certificates, Login(SCRAM_512, "modest", SECRET).java)), address=f"localhost:{source.login_port}")
-    link.wait_until_copied(link.name)
-    purge = ["topics", "delete-records", f"{link.name}:0", "--before-offset", "1", "--execute"]
+    link.wait_until_copied(topic)
+    purge = ["topics", "delete-records", f"{topic}:0", "--before-offset", "1", "--execute"]
     link.target.run(*purge, status=1)
     assert "lacks Delete" in link.finding("partition-stalled")
     assert "DescribeConfigs on the group" in link.finding("group-not-copied")
     assert "does not list the groups that have settings" in " ".join(link.run("promote", status=1).split())
-    acls.acls(source, "add", "modest", "--topic", link.name, "--allow", "Delete")
+    acls.acls(source, "add", "modest", "--topic", topic, "--allow", "Delete")
     acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "DescribeConfigs")
     link.target.run(*purge)
     assert "does not list the groups" not in " ".join(link.promote().split())
+
+
+def test_a_moved_queue_needs_a_user_for_its_dead_letters(link: Link) -> None:
+    link.source.run("groups", "configure", link.name, "--dead-letter-topic", f"dlq.{link.name}")
+    link.source.run("consume", link.name, "--share-group", link.name)
+    link.run("create", "--from", link.source.address, "--topics", f"{link.name},dlq.{link.name}", "--groups", link.name)
+    link.target.describe(f"dlq.{link.name}")
+    [command] = re.findall("`martlet (groups configure [^`]*)`", link.finding("group-not-copied"))
+    link.target.run(*shlex.split(command))
+    link.promote()
 
 
 def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link: Link, source: Node, target: Node) -> None:

@@ -73,8 +73,14 @@ extension LinkedPair {
         try pair.create("g-stats-totals-changelog", on: source)
         try runOnSource()
         if isOwnerKnown {
-            try pair.join(on: source, group: "g-stats", topic: "t")
+            try pair.create("g-stats-keys-repartition", on: source)
+            var commit = OffsetCommitRequest.with { $0.groupId = "g-stats" }
+            commit.topics = [.with { $0.name = "g-stats-keys-repartition" }]
+            commit.topics[0].partitions = [.with { $0.committedOffset = 0 }]
+            try #require(pair.ask(commit, version: 8, on: source).topics[0].partitions[0].errorCode == .none)
         } else {
+            // A plain consumer with a longer id proves nothing.
+            try pair.join(on: source, group: "g-stats", topic: "t")
             try follow("group-partly-mirrored", "--exclude-topics")
         }
         #expect(try pair.blockers().isEmpty)

@@ -12,6 +12,7 @@ import Testing
 /// What would differ for a client that moves is carried over, or blocks the promotion.
 @Suite struct MovedClientTests {
     private static let isolation = "share.isolation.level"
+    private static let purged = "orders-keys-repartition"
     private static let lock = "share.record.lock.duration.ms"
 
     private let pair: LinkedPair
@@ -48,9 +49,10 @@ import Testing
         return try pair.ask(request, version: 1, on: mirror).errorCode
     }
 
-    private func trim(before offset: Int64, on node: NodeFixture) throws -> (code: ErrorCode, start: Int64) {
+    private func trim(before offset: Int64, in topic: String = Self.purged, on node: NodeFixture) throws -> (code: ErrorCode, start: Int64)
+    {
         var request = DeleteRecordsRequest.with { $0.timeoutMs = 10_000 }
-        request.topics = [.with { $0.name = "orders" }]
+        request.topics = [.with { $0.name = topic }]
         request.topics[0].partitions = [.with { $0.offset = offset }]
         let result = try pair.ask(request, version: 1, on: node).topics[0].partitions[0]
         return (result.errorCode, result.lowWatermark)
@@ -101,6 +103,14 @@ import Testing
         #expect(try pair.blockers().isEmpty)
     }
 
+    @Test func aPromotionThatIgnoresClientsAcceptsOtherSettings() throws {
+        try startQueue()
+        set(Self.lock, to: "900000", on: source)
+        try pair.link()
+        try pair.succeed(.promotion { $0.ignoresClients = true })
+        #expect(try joinQueue() == .none)
+    }
+
     @Test func aQueueWaitsForItsDeadLetterTopic() throws {
         try startQueue()
         try pair.create("dlq.orders", on: source)
@@ -108,6 +118,32 @@ import Testing
         try pair.link()
         #expect(try pair.blockers() == ["group-partly-mirrored"])
         #expect(try joinQueue() == .coordinatorLoadInProgress)
+    }
+
+    @Test func theSourceAloneCannotDirectDeadLettersInAClusterWithACLs() throws {
+        try pair.link()
+        let key = "errors.deadletterqueue.topic.name"
+        func decide(_ topic: String) -> MetadataDecision<String?> {
+            GroupSettingsPlan(
+                link: "old", group: "g", kind: .share, settings: [key: .init(value: topic, isOwn: true)], node: NodeID(1), checksAcls: true,
+                hasDeadLetterTopic: true
+            ).decide(in: mirror.image)
+        }
+        #expect(decide("dlq.a").commands.isEmpty && decide("dlq.a").value?.contains("groups configure g --dead-letter-topic dlq.a") == true)
+        set(key, to: "dlq.a", on: mirror)
+        set("errors.deadletterqueue.owner", to: "User:admin", on: mirror)
+        #expect(decide("dlq.a").commands.isEmpty && decide("dlq.a").value == nil)
+        #expect(decide("dlq.b").commands.isEmpty && decide("dlq.b").value != nil)
+        #expect(decide("dead.a").value?.contains("prefix") == true)
+    }
+
+    @Test func aQueueThatJoinedBeforeItsTopicWasMirroredGetsItsSettings() throws {
+        try startQueue()
+        set(Self.isolation, to: "read_committed", on: source)
+        #expect(try joinQueue() == .none)
+        try pair.link()
+        #expect(try joinQueue() == .none)
+        #expect(mirror.image.groupConfigs["g"] == [Self.isolation: "read_committed"])
     }
 
     @Test func kafkasDefaultsAreCopiedOnlyWhereTheyDecideAboutRecords() throws {
@@ -145,8 +181,11 @@ import Testing
     }
 
     @Test func aDeletionReachesBothClustersOrNeither() throws {
+        try pair.create(Self.purged, on: source)
+        try pair.produce(10, on: source, topic: Self.purged)
         try pair.link()
-        try pair.run { mirror.end == 10 }
+        try pair.run(for: .seconds(2))
+        #expect(try trim(before: 4, in: "orders", on: mirror).code == .policyViolation)
         #expect(try trim(before: 4, on: mirror) == (.none, 4))
         #expect(try trim(before: 11, on: mirror).code == .offsetOutOfRange)
         #expect(try trim(before: 0, on: source).start == 4)
@@ -161,8 +200,8 @@ import Testing
     }
 
     @Test func aStandbyDeletesNothingOnItsSource() throws {
+        try pair.create(Self.purged, on: source)
         try pair.link { $0.forwardsWrites = false }
-        try pair.run { mirror.end == 10 }
         #expect(try trim(before: 4, on: mirror).code == .policyViolation)
     }
 }

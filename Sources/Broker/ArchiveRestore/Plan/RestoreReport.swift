@@ -28,7 +28,7 @@ package struct RestoreReport {
         }
         if !new.isEmpty {
             report("restart all clients: the topics get new ids, and producer ids and transactional ids are not restored")
-            report("a group that first read a topic after the recovery point starts there as a new group does")
+            report("a group that had no offset in a topic at the recovery point starts there as a new group does")
         }
         guard restoresAll else { return }
         report("the archive has no delegation tokens, no passwords in settings, and no settings of single nodes or from their files")

@@ -106,9 +106,21 @@ struct OffsetsRestore {
                     + "\(kept.sorted().joined(separator: ", ")). Stop its consumers, and move it with `martlet groups reset-offsets`")
         }
         let waiting = new.filter { held.contains($0.key) }
-        let others = new.filter { !held.contains($0.key) }
-        for (offsets, holder) in [(waiting, pending), (others, nil)] where !offsets.isEmpty {
+        let emptied = Set(topics.filter { !$0.usesArchive }.map(\.name)).subtracting(held)
+        func store(_ offsets: [String: [RecoveryPoint.Offset]], as holder: PendingRestore?) throws {
+            guard !offsets.isEmpty else { return }
             try isShareGroup ? cluster.setStartOffsets(offsets, ofShareGroup: group) : cluster.commit(offsets, of: group, as: holder)
+        }
+        try store(waiting, as: pending)
+        try store(new.filter { !held.contains($0.key) && !emptied.contains($0.key) }, as: nil)
+        do {
+            try store(new.filter { emptied.contains($0.key) }, as: nil)
+        } catch {
+            // Nothing holds these consumers, so the group may have members. That must not keep the consumers of all other topics waiting.
+            let names = new.keys.filter(emptied.contains).sorted().map { $0.plain() }.joined(separator: ", ")
+            outcome.overtaken.append(
+                "group \(group.plain()) cannot be placed at the start of \(names), and may skip records: \(error). "
+                    + "Stop its consumers, and move it with `martlet groups reset-offsets`")
         }
         if !new.isEmpty { outcome.restoredGroups += 1 }
     }

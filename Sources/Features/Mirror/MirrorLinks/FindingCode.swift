@@ -139,8 +139,8 @@ struct FindingCode {
     /// A share group would repeat or skip records if it moved with its start offsets. It blocks a planned promotion. Remedy: Follow the
     /// advice in the message, or accept that with `martlet mirror move-group`.
     static let queueUnfinished = Self("queue-unfinished", .warning)
-    /// The source does not list the groups that have settings, so a group that has never run may lack its settings here. Remedy: Allow the
-    /// link's user DescribeConfigs on the source cluster and its groups.
+    /// Some groups may lack their settings here: the source does not list those that have never run, or a node here is too old. Remedy:
+    /// Allow the link's user DescribeConfigs on the source cluster and its groups, or finish the upgrade.
     static let groupSettingsHidden = Self("group-settings-hidden", .warning)
     /// A group's offsets or settings are not copied, or it uses `group.protocol=streams`. It blocks a planned promotion, unless the group
     /// has moved. Remedy: Remove the reported cause, accept it with `martlet mirror move-group`, or run `martlet mirror update

@@ -61,8 +61,10 @@ private struct LinkedTopicRules: SharedPart {
         guard let state = image.mirrors[topic.id] else { return }
         let phase = state.phase
         if image.mirrors.hasLinks, phase.followsSource { policy.forwardsWrites = true }
-        // A mirror follows the log start of its source, so it passes a deletion on like a write.
-        let forwards = phase.followsSource && image.mirrors.link(state.link)?.settings.forwardsWrites == true
+        // A mirror follows the log start of its source. It passes on only Kafka Streams' purges, because this cluster's ACLs must not
+        // decide about the source's other records.
+        let isWritable = phase.followsSource && image.mirrors.link(state.link)?.settings.forwardsWrites == true
+        let forwards = isWritable && SourceCatalog.isPurged(topic.name)
         if !phase.acceptsWrites, !forwards { policy.allowsDeleteRecords = false }
     }
 

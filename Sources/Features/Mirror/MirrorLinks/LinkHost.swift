@@ -72,7 +72,7 @@ final class LinkSource {
         self.name = name
         self.context = context
         self.client = client
-        catalog = SourceCatalogCache(link: name, client: client, context: context)
+        catalog = SourceCatalogCache(client: client, context: context)
     }
 
     /// Nil once the link is deleted.

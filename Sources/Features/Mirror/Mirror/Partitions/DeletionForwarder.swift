@@ -20,8 +20,22 @@ final class DeletionForwarder {
 
     /// - Parameter isFollowing: whether the source is known to have the same records at the same offsets.
     func forward(before offset: Int64, isFollowing: Bool, done: @escaping (Result<Int64, StorageError>) -> Void) {
+        let log = partition.log
+        // The source must keep the records that are not copied yet.
+        let target = offset == -1 ? log.endOffset : offset
+        guard (0...log.endOffset).contains(target) else {
+            return done(.failure(.offsetOutOfRange(logStart: log.startOffset, logEnd: log.endOffset)))
+        }
+        guard isFollowing else { return done(.failure(.notReady(.mirrorStart))) }
+        // A deposed leader may not know of the promotion.
+        log.confirmLeadership { [self] isLeading in
+            if isLeading { send(target, done: done) } else { done(.failure(.notLeader(leader: nil))) }
+        }
+    }
+
+    private func send(_ offset: Int64, done: @escaping (Result<Int64, StorageError>) -> Void) {
         guard partition.order.forwardsWrites, partition.order.step == .copy else { return done(.failure(.notReady(.promotion))) }
-        guard isFollowing, let leader = partition.source, let broker = partition.link?.broker(leader.broker) else {
+        guard let leader = partition.source, let broker = partition.link?.broker(leader.broker) else {
             return done(.failure(.notReady(.mirrorStart)))
         }
         broker.deletions.add(before: offset, in: partition.key) { [self] result in

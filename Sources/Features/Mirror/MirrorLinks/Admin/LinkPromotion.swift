@@ -75,6 +75,10 @@ struct LinkPromotion {
                         {
                             findings[index].severity = .blocker
                         }
+                        if context.image.featureLevel < FeatureLevel.uncoveredGroups, target.link.settings.importedNamespace == nil {
+                            let text = "nodes of release 0.5.0 do not copy the settings of the groups that they coordinate"
+                            findings.append(MirrorFinding(.groupSettingsHidden, text, remedy: "Finish the upgrade of this cluster first"))
+                        }
                         findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"

@@ -270,6 +270,10 @@ struct GroupPlan {
 
     /// Names what the group's clients would find different here. Its offsets are copied all the same.
     private mutating func judgeDifferences(isArrival: Bool) {
+        // A promotion has accepted the difference.
+        let isPromoted =
+            status.topics.isEmpty ? !facts.link.addsTopics : status.topics.allSatisfy { facts.topic($0)?.state.phase.isPromoted == true }
+        guard !isPromoted else { return }
         if let problem = facts.settingsProblem {
             obstacle = obstacle.map { "\(problem), and \($0)" } ?? problem
             status.detail = obstacle ?? problem

@@ -1,4 +1,5 @@
 import ClusterMetadata
+import DisplayText
 import Environment
 import Gateway
 import KafkaMessages
@@ -29,6 +30,10 @@ struct GroupSettingsPlan: Sendable {
     let node: NodeID
     var staticConfigs: [String: String] = [:]
     var limits = MetadataLimits()
+    /// Whether this cluster has an authorizer.
+    var checksAcls = false
+    /// Whether the source has the group's dead-letter topic. The group then waits for its mirror.
+    var hasDeadLetterTopic = false
 
     /// Whether a client of the group could notice the setting.
     private func matters(_ name: String) -> Bool {
@@ -59,20 +64,48 @@ struct GroupSettingsPlan: Sendable {
                 if matters(name) { problems.append("\(error.answer). Change it on the source, or widen its bounds here") }
             }
         }
-        var operations = Set(wanted.keys).union(current.keys).filter { wanted[$0] != current[$0] }.sorted().map {
-            ConfigOperation(name: $0, verb: wanted[$0] == nil ? .delete : .set, value: wanted[$0])
+        if let problem = settleDeadLetters(in: &wanted, after: current, image), matters(ShareDeliveryConfigs.deadLetterTopic.name) {
+            problems.append(problem)
         }
+        let owner = ShareDeliveryConfigs.deadLetterOwner.name
+        var names = Set(wanted.keys).union(current.keys).filter { wanted[$0] != current[$0] }
+        // A change of the dead-letter settings drops an owner that it does not name.
+        if !names.isEmpty, wanted[owner] != nil { names.insert(owner) }
+        let operations = names.sorted().map { ConfigOperation(name: $0, verb: wanted[$0] == nil ? .delete : .set, value: wanted[$0]) }
         var commands: [MetadataCommand] = []
         if !operations.isEmpty {
-            // A change of the dead-letter settings drops an owner that it does not name.
-            let owner = ShareDeliveryConfigs.deadLetterOwner.name
-            if let kept = wanted[owner], kept == current[owner] { operations.append(ConfigOperation(name: owner, verb: .set, value: kept)) }
             let alteration = ConfigAlteration(resource: .group(group), operations: operations, replacesAll: false)
             let decision = image.alterConfigs([alteration], node: node, staticConfigs: staticConfigs, limits: limits)
             if case let error?? = decision.value.first { problems.append(error.message ?? "\(error.kind)") }
             commands = decision.commands
         }
         return MetadataDecision(commands, problems.isEmpty ? nil : "its settings are not copied: \(Phrase.list(problems, shown: 3))")
+    }
+
+    /// Dead letters are written with the ACLs of their owner here, so the source's settings alone must not start or redirect them.
+    /// - Returns: why the group's dead letters would not work.
+    private func settleDeadLetters(in wanted: inout [String: String], after current: [String: String], _ image: MetadataImage) -> String? {
+        typealias Keys = ShareDeliveryConfigs
+        let topic = Keys.deadLetterTopic.value(in: wanted)
+        let owner = Keys.deadLetterOwner.name
+        let copies = Keys.deadLetterCopyEnable.value(in: wanted)
+        let exposesMore = topic != Keys.deadLetterTopic.value(in: current) || copies && !Keys.deadLetterCopyEnable.value(in: current)
+        let copiedOwner = image.mirrors.link(link)?.settings.copiesAcls == true && settings[owner]?.isOwn == true ? wanted[owner] : nil
+        wanted[owner] = topic.isEmpty ? nil : copiedOwner ?? (exposesMore ? nil : current[owner])
+        guard !topic.isEmpty, settings[Keys.deadLetterTopic.name]?.isOwn == true else { return nil }
+        let broker = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
+        let problem: String
+        if !topic.hasPrefix(broker[Keys.deadLetterPrefix]) {
+            problem = "its dead-letter topic \(topic) lacks this cluster's \(Keys.deadLetterPrefix.name), so change that setting"
+        } else if checksAcls, exposesMore, wanted[owner] == nil {
+            let command = "martlet groups configure \(group.shellWord) --dead-letter-topic \(topic)"
+            problem = "its dead letters need a user of this cluster, so mirror \(topic), and run `\(command)` as that user"
+        } else {
+            let exists = hasDeadLetterTopic || image.topics[topic] != nil || broker[Keys.deadLetterAutoCreate]
+            return exists ? nil : "its dead-letter topic \(topic) does not exist, so create it on the source"
+        }
+        for name in [Keys.deadLetterTopic.name, Keys.deadLetterCopyEnable.name, owner] { wanted[name] = current[name] }
+        return problem
     }
 }
 
@@ -90,6 +123,9 @@ struct GroupSettingsCopier {
             switch result {
             case .failure(let failure): done(failure.kind == .unsupported ? .success(([], false)) : .failure(failure))
             case .success(let response):
+                guard [.none, .clusterAuthorizationFailed, .unsupportedVersion].contains(response.errorCode) else {
+                    return done(.failure(SourceFailure(.unreachable, "the source lists no group settings: \(response.errorCode)")))
+                }
                 done(.success((response.configResources.map(\.resourceName), response.errorCode == .clusterAuthorizationFailed)))
             }
         }
@@ -129,7 +165,9 @@ struct GroupSettingsCopier {
     /// Whether the source's settings count. They do not for a group that runs here, or that reads only other topics.
     private func follows(_ facts: GroupFacts, isArrival: Bool) -> Bool {
         let link = facts.link
-        guard link.settings.importedNamespace == nil, !link.isReverting, !facts.hasLocalMembers,
+        // Members may have joined here before their topic was mirrored.
+        let runsHere = facts.hasLocalMembers && !(isArrival && facts.source.kind != nil)
+        guard link.settings.importedNamespace == nil, !link.isReverting, !runsHere,
             !facts.image.mirrors.hasMoved(facts.name, from: link.name)
         else { return false }
         let topics: [String] = facts.source.offsets.keys.map(\.topic) + facts.watch.subscription + facts.source.shareTopics
@@ -146,7 +184,9 @@ struct GroupSettingsCopier {
         let context = source.context
         let plan = GroupSettingsPlan(
             link: source.name, group: facts.name, kind: facts.source.kind, settings: settings, isSourceMartlet: facts.link.isSourceMartlet,
-            node: context.node.id, staticConfigs: context.node.staticConfigs, limits: context.node.limits.metadata)
+            node: context.node.id, staticConfigs: context.node.staticConfigs, limits: context.node.limits.metadata,
+            checksAcls: context.node.authorization(in: context.image) != nil,
+            hasDeadLetterTopic: facts.catalog.contains(settings[ShareDeliveryConfigs.deadLetterTopic.name]?.value ?? ""))
         func finish(_ problem: String?) {
             var facts = facts
             facts.settings = plan.settings.mapValues(\.value)
@@ -155,11 +195,14 @@ struct GroupSettingsCopier {
         }
         let expected = plan.decide(in: context.image)
         guard !expected.commands.isEmpty else { return finish(expected.value) }
+        let before = context.image.groupConfigs[facts.name] ?? [:]
         context.decide({ plan.decide(in: $0) }) { result in
             switch result {
             case .failure(let error): finish("its settings cannot be stored: \(error.message)")
             case .success(let problem):
-                source.log(.info, "group \(facts.name) has got its settings from the source")
+                let after = context.image.groupConfigs[facts.name] ?? [:]
+                let changed = Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
+                source.log(.info, "group \(facts.name) follows the source's \(Phrase.list(changed, shown: 20))")
                 finish(problem)
             }
         }

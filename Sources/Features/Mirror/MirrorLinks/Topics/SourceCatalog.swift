@@ -1,22 +1,26 @@
 import ClusterMetadata
 import Environment
 import Gateway
-import HashTreeCollections
+import GroupCoordinator
 import KafkaProtocol
 import Mirror
 
 /// The names and ids of a source's topics, to find those that applications need and the link does not copy.
 struct SourceCatalog {
     /// Kafka Streams names an internal topic with its group id, a hyphen, a name and one of these.
-    private static let stateSuffixes = ["-changelog", "-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
+    private static let stateSuffixes = ["-changelog"] + purgedSuffixes
+    private static let purgedSuffixes = ["-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
+
+    /// Whether Kafka Streams deletes the records that it has read from a topic of this name.
+    static func isPurged(_ topic: String) -> Bool { purgedSuffixes.contains { topic.hasSuffix($0) } }
 
     private let ids: [String: KafkaUUID]
     /// By each group id that their names could begin with.
     private var statesByGroup: [String: [String]] = [:]
 
-    /// - Parameter groups: those that are known to exist. `billing-stats-totals-changelog` belongs to `billing-stats` if that is one of
-    ///   them, and then not to `billing`.
-    init(_ topics: [SourceTopic], groups: Set<String> = []) {
+    /// - Parameter applications: the groups that are known to run Kafka Streams. `billing-stats-totals-changelog` belongs to
+    ///   `billing-stats` if that is one of them, and then not to `billing`.
+    init(_ topics: [SourceTopic], applications: Set<String> = []) {
         ids = Dictionary(topics.filter { $0.partitionCount > 0 }.map { ($0.name, $0.id) }) { first, _ in first }
         for name in ids.keys.sorted() {
             guard let suffix = Self.stateSuffixes.first(where: { name.hasSuffix($0) }) else { continue }
@@ -24,12 +28,13 @@ struct SourceCatalog {
             for index in stem.indices.reversed() where stem[index] == "-" {
                 let group = String(stem[..<index])
                 statesByGroup[group, default: []].append(name)
-                if groups.contains(group) { break }
+                if applications.contains(group) { break }
             }
         }
     }
 
-    var hasStateTopics: Bool { !statesByGroup.isEmpty }
+    /// The group ids whose internal topics could also be those of a shorter id.
+    var ambiguousGroups: [String] { statesByGroup.keys.filter { $0.contains("-") }.sorted() }
 
     func contains(_ name: String) -> Bool { ids[name] != nil }
 
@@ -56,13 +61,13 @@ struct SourceCatalog {
 
 /// Reads a source's catalog at most once per topic interval, so that waiting consumers do not each list all its topics.
 final class SourceCatalogCache {
-    private let link: String
     private let client: SourceClient
     private let context: LinkContext
     private var latest: (catalog: SourceCatalog, at: Instant)?
+    /// The groups that were seen to run Kafka Streams. A stopped one may no longer show that.
+    private var applications: Set<String> = []
 
-    init(link: String, client: SourceClient, context: LinkContext) {
-        self.link = link
+    init(client: SourceClient, context: LinkContext) {
         self.client = client
         self.context = context
     }
@@ -75,18 +80,34 @@ final class SourceCatalogCache {
             switch result {
             case .failure(let failure): done(.failure(failure))
             case .success(let topics):
-                func finish(_ catalog: SourceCatalog) {
+                findApplications(among: SourceCatalog(topics).ambiguousGroups) { [self] in
+                    let catalog = SourceCatalog(topics, applications: applications)
                     latest = (catalog, context.now)
                     done(.success(catalog))
                 }
-                let catalog = SourceCatalog(topics)
-                guard catalog.hasStateTopics else { return finish(catalog) }
-                // With an incomplete list, a group only waits for more topics. The group rounds report the failure.
-                SourceGroups(client: client).list { [self] listed, _ in
-                    let placed = context.image.mirrors.ledger(of: link).groups.keys.map(\.text)
-                    finish(SourceCatalog(topics, groups: Set(listed.names).union(placed)))
+            }
+        }
+    }
+
+    /// After a failure, a group only waits for more topics. The group rounds report it.
+    private func findApplications(among candidates: [String], done: @escaping () -> Void) {
+        applications.formIntersection(candidates)
+        guard !candidates.isEmpty else { return done() }
+        let groups = SourceGroups(client: client)
+        groups.list { [self] listed, _ in
+            let unknown = candidates.filter { listed[$0] != nil && !applications.contains($0) }
+            let results = Collector<Bool>(count: unknown.count) { _ in done() }
+            for (position, name) in unknown.enumerated() {
+                groups.read(name, likely: listed[name]) { [self] result in
+                    if case .success(let group) = result, Self.runsStreams(group, named: name) { applications.insert(name) }
+                    results.set(position, true)
                 }
             }
         }
+    }
+
+    private static func runsStreams(_ group: SourceGroup, named name: String) -> Bool {
+        group.kind == .streams || group.members.contains { $0.split(separator: "-").contains("StreamThread") }
+            || group.offsets.keys.contains { $0.topic.hasPrefix("\(name)-") && SourceCatalog.isPurged($0.topic) }
     }
 }
