@@ -179,7 +179,21 @@ import Testing
         try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
         try pair.run { node.end == 2 }
         #expect(try values() == [#"{"a":5}"#, "text"])
+        queue.schemas = try Self.schemas()
         try promoteOnlyDespite(.importDiffers, naming: "imported as JSON")
+    }
+
+    @Test func rowsThatBecameJSONGetTheirSchemaWhenTheTopicIsImportedAgain() throws {
+        queue.layout?.columns = ["a"]
+        queue.append(Self.row)
+        queue.flush()
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 1 }
+        queue.schemas = try Self.schemas()
+        try deleteTopic()
+        try pair.succeed(.recopy(link: "old", topics: ["orders"], isDryRun: false))
+        try pair.run { node.end == 1 }
+        #expect(try values() == ["\0\0\0\0\u{07}\u{0A}"])
     }
 
     @Test(arguments: [false, true])
@@ -215,12 +229,18 @@ import Testing
         #expect(node.image.mirrors.link("old")?.settings.bootstrap.map(\.importFormat) == [.first])
         #expect(try values() == [#"{"a":5}"#])
         #expect(try pair.status.findings.map(\.code) == [FindingCode.historyUnread.text, FindingCode.importDiffers.text])
-        try promoteOnlyDespite(.historyUnread, naming: "earlier generations")
+        #expect(try pair.perform(.promotion()).findings.contains { $0.severity == .blocker && $0.text.contains("earlier generations") })
+
+        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
+        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
+        try pair.run { node.end == 4 }
+        #expect(try values().last == "\0\0\0\0\u{07}\u{0A}")
     }
 
     /// The generations begin at 1, 2 and 3 s, and have 10, 4 and 5 records. The second one's are those of a partition that is gone.
-    @Test(arguments: [(1500, 6), (2500, 6), (3500, 19)] as [(Int64, Int64)])
-    func earlierGenerationsComeFirstAndAGroupContinuesInTheOneOfItsCommit(committedAt: Int64, expected: Int64) throws {
+    @Test(arguments: [[1500, 3, 3], [2500, 3, 3], [3500, 3, 17], [3500, 10, 10]] as [[Int64]])
+    func earlierGenerationsComeFirstAndAGroupContinuesInTheOneOfItsCommit(numbers: [Int64]) throws {
+        let (committedAt, committed, expected) = (numbers[0], numbers[1], numbers[2])
         for (second, count, number) in [(2, 10, 0), (3, 4, 2)] as [(Int64, Int, Int)] {
             queue.publish(count)
             queue.flush()
@@ -228,7 +248,7 @@ import Testing
         }
         queue.publish(5)
         queue.flush()
-        queue.committed = ImportCommit(offset: 6, committedAt: committedAt, metadata: "")
+        queue.committed = ImportCommit(offset: committed, committedAt: committedAt, metadata: "")
         try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
         try pair.run { node.end == 19 }
         try pair.restart(node)
@@ -337,7 +357,6 @@ import Testing
         try pair.run { try pair.join(on: node).errorCode == .none }
         #expect(try pair.offset(on: node) == 16)
 
-        try pair.run(for: .seconds(10))
         try promoteOnlyDespite(.importDiffers, naming: "other offsets")
         #expect(try pair.produce(1, on: node) == 20)
         try pair.run { try pair.perform(.delete(link: "old", deletesTopics: false, isDryRun: false)).code == .none }

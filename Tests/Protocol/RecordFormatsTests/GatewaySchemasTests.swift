@@ -89,6 +89,9 @@ import Testing
             let version = GatewaySchemas.Version(id: 9, schema: try ParsedSchema(type: type, text: text))
             #expect(try value(stored, version) == [0, 0, 0, 0, 9] + payload)
         }
+        let scalar = GatewaySchemas.Version(id: 9, schema: try ParsedSchema(type: .json, text: #"{"type":"string"}"#))
+        #expect(try value(row(["value": text("a")]), scalar) == [0, 0, 0, 0, 9] + Array(#""a""#.utf8))
+        #expect(GatewaySchemas(values: [scalar]).isInexact)
     }
 
     @Test func aDamagedRowIsRejectedOrEncodedValidly() throws {

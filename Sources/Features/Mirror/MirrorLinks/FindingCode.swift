@@ -90,12 +90,15 @@ struct FindingCode {
 
     // MARK: - Imports from SeaweedMQ
 
-    /// SeaweedMQ has records that the import does not read, or its files are still being checked. It blocks a planned promotion. Remedy:
-    /// Follow the advice in the message, or accept the loss with `martlet mirror promote --accept-differences`.
+    /// SeaweedMQ has records that the import does not read. It blocks a planned promotion. Remedy: Follow the advice in the message,
+    /// or accept the loss with `martlet mirror promote --accept-differences`.
     static let historyUnread = Self("history-unread", .warning)
     /// An imported topic has other offsets or other bytes than at SeaweedMQ's Kafka gateway. It blocks a planned promotion. Remedy: Check
     /// its applications, and run `martlet mirror promote --accept-differences`.
     static let importDiffers = Self("import-differs", .warning)
+    /// The controller has not checked an imported topic's files and schemas recently. It blocks a planned promotion. Remedy: Wait. If
+    /// that lasts, see the controller's log.
+    static let importUnchecked = Self("import-unchecked", .note)
     /// The import of a topic waits for the schemas of its rows. Remedy: Run `martlet schemas import` with the gateway's registry.
     static let rowSchemaMissing = Self("row-schema-missing", .blocker)
 

@@ -3,13 +3,13 @@
 package struct SeaweedRow {
     private var json: JSONWriter
 
-    /// - Parameter columns: the names in the topic's record type. A row has at least one of them.
+    /// - Parameter columns: the names in the topic's record type. A row has at least one of them, or any field if there are none.
     /// - Returns: nil if the bytes are no such row, or are too large. SeaweedMQ stores any bytes in any topic.
     package static func json(of bytes: ArraySlice<UInt8>, columns: Set<String>, bytesMax: Int) -> String? {
         var row = SeaweedRow(json: JSONWriter(workMax: bytesMax))
         do {
             let names = try row.writeRecord(ProtoFields.Occurrence(encoding: .delimited, bytes: bytes), depth: 0)
-            return columns.isDisjoint(with: names) ? nil : row.json.text
+            return (columns.isEmpty ? names.isEmpty : columns.isDisjoint(with: names)) ? nil : row.json.text
         } catch {
             return nil
         }

@@ -28,6 +28,10 @@ package struct GatewaySchemas: Sendable {
 
     package var isEmpty: Bool { keys.isEmpty && values.isEmpty }
 
+    /// Whether the bytes may differ from the producer's in a way that matters. The gateway loses some types of JSON, and any version of
+    /// a key's subject may have been the producer's.
+    package var isInexact: Bool { keys.count > 1 || (keys + values).contains { $0.schema.type == .json } }
+
     package static func isRow(_ value: [UInt8]) -> Bool { GatewayRow(value[...]) != nil }
 
     /// - Parameter needsSchema: whether a row is taken for the gateway's even if its subject has no schema.
@@ -77,6 +81,12 @@ package struct GatewaySchemas: Sendable {
         let names = Set(schema.fields.map(\.name))
         let members: [JSONValue.Member] = try FormatError.reporting { try JSONValue(parsing: ArraySlice(text.utf8)).members ?? [] }
         let own = JSONValue.object(members.filter { names.contains($0.name) || !$0.name.hasPrefix(keyPrefix) })
+        // The gateway wraps a root that is not an object.
+        if schema.type == .json, own.members?.count == 1, let root = own["value"] ?? own["items"],
+            case .success(let unwrapped) = Result(catching: { try schema.encode(json: ArraySlice(root.compactText.utf8)) })
+        {
+            return unwrapped
+        }
         let encoded = try schema.encode(json: ArraySlice(own.compactText.utf8))
         // The gateway neither accepts nor writes Protobuf's message indexes, which are one byte for the first message.
         return schema.type == .protobuf ? Array(encoded.dropFirst()) : encoded

@@ -109,21 +109,23 @@ final class ImportCatalog {
             done(settings(of: name, differences))
         }
         for (position, partition) in topic.partitions.enumerated() {
-            partition.survey { checks.set(position, partition.unreadFiles == nil ? .unchecked : nil) }
+            partition.survey { checks.set(position, $0 ? nil : .unchecked) }
         }
         findRowDifference(in: topic.layout, of: name) { checks.set(topic.partitions.count, $0) }
     }
 
     private func findRowDifference(in layout: ImportLayout, of name: String, done: @escaping (ImportDifference?) -> Void) {
-        let hasRows = !layout.columns.isEmpty && !layout.columns.contains(GatewaySchemas.envelopeColumn)
-        guard hasGateway, hasRows, !name.hasPrefix("_") else { return done(nil) }
+        guard hasGateway, !layout.columns.contains(GatewaySchemas.envelopeColumn), !name.hasPrefix("_"), !layout.columns.isEmpty
+        else { return done(nil) }
         guard let lookup = schemas(of: name) else { return done(.formerRows) }
+        // Schemas that are registered later do not change the rows that were imported as JSON.
+        guard layout.isTypedByGateway else { return done(.jsonRows) }
         // The link's request must not time out while the registry elects a leader.
         var open: ((ImportDifference?) -> Void)? = done
         files.after(ImportPartition.waitMax) { open.take()?(.unchecked) }
         lookup { result in
             guard case .success(let schemas) = result else { return open.take()?(.unchecked) ?? () }
-            open.take()?(!schemas.isEmpty ? nil : layout.isTypedByGateway ? .missingSchemas : .jsonRows)
+            open.take()?(schemas.isEmpty ? .missingSchemas : schemas.isInexact ? .inexactRows : nil)
         }
     }
 
@@ -132,11 +134,14 @@ final class ImportCatalog {
             items.isEmpty ? nil : items.prefix(3).joined(separator: ", ") + (items.count > 3 ? " and \(items.count - 3) more" : "")
         }
         var differences: [ImportDifference: String] = [:]
-        differences[.parquetFiles] = summary(topic.partitions.flatMap { $0.unreadFiles ?? [] })
+        differences[.parquetFiles] = summary(topic.partitions.flatMap(\.unreadFiles))
         differences[.generations] = format == .first ? summary(topic.earlier.map(\.path)) : nil
+        func numbers(where test: (ImportPartition) -> Bool) -> String? {
+            summary(topic.partitions.indices.filter { test(topic.partitions[$0]) }.map { "\($0)" })
+        }
+        differences[.earlierRecords] = numbers { $0.hasEarlierRecords }
         // Only the gateway shows offsets to its clients.
-        differences[.offsets] =
-            hasGateway ? summary(topic.partitions.indices.filter { topic.partitions[$0].isShifted }.map { "\($0)" }) : nil
+        differences[.offsets] = numbers { hasGateway && $0.isShifted && !$0.hasEarlierRecords }
         return differences
     }
 

@@ -7,9 +7,13 @@ package enum ImportDifference: String, CaseIterable, Sendable {
     case parquetFiles
     /// Earlier generations that the link's format leaves out.
     case generations
-    /// Partitions whose records have other offsets.
+    /// Partitions whose records have other offsets after a broker's crash.
     case offsets
-    /// Rows that become JSON, because their subjects have no schema.
+    /// Partitions that begin with the records of earlier generations.
+    case earlierRecords
+    /// Rows whose schemas do not determine the producer's bytes.
+    case inexactRows
+    /// Rows that become JSON unless their subject has a schema at that time.
     case jsonRows
     /// Rows that become JSON, because of the link's format.
     case formerRows

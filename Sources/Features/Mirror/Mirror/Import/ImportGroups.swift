@@ -94,8 +94,11 @@ struct ImportGroups {
         if let offset = partition.index.translate(commit.offset, in: part) { return respond(offset) }
         partition.refresh { result in
             guard case .success = result else { return respond(-1, .kafkaStorageError) }
-            // The group has read records from the broker's memory. If those are lost, others may get their offsets.
-            respond(partition.index.translate(commit.offset, in: part) ?? partition.index.end)
+            // A consumer that has outlived a repartitioning commits its old position again. Otherwise the group has read records from
+            // the broker's memory. If those are lost, others may get their offsets.
+            let former = partition.earlier.lastIndex { $0.number == number }.map { min($0, part) } ?? part
+            let index = partition.index
+            respond(index.translate(commit.offset, in: part) ?? index.translate(commit.offset, in: former) ?? index.end)
         }
     }
 

@@ -20,8 +20,8 @@ final class ImportPartition {
     let directory: String
     /// The partitions of earlier generations whose records come first. The current directory is the part after them.
     let earlier: [ImportDirectory]
-    /// The paths of the Parquet files whose log files are gone. Nil until all directories have been listed.
-    private(set) var unreadFiles: [String]?
+    /// The paths of the Parquet files whose log files are gone.
+    private(set) var unreadFiles: [String] = []
     private(set) var index = ImportIndex()
     /// Whether records have lost or changed their offsets. The next fetch clears it and fails, so that the mirror checks its history.
     var isRenumbered = false
@@ -52,7 +52,7 @@ final class ImportPartition {
         schemas: ImportRows.Lookup? = nil
     ) {
         self.earlier = earlier
-        rows = ImportRows(schemas)
+        rows = ImportRows(schemas, wasRepartitioned: !earlier.isEmpty)
         self.topicDirectory = topicDirectory
         self.directory = directory
         self.files = files
@@ -61,13 +61,14 @@ final class ImportPartition {
     }
 
     /// Whether the newest records have other offsets than in SeaweedMQ.
-    var isShifted: Bool { index.spans.last.map { $0.shift > 0 || $0.part < earlier.count } ?? false }
+    var isShifted: Bool { index.spans.last.map { $0.shift > 0 } ?? false }
+    var hasEarlierRecords: Bool { index.spans.first.map { $0.part < earlier.count } ?? false }
 
-    /// Keeps ``unreadFiles`` and ``isShifted`` recent on a node that does not import the partition. It waits only for the first result.
-    func survey(done: @escaping () -> Void) {
-        guard unreadFiles != nil else { return refresh { _ in done() } }
-        if files.now >= surveyAt { refresh { _ in } }
-        done()
+    /// Lists all files unless that was done recently, also on a node that does not import the partition.
+    /// - Parameter done: gets whether ``unreadFiles`` and the index are recent.
+    func survey(done: @escaping (Bool) -> Void) {
+        guard files.now >= surveyAt else { return done(true) }
+        refresh { [self] _ in done(files.now < surveyAt) }
     }
 
     /// Refreshes the index, unless that was done recently.

@@ -15,15 +15,21 @@ struct ImportRows {
     /// Nil if all rows become JSON.
     private let lookup: Lookup?
     private var schemas: GatewaySchemas?
+    /// Repartitioning a topic removes its record type, so its rows must be recognized without one.
+    private let wasRepartitioned: Bool
 
-    init(_ lookup: Lookup?) { self.lookup = lookup }
+    init(_ lookup: Lookup?, wasRepartitioned: Bool) {
+        self.lookup = lookup
+        self.wasRepartitioned = wasRepartitioned
+    }
+
+    private static func isRow(_ value: ByteBuffer) -> Bool {
+        value.readableBytesView.first == firstByte && GatewaySchemas.isRow([UInt8](buffer: value))
+    }
 
     /// Adds the current schemas if a piece has rows, so that other records do not depend on the registry.
     func load(for piece: ImportPiece, done: @escaping ImportDone<ImportRows>) {
-        func isRow(_ value: ByteBuffer) -> Bool {
-            value.readableBytesView.first == Self.firstByte && GatewaySchemas.isRow([UInt8](buffer: value))
-        }
-        guard let lookup, piece.entries.contains(where: { $0.value.map(isRow) == true }) else { return done(.success(self)) }
+        guard let lookup, piece.entries.contains(where: { $0.value.map(Self.isRow) == true }) else { return done(.success(self)) }
         lookup { result in
             done(
                 result.map { schemas in
@@ -36,9 +42,11 @@ struct ImportRows {
 
     /// - Throws: a failure of kind `unsupported` if a row lacks its schema. It must not become JSON, because an imported record stays.
     func convert(key: ByteBuffer?, value: ByteBuffer?) throws(SourceFailure) -> (key: ByteBuffer?, value: ByteBuffer?) {
-        guard let layout, let value, schemas != nil || !layout.columns.isEmpty else { return (key, value) }
+        guard let layout, let value, !layout.columns.isEmpty || (schemas != nil || wasRepartitioned) && Self.isRow(value) else {
+            return (key, value)
+        }
         let bytes = [UInt8](buffer: value)
-        // Repartitioning a topic removes its record type, and the gateway does not set it again.
+        // The gateway does not set the record type again after a repartitioning.
         let needsSchema = layout.isTypedByGateway || layout.columns.isEmpty
         do throws(FormatError) {
             if let restored = try schemas?.restore(key: key.map { [UInt8](buffer: $0) }, value: bytes, needsSchema: needsSchema) {

@@ -13,8 +13,10 @@ struct ImportFindings {
 
     static func isAcceptable(_ finding: MirrorFinding) -> Bool { acceptable.contains(finding.code) }
 
-    static func blocking(_ finding: MirrorFinding) -> MirrorFinding {
-        isAcceptable(finding) ? MirrorFinding(.blocker, finding.code, finding.text, remedy: finding.remedy) : finding
+    /// The finding as a planned promotion reports it. Nobody can accept what has not been checked.
+    static func inPromotion(_ finding: MirrorFinding, acceptsDifferences: Bool) -> MirrorFinding {
+        let blocks = finding.code == FindingCode.importUnchecked.text || isAcceptable(finding) && !acceptsDifferences
+        return blocks ? MirrorFinding(.blocker, finding.code, finding.text, remedy: finding.remedy) : finding
     }
 
     func findings(in settings: [SourceTopic.Setting], _ image: MetadataImage) -> [MirrorFinding] {
@@ -31,7 +33,7 @@ struct ImportFindings {
         switch difference {
         case .unchecked:
             return MirrorFinding(
-                .historyUnread, "the files and schemas of topic \(topic) have not all been checked yet",
+                .importUnchecked, "the files and schemas of topic \(topic) have not all been checked yet",
                 remedy: "Wait. If that lasts, see the controller's log")
         case .parquetFiles:
             return MirrorFinding(
@@ -42,14 +44,25 @@ struct ImportFindings {
                 .historyUnread, "a link created before feature level 16 leaves out the earlier generations of topic \(topic): \(details)",
                 remedy: relink)
         case .offsets:
-            let text = "a repartitioning or a broker's crash has given records of topic \(topic) other offsets, in partition \(details)"
+            let text = "a broker's crash has given records of topic \(topic) other offsets, in partition \(details)"
             let remedy = "Committed offsets are translated. Reset the applications that store offsets themselves, and run \(accept)"
             return MirrorFinding(.importDiffers, text, remedy: remedy)
-        case .jsonRows:
+        case .earlierRecords:
+            let text =
+                "topic \(topic) begins with earlier generations, so its later records have other offsets, in partition \(details)"
             let remedy =
-                "If its consumers need a schema, run `martlet schemas import`, \(commands.delete) and \(commands.command("recopy")). "
-                + "Otherwise run \(accept)"
-            return MirrorFinding(.importDiffers, "the rows of topic \(topic) are imported as JSON, without a schema id", remedy: remedy)
+                "Groups read removed partitions again, and a Martlet publisher has sent its records in each generation. Check that the "
+                + "consumers accept repeats, reset those that store offsets themselves, and run \(accept)"
+            return MirrorFinding(.importDiffers, text, remedy: remedy)
+        case .inexactRows:
+            let text = "topic \(topic) uses JSON Schema or several key schemas, so its bytes may not be those that the producers sent"
+            return MirrorFinding(.importDiffers, text, remedy: "Check its keys and values with `martlet consume`, and run \(accept)")
+        case .jsonRows:
+            let text = "the rows of topic \(topic) are imported as JSON, unless their subject has a schema at that time"
+            let remedy =
+                "If its consumers need a schema, first run `martlet schemas import`, \(commands.delete) and \(commands.command("recopy")). "
+                + "Accept the rows with \(accept)"
+            return MirrorFinding(.importDiffers, text, remedy: remedy)
         case .formerRows:
             let text = "a link created before feature level 16 imports the rows of topic \(topic) as JSON, without a schema id"
             return MirrorFinding(.importDiffers, text, remedy: relink)

@@ -19,7 +19,7 @@ struct LinkPromotion {
         guard !options.isForced else { return force(isDryRun: options.isDryRun) }
         guard options.isDryRun || target.topics.contains(where: Self.isIdleMirror) else { return resume() }
         check(clients: options.ignoresClients ? .warning : .blocker) { topics, checked in
-            let findings = acceptsDifferences ? checked : checked.map(ImportFindings.blocking)
+            let findings = checked.map { ImportFindings.inPromotion($0, acceptsDifferences: acceptsDifferences) }
             // A producer that has just moved looks like one that remains.
             let blockers: [String] = findings.filter { $0.severity == .blocker }.map(\.code)
             if !options.isDryRun, blockers == [FindingCode.producerOnSource.text], postpone(context.limits.groupQuiet) { return }
