@@ -16,6 +16,8 @@ extension Dispatcher {
         result.waiting = min(retries.offsetCount, result.lag)
         result.archiving = state.archivingCount
         result.failed = state.failed.offsetCount
+        // A key whose queue is empty waits only for a read of the log, so the next parked record is not blocked.
+        let unread = keys.firstRefill(from: 0).flatMap { keys.parked.first(from: $0)?.range.lowerBound } ?? .max
         var next = max(from, result.startOffset)
         while next < log.upperBound, result.unfinished.count < rangesMax {
             let stored = state.span(at: next)
@@ -36,8 +38,8 @@ extension Dispatcher {
                 records.blockedBy = blocker
                 end = next + 1
             } else if keys.parked.contains(next) {
-                records.state = .blocked
-                end = min(end, keys.parked.span(at: next).end)
+                records.state = next == unread ? .available : .blocked
+                end = next == unread ? next + 1 : min(end, keys.parked.span(at: next).end, unread > next ? unread : .max)
             } else {
                 let free = ready.span(at: next)
                 end = min(end, free.end, keys.parked.span(at: next).end, settling.span(at: next).end)

@@ -68,8 +68,10 @@ struct DrainCheck {
         while true {
             // A group that starts at a time has no start offset until it has read the log.
             guard let page = try await admin.partitions([place], unfinishedMax: Self.rangesPerRequest, from: next).first,
-                page.startOffset != nil
+                let start = page.startOffset
             else { return -1 }
+            // Nothing can block the first record then, even if it is in a stored backlog, which is not listed.
+            if page.lag != 0, page.acquired + page.waiting + page.archiving == 0, start < end { return start }
             let ranges = (page.unfinished ?? []).filter { $0.firstOffset < end }
             if let available = ranges.first(where: { $0.state == "available" }) { return available.firstOffset }
             guard let last = ranges.last else { return nil }
