@@ -30,6 +30,8 @@ package struct DebugBundle {
         var seconds = 0
         /// Whether it can have the URLs of settings. Releases up to 0.5.0 do not hide their queries.
         var hasURLs = false
+        /// Whether it describes the whole cluster, so that one node's is enough.
+        var isShared = false
     }
 
     private typealias Fetched = (page: Page, result: Result<ByteBuffer, HTTPCall.Failure>)
@@ -58,7 +60,8 @@ package struct DebugBundle {
     package mutating func addNodes(at addresses: [HostPort], seconds: Int, _ access: Access) async {
         let pages = [
             Page(file: "status.json", path: "/status"), Page(file: "settings.txt", path: "/debug/settings", hasURLs: true),
-            Page(file: "dynamic-settings.txt", path: "/debug/configs"), Page(file: "log.txt", path: "/debug/logs", hasURLs: true),
+            Page(file: "dynamic-settings.txt", path: "/debug/configs", isShared: true),
+            Page(file: "log.txt", path: "/debug/logs", hasURLs: true),
             Page(file: "metrics.txt", path: "/metrics"), Page(file: "raft.json", path: "/debug/raft"),
             Page(file: "cpu.pprof", path: "/debug/pprof/profile?seconds=\(seconds)", seconds: seconds),
             Page(file: "memory.pprof", path: "/debug/pprof/heap?seconds=\(seconds)", seconds: seconds),
@@ -67,10 +70,15 @@ package struct DebugBundle {
         let requests = addresses.filter { seen.insert($0).inserted }.map { address in
             (address, pages.map { page in Task { () -> Fetched in (page, await Self.fetch(page, from: address, access)) } })
         }
+        var shared: Set<String> = []
+        for task in requests.flatMap({ $0.1 }) {
+            if case (let page, .success) = await task.value, page.isShared { shared.insert(page.file) }
+        }
         var collected: Set<Int32> = []
         for (position, (address, tasks)) in requests.enumerated() {
             var fetched: [Fetched] = []
             for task in tasks { fetched.append(await task.value) }
+            fetched.removeAll { if case .failure = $0.result { shared.contains($0.page.file) } else { false } }
             let node = Self.node(in: fetched[0].result)
             // A node that is still starting has no status, but its log shows why.
             let isNamed = node.map { collected.insert($0).inserted } ?? false
