@@ -40,10 +40,17 @@ private struct OracleComparison {
         }
         if let old = try (test["old"]?.string).map(parse) {
             let moved = test["moved"]?.items?.compactMap(\.string) ?? []
-            for (direction, key, writer) in [(CompatibilityDirection.backward, "backward", "old"), (.forward, "forward", "text")] {
-                let oneofs = (test[writer]?.string ?? "").matches(of: #/oneof \w+ \{.*?;\}/#).map(\.output)
-                let leaves = moved.contains { name in oneofs.contains { $0.contains(" \(name)=") } }
-                try compareVerdict(schema.incompatibilities(with: old, direction), test[key]?.boolean, moved: moved, leavesOneof: leaves)
+            let before = Self.oneofs(in: test["old"]?.string ?? "")
+            let after = Self.oneofs(in: test["text"]?.string ?? "")
+            let checks = [(CompatibilityDirection.backward, "backward", before, after), (.forward, "forward", after, before)]
+            for (direction, key, written, read) in checks {
+                let left = moved.compactMap { written[$0] }
+                // 7.0 always rejects a field that leaves a remaining oneof, and never looks into a oneof whose name is gone.
+                var expected = test[key]?.boolean
+                let found = try schema.incompatibilities(with: old, direction)
+                if expected == false, left.contains(where: read.values.contains) { expected = nil }
+                if expected == true, !left.isEmpty, found.contains(where: { $0.code == "ONEOF_FIELD_REMOVED" }) { expected = nil }
+                compareVerdict(found, expected, moved: moved)
             }
         }
         for document in test["documents"]?.members ?? [] {
@@ -65,7 +72,7 @@ private struct OracleComparison {
         }
     }
 
-    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?, moved: [String], leavesOneof: Bool) {
+    private mutating func compareVerdict(_ found: [Incompatibility], _ expected: Bool?, moved: [String]) {
         if expected == nil { return count("\(found.isEmpty ? "compatible" : "incompatible") without a reference verdict") }
         if expected == true, !found.isEmpty, found.allSatisfy({ moved.contains(where: $0.path.hasSuffix) && $0.code.hasPrefix("FIELD_") }) {
             return count("incompatible, where 7.0 overlooks the new type of a field that changes its oneof")
@@ -73,10 +80,16 @@ private struct OracleComparison {
         if expected == true, !found.isEmpty, found.allSatisfy({ $0.code == "ONEOFS_MERGED" }) {
             return count("incompatible, where 7.0 overlooks that two oneofs are merged")
         }
-        if leavesOneof, expected != found.isEmpty, found.allSatisfy({ $0.code == "ONEOF_FIELD_REMOVED" }) {
-            return count("another verdict, where 7.0 follows a field's oneof by its name")
-        }
         compare(found.isEmpty ? "compatible" : "incompatible", found.isEmpty, expected, "\(found)")
+    }
+
+    /// The oneof of each field that is in one, by the field's name.
+    private static func oneofs(in text: String) -> [String: Substring] {
+        var found: [String: Substring] = [:]
+        for oneof in text.matches(of: #/oneof (\w+) \{(.*?);\}/#) {
+            for field in oneof.output.2.matches(of: #/my_f\d+/#) { found[String(field.output)] = oneof.output.1 }
+        }
+        return found
     }
 
     private static func hash(_ json: String) throws -> String { try JSONValue(parsing: ArraySlice(json.utf8)).contentHash }
