@@ -17,7 +17,7 @@ x-archive: &archive
 
 services:
   seaweedfs:
-    # The broker of 4.18 deadlocks if a topic has no publisher for a minute, as while a node restarts.
+    # Older brokers can deadlock while a topic has no publisher, as when a node restarts.
     image: chrislusf/seaweedfs:${SEAWEEDFS_VERSION:-4.48}
     restart: unless-stopped
     entrypoint: [sh, -ec]

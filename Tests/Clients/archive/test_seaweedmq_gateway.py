@@ -1,11 +1,12 @@
 """An application moves to SeaweedFS's Kafka gateway and back. What it sees there is the same, or `martlet topics check-move` names it."""
 
+import contextlib
 import json
 import signal
 from collections.abc import Callable, Iterator
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from adapters import Confluent, Java
@@ -127,6 +128,9 @@ def check_differences(node: Node, queue: SeaweedQueue) -> None:
     assert check(node, "shapes", "reader", status=1) == kinds and len(seen) == len(parts)
     check(node, "shapes", "reader", *(kinds - {"headers"}), status=1)
     check(node, "shapes", "reader", *kinds)
+    commit(node.address, "shapes", "finished", 1 + len(SHAPES))
+    until("the offset is copied", lambda: queue.gateway_offset("finished", "other", 0) == len(SHAPES), pause=0.3)
+    assert check(node, "shapes", "finished", status=1) == kinds - {"timestamps"}
 
     # A record that is written there does not come back, and one that is not published does not get there.
     Confluent(GATEWAY).produce("lone", 0, [Record(b"foreign", b"key")])
@@ -161,10 +165,14 @@ def check_hung_broker(node: Node, queue: SeaweedQueue) -> None:
     queue.start_one("broker")
     await_position(node, "orders", 201)
 
-    # Consumers do not depend on SeaweedFS.
+    # A group that has offsets here does not depend on SeaweedFS. Any other must not start by auto.offset.reset.
     queue.kill("filer")
     assert committed(node.address, "shapes", "reader") == 1
-    assert node.says("group reader continues without the offsets")
+    until("the group is named", lambda: "reader did not get" in " ".join(node.martlet("doctor", status=None).split()), pause=0.5)
+    with pytest.raises(KafkaException):
+        committed(node.address, "shapes", "stranger", timeout=1)
+    node.martlet("topics", "alter", "shapes", "--config", "seaweedmq.offsets.enable=false")
+    assert committed(node.address, "shapes", "stranger") < 0
 
 
 def check(node: Node, topic: str, group: str, *accepted: str, status: int = 0) -> set[str]:
@@ -213,8 +221,6 @@ def commit(address: str, topic: str, group: str, offset: int) -> None:
     client.close()
 
 
-def committed(address: str, topic: str, group: str) -> int:
-    client = consumer(address, group)
-    (found,) = client.committed([TopicPartition(topic, 0)], DEADLINE)
-    client.close()
-    return found.offset
+def committed(address: str, topic: str, group: str, timeout: float = DEADLINE) -> int:
+    with contextlib.closing(consumer(address, group)) as client:
+        return client.committed([TopicPartition(topic, 0)], timeout)[0].offset

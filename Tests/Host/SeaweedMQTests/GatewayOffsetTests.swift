@@ -73,7 +73,7 @@ struct GatewayOffsetTests {
         }
         let (exact, early, none) = (try #require(try translate(6)), try #require(try translate(1)), try translate(-1))
         #expect(exact.offset == 11 && exact.metadata == "m" && exact.committedAt == 1000 && !exact.isEstimate)
-        #expect(early.offset == 5 && early.isEstimate && none == nil)
+        #expect(early.offset == 0 && early.isEstimate && none == nil)
         stored.source = "a deleted topic"
         #expect(try translate(6) == nil)
         (stored.source, stored.generation) = ("this", 2000 * 1_000_000)

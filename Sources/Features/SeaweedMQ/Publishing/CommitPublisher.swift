@@ -38,6 +38,7 @@ final class CommitPublisher: CoreService {
         guard now >= due else { return due }
         let current = targets ?? Self.findTargets(in: context.gateway.metadata)
         targets = current
+        returning.reportFailures(isUsed: !current.isEmpty, at: now)
         let permissions = PublishingPermissions(context: context)
         let allowed = current.filter { permissions.problem(of: $0.key) == nil }
         let commits = allowed.isEmpty ? [] : collectCommits(for: allowed)

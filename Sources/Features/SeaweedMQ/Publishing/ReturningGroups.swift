@@ -11,9 +11,12 @@ import Node
 ///
 /// Nothing is polled, so a group that returns at once gets its last commit, and an idle one costs nothing. Of two commits, the later wins.
 final class ReturningGroups: OffsetSource {
-    /// Consumers must not depend on SeaweedFS. After this time a group continues at its last commit here, and may repeat records.
+    /// After this time a group continues at its last commit here, and may repeat records, so that it does not depend on SeaweedFS. A group
+    /// without one must retry, because `auto.offset.reset` could skip records.
     private static let waitMax: Duration = .seconds(5)
-    private static let warningInterval: Duration = .seconds(10)
+    /// How long a group's failure stays a problem, and how many groups it names.
+    private static let problemLife: Duration = .seconds(120)
+    private static let namesMax = 20
     private static let client = GroupClient(connection: ConnectionID(core: .max, serial: .max), clientID: "martlet-seaweedmq", host: "")
 
     private struct Found: Sendable {
@@ -23,7 +26,7 @@ final class ReturningGroups: OffsetSource {
 
     private let context: CoreContext
     private let publisher: any RecordPublisher
-    private var nextWarning = Instant.origin
+    private var failures: [(group: String, cause: String, at: Instant)] = []
 
     init(_ context: CoreContext, publisher: any RecordPublisher) {
         self.context = context
@@ -53,18 +56,22 @@ final class ReturningGroups: OffsetSource {
         } done: { [weak self, topics] (response: Found?) in
             let found = response ?? Found(failure: "the filer has not responded within \(Self.waitMax.milliseconds / 1000) s")
             if let failure = found.failure { self?.warn(about: group, failure) }
-            guard let self, !found.commits.isEmpty else { return done(.success(.none)) }
-            store(found.commits, of: group, in: topics, done: done)
+            guard let self, !found.commits.isEmpty || found.failure != nil else { return done(.success(.none)) }
+            store(found, of: group, in: topics, done: done)
         }
     }
 
     /// - Parameter topics: by the name of their target.
     private func store(
-        _ commits: [PublishedCommit], of group: String, in topics: [String: TopicRecord],
+        _ found: Found, of group: String, in topics: [String: TopicRecord],
         done: @escaping (Result<ErrorCode, CoordinatorError>) -> Void
     ) {
         context.gateway.coordinatorClient.onGroup(group, for: nil) { (groups, reply: @escaping Reply<ErrorCode>, decision) in
-            let request = Self.request(for: commits, of: group, in: topics, over: MirroredOffsets(groups).describe(group).first)
+            let local = MirroredOffsets(groups).describe(group).first
+            if found.failure != nil, topics.values.contains(where: { local?.offsets[$0.name] == nil }) {
+                return decision.respond(reply, ErrorCode.coordinatorLoadInProgress)
+            }
+            let request = Self.request(for: found.commits, of: group, in: topics, over: local)
             guard !request.topics.isEmpty else { return decision.respond(reply, ErrorCode.none) }
             let respond: Reply<OffsetCommitResponse> = { outcome in
                 reply(outcome.map { $0.topics.flatMap(\.partitions).first { !$0.errorCode.isNone }?.errorCode ?? ErrorCode.none })
@@ -93,7 +100,10 @@ final class ReturningGroups: OffsetSource {
             entry.topicId = topic.id
             for commit in commits where commit.topic == target {
                 let own = local?.offsets[topic.name, commit.partition]
-                if let own, commit.isEstimate || own.committedAt.milliseconds >= commit.committedAt { continue }
+                // A commit that was lowered to the stored records translates to a higher offset once more are stored.
+                if let own, commit.isEstimate || (own.committedAt.milliseconds, own.offset) >= (commit.committedAt, commit.offset) {
+                    continue
+                }
                 entry.partitions.append(
                     .with {
                         $0.partitionIndex = commit.partition
@@ -107,11 +117,28 @@ final class ReturningGroups: OffsetSource {
         return request
     }
 
-    private func warn(about group: String, _ failure: String) {
-        let now = context.environment.clock.now
-        guard now >= nextWarning else { return }
-        nextWarning = now + Self.warningInterval
-        context.environment.log(
-            .warning, "group \(group) continues without the offsets that it may have committed at SeaweedFS's Kafka gateway: \(failure)")
+    private func warn(about group: String, _ cause: String) {
+        let isKnown = failures.contains { $0.group == group }
+        guard isKnown || failures.count < Self.namesMax else { return }
+        if !isKnown { context.environment.log(.warning, Self.text(group, cause)) }
+        failures.removeAll { $0.group == group }
+        failures.append((group, cause, context.environment.clock.now))
+    }
+
+    private static func text(_ groups: String, _ cause: String) -> String {
+        "group \(groups) did not get the offsets that it may have committed at SeaweedFS's Kafka gateway: \(cause)"
+    }
+
+    /// Call it periodically.
+    /// - Parameter isUsed: whether any topic still copies offsets.
+    func reportFailures(isUsed: Bool, at now: Instant) {
+        failures.removeAll { !isUsed || now - $0.at >= Self.problemLife }
+        let problem = failures.last.map {
+            NodeProblem(
+                .publishingStalled, Self.text(failures.map(\.group).joined(separator: ", "), $0.cause),
+                remedy: "check the filer, or remove the topic's seaweedmq.offsets.enable; "
+                    + "until then a group with offsets here continues at those, and any other waits")
+        }
+        context.problems.set("returning groups on core \(context.index)", problem)
     }
 }

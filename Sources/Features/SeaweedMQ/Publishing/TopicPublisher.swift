@@ -29,6 +29,8 @@ final class TopicPublisher: FeatureObserver {
     private var ledSince: [RaftGroupID: Instant] = [:]
     /// The backoff of each partition whose last stream failed.
     private var pauses: [RaftGroupID: PublishingPause] = [:]
+    /// How many streams in a row the target has miscounted.
+    private var miscounts: [RaftGroupID: Int] = [:]
     private var stalls = PublishingStalls()
     private var nextRound = Instant.origin
     private var nextNumber = 0
@@ -69,6 +71,8 @@ final class TopicPublisher: FeatureObserver {
         ledSince = ledSince.filter { groups.contains($0.key) }
         reportStalls(at: now)
         reportSkipped()
+        miscounts = miscounts.filter { groups.contains($0.key) }
+        reportMiscounted()
     }
 
     private func updatePosition(of partition: Partition) {
@@ -103,6 +107,16 @@ final class TopicPublisher: FeatureObserver {
                 remedy: "raise the topic's retention, then run `martlet topics publishing \(topic) --accept-loss --execute`")
         }
         context.problems.set("skipped publishing on core \(context.index)", problem)
+    }
+
+    /// A broker reloads a partition between two streams only if it has no other publisher or subscriber.
+    private func reportMiscounted() {
+        let problem = partitions.first { $0.publishing.isActive && miscounts[$0.group, default: 0] > 1 }.map {
+            NodeProblem(
+                .publishingStalled, "SeaweedMQ's broker miscounts the records of \($0.name), so groups at its Kafka gateway may skip some",
+                remedy: "restart the broker; the problem clears with the next record")
+        }
+        context.problems.set("miscounted publishing on core \(context.index)", problem)
     }
 
     private func reportStalls(at now: Instant) {
@@ -240,7 +254,10 @@ final class TopicPublisher: FeatureObserver {
             streams[group]?.log?.store(before: offset)
             context.engine.partition(group)?.publishing.activity.noteStored(before: offset)
             pauses[group] = nil
-        case .miscounted: streams[group]?.isDraining = true
+            if streams[group]?.isDraining == false { miscounts[group] = nil }
+        case .miscounted:
+            miscounts[group, default: 0] += 1
+            streams[group]?.isDraining = true
         case .broken(let reason): failStream(group, reason)
         }
     }

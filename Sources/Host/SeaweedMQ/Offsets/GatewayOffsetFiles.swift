@@ -46,23 +46,23 @@ final class GatewayOffsetFiles {
         }
     }
 
-    /// - Parameter counted: the highest number in the attributes of the partition's log files, as far as it is known.
-    func save(_ map: MQOffsetMap, of partition: PublishedPartition, at place: PublishTarget, counted: Int64) -> EventLoopFuture<Void> {
+    func save(_ map: MQOffsetMap, of partition: PublishedPartition, at place: PublishTarget) -> EventLoopFuture<Void> {
         let content: [UInt8]
         do { content = try map.serializedBytes() } catch { return loop.makeFailedFuture(error) }
         let saved = writer.write(content, as: "\(partition.partition)", in: Self.mapDirectory(partition.topic))
-        guard let last = map.lastNumber, last > counted else { return saved }
+        guard let last = map.lastNumber else { return saved }
         return saved.and(saveRange(upTo: last, at: place)).map { _ in }
     }
 
     /// A broker that loads a partition counts its records by the highest `offset_max` of the directory's files, but it omits that attribute
     /// from the file with number 0. It would count from 0 again, and the gateway would deliver new records at the offsets of old ones.
-    /// So an empty file gets the attribute. SeaweedMQ's readers skip it because of its suffix.
+    /// It also lists only the first 1,000 files. So an empty file that sorts first gets the attribute. SeaweedMQ's readers skip it because
+    /// of its suffix.
     private func saveRange(upTo last: Int64, at place: PublishTarget) -> EventLoopFuture<Void> {
         func bytes(_ number: Int64) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { Array($0) } }
         // The broker reads 0 as no record. Counting one too many delays a record, but skips none.
         let range = ["offset_min": bytes(0), "offset_max": bytes(max(last, 1))]
-        return writer.write([], as: "martlet-range.offset", in: place.directory, extended: range)
+        return writer.write([], as: "0-martlet-range.offset", in: place.directory, extended: range)
     }
 
     /// The map that a new stream continues. It replaces that of another generation or Kafka topic before any record is sent.
@@ -73,7 +73,7 @@ final class GatewayOffsetFiles {
             var map = found.generation == generation && found.isOf(partition.source) ? found : MQOffsetMap()
             map.generation = generation
             map.source = partition.source
-            return own.value.save(map, of: partition, at: place, counted: -1).map { [map] in map }
+            return own.value.save(map, of: partition, at: place).map { [map] in map }
         }
     }
 
@@ -135,10 +135,10 @@ final class GatewayOffsetFiles {
 
     /// Nil if the commit says nothing about the records of the Kafka topic.
     static func translate(_ found: MQGatewayCommit, for wanted: PublishedCommit, by map: MQOffsetMap) -> PublishedCommit? {
-        guard found.value >= 0, found.belongs(to: map), map.isOf(wanted.source), let first = map.runs.first else { return nil }
+        guard found.value >= 0, found.belongs(to: map), map.isOf(wanted.source) else { return nil }
         let offset = map.offset(for: found.value)
         var commit = wanted
-        commit.offset = offset ?? first.offset
+        commit.offset = offset ?? 0
         commit.isEstimate = offset == nil
         commit.metadata = found.metadata
         commit.committedAt = found.committedAt

@@ -212,10 +212,11 @@ final class PartitionStream {
         let end = records.storedBefore
         guard case .open(let open) = state, let map = records.map, end != mappedBefore else { return hub.loop.makeSucceededVoidFuture() }
         let own = NIOLoopBound(self, eventLoop: hub.loop)
-        return hub.offsets.save(map, of: partition, at: open.place, counted: open.mark.counted).map { own.value.mappedBefore = end }
+        return hub.offsets.save(map, of: partition, at: open.place).map { own.value.mappedBefore = end }
     }
 
-    /// Compares the broker's count with the numbers that it has assigned, once per stream.
+    /// Compares the broker's count with the numbers that it has assigned. Records on their way raise the count, and could hide that it
+    /// is too low, so the check is repeated until there were none.
     private func checkBrokerCount() -> EventLoopFuture<Void> {
         let last = records.lastNumber
         guard case .open(let open) = state, brokerCount != .settled, last >= 0 else { return hub.loop.makeSucceededVoidFuture() }
@@ -225,8 +226,9 @@ final class PartitionStream {
             let stream = own.value
             guard response.error.isEmpty else { throw CallFailure("the broker at \(leader): \(CallFailure.plain(response.error))") }
             guard case .open = stream.state else { return }
-            if stream.brokerCount == .tooHigh || response.highWaterMark <= last { stream.events(.miscounted) }
-            stream.brokerCount = .settled
+            let isWrong = stream.brokerCount == .tooHigh || response.highWaterMark <= last
+            if isWrong { stream.events(.miscounted) }
+            if isWrong || stream.records.isAllTaken && stream.records.lastNumber == last { stream.brokerCount = .settled }
         }
     }
 

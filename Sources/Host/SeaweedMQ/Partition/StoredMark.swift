@@ -12,8 +12,6 @@ struct StoredMark {
     private(set) var number: Int64 = -1
     /// The latest last entries with a time before ``first``.
     private(set) var earlyEntries: [MQLogEntry] = []
-    /// The highest `offset_max` of the files that were listed; -1: none has it.
-    private(set) var counted: Int64 = -1
     let first: Int64
     private let firstName: String
     /// Buffers that need not be read: they were on disk before the stream, or have been read.
@@ -43,11 +41,9 @@ struct StoredMark {
     mutating func note(_ files: [MQListing.Entry], lastNumber: Int64 = -1) -> [MQListing.Chunk] {
         var unread: [MQListing.Chunk] = []
         for file in files where Self.isLog(file.name) {
-            let highest = file.attributes["offset_max"].flatMap { Self.integer(Array($0)) }
-            counted = max(counted, highest ?? -1)
             if file.name >= firstName {
                 newest = max(newest, file.name)
-                if let highest {
+                if let highest = file.attributes["offset_max"].flatMap({ Self.integer(Array($0)) }) {
                     // A record that makes the broker flush is counted in that file, but stays in memory. If more records follow it, a
                     // later file settles that. Otherwise the buffer must be read.
                     number = max(number, max(highest, 0) - 1)

@@ -124,7 +124,12 @@ package struct GatewayMove {
         // What the gateway fails to deliver is reported as missing.
         _ = try await Self.read(target, from: copied ?? 0, to: endThere, there) { records.noteThere($0) }
         if let copied, copied > endThere { note(.onlyHere, "the gateway would skip the next \(copied - endThere) records of \(place)") }
-        for (kind, records) in records.differences {
+        let differences = records.differences
+        // A group that has caught up has no record that would show it.
+        if let own, let copied, own != copied, [Kind.offsets, .onlyHere, .onlyThere].allSatisfy({ differences[$0] == nil }) {
+            note(.offsets, "the offset \(own) of \(place) is \(copied) at the gateway")
+        }
+        for (kind, records) in differences {
             note(kind, "\(records.count) in \(place), from offset \(records.first) on: \(Self.meaning(of: kind))")
         }
     }

@@ -96,6 +96,7 @@ struct PublishingPositionTests {
         #expect(try fetch(afterCommitting: 7, later: 1) == 7)
         // The first fetch, as of a lag monitor, does not hide the next commit there.
         #expect(try fetch(afterCommitting: 5, later: 2) == 5)
+        #expect(try fetch(afterCommitting: 6, later: 2) == 6)
         try cluster.commitOffset(9)
         #expect(try cluster.fetchOffset() == 9)
     }
