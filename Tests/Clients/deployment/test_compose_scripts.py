@@ -102,7 +102,7 @@ def test_a_container_commits_no_record_that_a_closed_pipe_did_not_get(tmp_path: 
     (checkout.state / "nodes").write_text("PLAINTEXT")
     node.martlet("topics", "create", name, "--partitions", "1")
     if option == "--share-group":
-        node.martlet("groups", "configure", name, "share.auto.offset.reset=earliest")
+        node.martlet("groups", "configure", name, "--config", "share.auto.offset.reset=earliest")
     # Larger than a pipe, so that it takes several receipts.
     values = "".join(f"{number} {'x' * 1000}\n" for number in range(300))
     node.martlet("produce", name, stdin=values)

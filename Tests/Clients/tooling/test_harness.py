@@ -128,6 +128,7 @@ def test_case(client): pass"""
     assert run_pytest(tmp_path, source, "-p", "harness.parts", "--part=quick")[0] == 4
 
 
+@pytest.mark.computes
 def test_the_quick_part_imports_no_library_that_only_the_other_tests_install() -> None:
     """CI installs them all, so the quick tests themselves would not show it."""
     folder = ROOT / "Tests/Clients"

@@ -65,7 +65,10 @@ package final class FailoverBench: Sendable {
         _ = try await client.ensureTopic(NewTopic(name: name, partitions: Self.partitions, replicationFactor: 3))
         let result = await Task { try await measure(announce) }.result
         do throws(KafkaClientError) {
-            try await client.deleteTopics([name])
+            // A retry after the node's failure may find that the first attempt has deleted the topic.
+            do throws(KafkaClientError) { try await client.deleteTopics([name]) } catch {
+                if error.code != .unknownTopicOrPartition { throw error }
+            }
             // Deleting the topic has deleted the group's offsets, and an empty group may have gone with them.
             do throws(KafkaClientError) { try await client.deleteGroup(name) } catch { if error.code != .groupIdNotFound { throw error } }
         } catch {
