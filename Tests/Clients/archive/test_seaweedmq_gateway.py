@@ -71,7 +71,7 @@ def publish_across_a_restart(node: Node, queue: SeaweedQueue) -> None:
 
     node.martlet("topics", "create", "shapes", "--partitions", "1", "-c", "seaweedmq.topic=kafka/other", "-c", "retention.ms=1h", *COPYING)
     # A new leader waits 5 s before it publishes. The first record is left out, so the numbers differ from the offsets.
-    Confluent(node.address).produce("shapes", 0, [Record(b"left out"), *SHAPES])
+    Confluent(node.address).produce("shapes", 0, [Record(b"left out", timestamp=BASE), *SHAPES])
     node.martlet("topics", "publishing", "shapes", "--to-offset", "1", "--execute")
     commit(node.address, "shapes", "reader", 1)
     for topic, count in counts.items():
@@ -103,6 +103,9 @@ def check_return(node: Node, queue: SeaweedQueue, gateway: QueueGateway) -> None
     assert check(node, "orders", "billing", "requests", status=1) == {"requests", "only-there"}
     gateway.start()
     assert check(node, "orders", "billing", "requests") == {"requests"}
+    assert read(GATEWAY, "orders", "billing", 10) == list(range(100, 110))
+    assert read(node.address, "orders", "billing", 10) == list(range(110, 120))
+    until("the offset is copied", lambda: queue.gateway_offset("billing", "orders", 0) == 120, pause=0.3)
 
     admin = AdminClient({"bootstrap.servers": node.address})
     admin.delete_consumer_groups(["billing"])["billing"].result(DEADLINE)
