@@ -270,7 +270,7 @@ import Testing
         (settings.topics, settings.copiesAcls) = (["orders", "typo"], true)
         let created = try pair.perform(.create(link: "old", settings: settings, isDryRun: false))
         #expect(created.code == .policyViolation)
-        #expect(created.findings.map(\.code) == ["acls-not-copied", "cluster-denied", "no-topics"])
+        #expect(created.findings.map(\.code) == ["acls-not-copied", "cluster-denied", "group-settings-hidden", "no-topics"])
         (changes.topics, changes.copiesAcls) = (["orders", "t"], false)
         let updated = try pair.perform(.update(link: "old", changes: changes))
         #expect(updated.code == .policyViolation && updated.findings.first?.code == "topic-exists")
