@@ -42,8 +42,8 @@ import Testing
     func aDirectorysNameGivesItsPartition(count: Int) {
         let size = 2520 / count
         let names = (0..<count).map { "\($0 * size)-\($0 == count - 1 ? 2520 : ($0 + 1) * size)" }
-        #expect(names.compactMap(PartitionRange.number) == Array(0..<count))
-        #expect(PartitionRange.number(of: "0840-0840") == nil)
+        #expect(PartitionRange.numbered(names + ["0840-0840"]).map(\.number) == Array(0..<count))
+        #expect(PartitionRange.numbered(["1680-2520"]).map(\.number) == [2])
     }
 
     @Test func aPositionInTimeIsNotTakenForAnOffset() throws {

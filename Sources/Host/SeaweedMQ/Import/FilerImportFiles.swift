@@ -50,10 +50,8 @@ package final class FilerImportFiles: ImportFiles {
             list("\(directory)/\(name)", after: "") { result in
                 let entries: [ImportFile]
                 do throws(SourceFailure) { entries = try result.get() } catch { return done(.failure(error)) }
-                let partitions = entries.compactMap { entry in
-                    PartitionRange.number(of: entry.name).map {
-                        ImportDirectory(path: "\(directory)/\(name)/\(entry.name)", generation: second * 1_000_000_000, number: $0)
-                    }
+                let partitions = PartitionRange.numbered(entries.map(\.name)).map {
+                    ImportDirectory(path: "\(directory)/\(name)/\($0.name)", generation: second * 1_000_000_000, number: $0.number)
                 }
                 add(names.dropFirst(), to: found + partitions)
             }
@@ -116,12 +114,20 @@ package final class FilerImportFiles: ImportFiles {
 enum PartitionRange {
     static let ringSize = 2520
 
-    /// A partition that was never used has no directory, so the number must follow from the name alone.
-    /// - Parameter name: such as `0840-1680`.
-    static func number(of name: String) -> Int? {
-        let bounds = name.split(separator: "-").map { Int($0) }
-        guard bounds.count == 2, let start = bounds[0], let stop = bounds[1], start >= 0, start < stop else { return nil }
-        let last = stop == ringSize ? (0..<ringSize).first { $0 * (ringSize / ($0 + 1)) == start } : nil
-        return last ?? start / (stop - start)
+    /// A partition that was never used has no directory, so the numbers must follow from the ranges.
+    /// - Parameter names: those of one generation, such as `0840-1680`. Any others are left out.
+    static func numbered(_ names: [String]) -> [(name: String, number: Int)] {
+        let ranges: [(name: String, start: Int, stop: Int)] = names.compactMap { name in
+            let bounds = name.split(separator: "-").map { Int($0) }
+            guard bounds.count == 2, let start = bounds[0], let stop = bounds[1], start >= 0, start < stop else { return nil }
+            return (name, start, stop)
+        }
+        let width: Int? = ranges.first { $0.stop < ringSize }.map { $0.stop - $0.start }
+        return ranges.map { name, start, stop in
+            if let width, stop <= ringSize { return (name, start / width) }
+            // The last range alone may fit several partition counts, of which the lowest is taken.
+            let last: Int? = stop == ringSize ? (0..<ringSize).first { $0 * (ringSize / ($0 + 1)) == start } : nil
+            return (name, last ?? start / (stop - start))
+        }
     }
 }
