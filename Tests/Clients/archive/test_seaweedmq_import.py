@@ -115,7 +115,7 @@ def isolated_comparison(new_node: Callable[..., Node]) -> None:
         queue.shell(f"fs.mkdir /topics/kafka/grown/{generation}/0000-2520/2020-01-01-00-00-00.parquet")
         site.run("mirror", "create", "weed", "--from", "seaweedmq://kafka", "--topics", ".*")
         for topic, records in sent.items():
-            until(f"{topic} is imported", lambda topic=topic, count=len(records): len(site.records(topic)) == count, pause=0.3)
+            until(f"{topic} is imported", lambda topic=topic, records=records: len(site.records(topic)) == len(records), pause=0.3)
         until("the offsets are copied", lambda: site.committed("readers", "orders")[0] == 2, pause=0.3)
 
         assert {topic: observe(site.address, topic, len(sent[topic])) for topic in at_gateway} == at_gateway

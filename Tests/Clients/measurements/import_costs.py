@@ -111,7 +111,8 @@ def main() -> None:
             Confluent(node.address).consume("orders", 0, 2 * options.chunks + 1, 1, timeout=300)
             print(f"a restart read {len({path for path in filer.paths if 'proxyChunkId' in path})} of {options.chunks} chunks", flush=True)
             write_groups(queue, options.groups)
-            time.sleep(20)
+            # A new group is watched more closely for ten times limits.links.group-quiet-ms.
+            time.sleep(130)
             filer.paths.clear()
             time.sleep(options.seconds)
             print(f"with {options.groups} idle groups and {PARTITIONS} partitions: {len(filer.paths) / options.seconds:.1f} requests/s")
