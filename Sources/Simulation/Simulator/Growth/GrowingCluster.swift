@@ -13,7 +13,7 @@ final class GrowingCluster {
     static let founders = 3
     static let manualTopic = "manual"
     private static let second: Int64 = 1_000_000_000
-    private static let tinyDiskBytes: Int64 = 1 << 20
+    private static let tinyDiskBytes: Int64 = 4 << 20
 
     let world: SimulatedWorld
     var random: SeededRandom
