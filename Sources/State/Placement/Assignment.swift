@@ -116,6 +116,20 @@ struct Assignment {
         return mates
     }
 
+    /// Whether the replica would share the node's rack with no more of the others than now. It is the same for all nodes of a rack.
+    func keepsRacksApart(_ slot: Int, movingTo node: Int) -> Bool {
+        let old = topology.racks[nodeOfSlot[slot]]
+        let new = topology.racks[node]
+        guard old != new, let old else { return true }
+        guard let new else { return rackMates(of: node, in: slot) <= rackMates(of: nodeOfSlot[slot], in: slot) }
+        var gain = 0
+        for other in slots(of: partitionOfSlot[slot]) where other != slot && nodeOfSlot[other] != Self.vacant {
+            guard let rack = topology.racks[nodeOfSlot[other]] else { continue }
+            if rack == old { gain += 1 } else if rack == new { gain -= 1 }
+        }
+        return gain >= 0
+    }
+
     /// A single replica leads, so it belongs on a node that all clients can use.
     func wouldHide(_ slot: Int, on node: Int) -> Bool {
         !topology.nodes[node].servesAllClients && slots(of: partitionOfSlot[slot]).count == 1
@@ -133,7 +147,7 @@ struct Assignment {
     func mayMove(_ slot: Int, to node: Int) -> Bool {
         let partition = partitionOfSlot[slot]
         return isFree[partition] && (!keepsOldReplicas || original[slot] == Self.vacant) && self.slot(of: node, in: partition) == nil
-            && rackMates(of: node, in: slot) <= rackMates(of: nodeOfSlot[slot], in: slot) && fits(slot, on: node, .optional)
+            && keepsRacksApart(slot, movingTo: node) && fits(slot, on: node, .optional)
             && !wouldHide(slot, on: node)
     }
 

@@ -61,8 +61,14 @@ struct ByteLeveler {
         guard mean > 0 else { return false }
         var tried: Set<Attempt> = []
         var hasMoved = false
+        // Whether a node has any replica that may move to a rack. Most cannot leave theirs.
+        var canReach: [[Int?]: Bool] = [:]
         while let attempt = nextAttempt(among: nodes, mean: mean, in: assignment, except: tried) {
-            if exchange(attempt, mean: mean, in: &assignment) {
+            let route = [attempt.heavy, assignment.topology.racks[attempt.light]]
+            if canReach[route] == nil {
+                canReach[route] = held[attempt.heavy].contains { assignment.keepsRacksApart($0, movingTo: attempt.light) }
+            }
+            if canReach[route] == true, exchange(attempt, mean: mean, in: &assignment) {
                 hasMoved = true
                 tried = tried.filter { ![attempt.heavy, attempt.light].contains(where: $0.involves) }
             } else {

@@ -21,6 +21,8 @@ struct TopicLeveler {
     private var held: [[Int]]
     /// For each pair of nodes, the first entry of `held` that may still be able to move from the one to the other.
     private var cursors: [Int]
+    /// The same for each node and rack.
+    private var rackCursors: [Int]
 
     /// - Parameter leaderships: of each node, over all topics; nil to level replicas.
     init(_ topology: Topology, leaderships: [Int]? = nil) {
@@ -33,6 +35,7 @@ struct TopicLeveler {
         }
         held = Array(repeating: [], count: topology.count)
         cursors = Array(repeating: 0, count: topology.count * topology.count)
+        rackCursors = cursors
     }
 
     /// - Returns: whether anything has moved.
@@ -96,7 +99,10 @@ struct TopicLeveler {
 
     private mutating func hold(_ slot: Int, on node: Int) {
         if held[node].isEmpty {
-            for target in held.indices { cursors[node * held.count + target] = 0 }
+            for cursor in node * held.count..<(node + 1) * held.count {
+                cursors[cursor] = 0
+                rackCursors[cursor] = 0
+            }
         }
         held[node].append(slot)
     }
@@ -115,6 +121,8 @@ struct TopicLeveler {
     /// - Parameter isStuck: if there is none, the nodes that were reached are marked. No chain starts at any of them either.
     private mutating func chain(from source: Int, in assignment: Assignment, marking isStuck: inout [Bool]) -> [Step] {
         let ceiling = rank(of: source)
+        var isSeen = isStuck
+        isSeen[source] = true
         var reached: [(node: Int, steps: [Step])] = [(source, [])]
         var next = 0
         while next < reached.count {
@@ -122,12 +130,13 @@ struct TopicLeveler {
             next += 1
             guard !held[node].isEmpty else { continue }
             if let last = lastStep(from: node, below: ceiling, after: steps, in: assignment) { return [last] + steps }
-            for target in shares.members where !isStuck[target] && !held[target].isEmpty {
+            for target in shares.members where !isSeen[target] && !held[target].isEmpty {
                 guard let step = step(from: node, to: target, after: steps, in: assignment) else { continue }
-                if !reached.contains(where: { $0.node == target }) { reached.append((target, [step] + steps)) }
+                isSeen[target] = true
+                reached.append((target, [step] + steps))
             }
         }
-        for (node, _) in reached { isStuck[node] = true }
+        isStuck = isSeen
         return []
     }
 
@@ -136,8 +145,9 @@ struct TopicLeveler {
         var best: (step: Step, rank: (Double, Double, Double))?
         for target in shares.members {
             let (level, total) = rank(of: target, adding: 1)
+            guard (level, total) < ceiling else { continue }
             let rank = (level, total, assignment.relativeLoad(of: target))
-            guard (level, total) < ceiling, best.map({ rank < $0.rank }) ?? true, !steps.contains(where: { $0.from == target }),
+            guard best.map({ rank < $0.rank }) ?? true, !steps.contains(where: { $0.from == target }),
                 let step = step(from: node, to: target, after: steps, in: assignment)
             else { continue }
             best = (step, rank)
@@ -149,6 +159,7 @@ struct TopicLeveler {
     private mutating func step(from node: Int, to target: Int, after steps: [Step], in assignment: Assignment) -> Step? {
         guard target != node else { return nil }
         let cursor = node * held.count + target
+        if item == .replica { cursors[cursor] = max(cursors[cursor], firstReplica(on: node, forRackOf: target, in: assignment)) }
         for index in cursors[cursor]..<held[node].count {
             let slot = held[node][index]
             let partition = assignment.partitionOfSlot[slot]
@@ -162,6 +173,16 @@ struct TopicLeveler {
             }
         }
         return nil
+    }
+
+    /// Most replicas cannot leave their rack. This finds that out once for all nodes of another.
+    private mutating func firstReplica(on node: Int, forRackOf target: Int, in assignment: Assignment) -> Int {
+        guard let rack = assignment.topology.racks[target] else { return 0 }
+        let cursor = node * held.count + rack
+        while rackCursors[cursor] < held[node].count, !assignment.keepsRacksApart(held[node][rackCursors[cursor]], movingTo: target) {
+            rackCursors[cursor] += 1
+        }
+        return rackCursors[cursor]
     }
 
     private mutating func take(_ step: Step, in assignment: inout Assignment) {

@@ -45,7 +45,7 @@ struct Shares {
     var counts: [Int]
     /// What there is to share.
     var total = 0
-    private let weights: [Double]
+    private let inverseWeights: [Double]
     private let fractions: [Double]
 
     init(_ topology: Topology, among takesPart: (PlacementNode) -> Bool) {
@@ -54,7 +54,7 @@ struct Shares {
         let sum = members.reduce(0) { $0 + topology.weights[$1] }
         self.isMember = isMember
         self.members = members
-        weights = topology.weights
+        inverseWeights = topology.weights.map { 1 / $0 }
         fractions = isMember.indices.map { isMember[$0] ? topology.weights[$0] / sum : 0 }
         counts = Array(repeating: 0, count: topology.count)
     }
@@ -74,6 +74,6 @@ struct Shares {
 
     /// The item that rounds a share up has level 0 on every node, so that small topics do not all go to the largest disk.
     func level(ofItem number: Int, on node: Int, among total: Int) -> Double {
-        (Double(number - 1) - (Double(total) * fractions[node] + 1e-9).rounded(.down)) / weights[node]
+        Double(number - 1 - Int(Double(total) * fractions[node] + 1e-9)) * inverseWeights[node]
     }
 }

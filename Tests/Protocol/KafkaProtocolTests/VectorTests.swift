@@ -23,7 +23,8 @@ import Testing
     /// Messages of which none have been recorded, or that Kafka does not have.
     private static let withoutVectors: Set<String> = [
         "DescribeQuorumRequest", "DescribeQuorumResponse", "MartletAdminRequest", "MartletAdminResponse", "DescribeNode", "FlushArchive",
-        "FlushArchiveReply", "CallRegistry", "CallRegistryReply", "ManageLinks", "ManageLinksReply",
+        "FlushArchiveReply", "CallRegistry", "CallRegistryReply", "BalanceCluster", "BalanceClusterReply", "ManageLinks",
+        "ManageLinksReply",
     ]
 
     /// Versions that are newer than the Kafka release that the vectors come from.
