@@ -112,13 +112,14 @@ extension Simulation {
             profile.producePause = .milliseconds(200)
             profile.traffic.idempotentProducers = 24
         case .overtakenBatchForgotten:
-            // A leader replicates a batch and is cut off before it can respond. Later batches go to its successor.
+            // A leader replicates a batch and is cut off before it can respond. Later batches go to its successor. It must stay
+            // paused meanwhile, because a running leader without a majority fails its requests at once.
             quiet(&profile, nodes: 3)
             profile.misfortunes = [.freeze]
-            profile.duration = .seconds(8)
-            profile.faultPause = .seconds(1)
-            profile.cutMax = .seconds(3)
-            profile.pauseMax = .seconds(3)
+            profile.duration = .seconds(16)
+            profile.faultPause = .seconds(3)
+            profile.cutMax = .seconds(2)
+            profile.pauseMax = .seconds(4)
             profile.syncMax = .milliseconds(20)
             profile.partitions = 1
             profile.producePause = .milliseconds(30)

@@ -28,7 +28,7 @@ import Testing
     func isCaughtWithinFifteenSeeds(mutant: Mutant) { expectCaught(mutant, seeds: 15) }
 
     /// One seed in four to ten catches these.
-    @Test(arguments: [Mutant.conflictKept, .coordinatorUnconfirmed, .beginningAtFormerLeaderForgotten])
+    @Test(arguments: [Mutant.conflictKept, .coordinatorUnconfirmed, .beginningAtFormerLeaderForgotten, .overtakenBatchForgotten])
     func isCaughtWithinFiftySeeds(mutant: Mutant) { expectCaught(mutant, seeds: 50) }
 
     @Test func eachMutantWithoutASwitchHasAPatch() throws {

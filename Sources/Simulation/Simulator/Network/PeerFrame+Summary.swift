@@ -1,7 +1,11 @@
 import Replication
 
 extension PeerFrame {
-    /// For the trace.
+    func traceLine(at time: Int64, from: Int, to: Int) -> Trace.Line {
+        guard snapshots.isEmpty, notes.isEmpty else { return .text("\(time) frame \(from) to \(to): \(summary)") }
+        return .frame(at: time, from: from, to: to, messages: messages.count)
+    }
+
     var summary: String {
         let raft = messages.isEmpty ? nil : "\(messages.count)"
         let pieces = snapshots.map { "group \($0.group) \($0.content.summary)" }

@@ -236,12 +236,12 @@ final class SimulatedWorld {
             }
         case .job(let key, let lane, let job):
             act(key, event) { node, _ in
-                trace.note("\(queue.now) node \(node.index): \(lane.rawValue) job")
+                trace.note(.job(at: queue.now, node: node.index, lane: lane.rawValue))
                 job()
             }
         case .frame(let from, let to, let frame):
             guard !network.isCut(from: from, to: to), let alive = nodes[to].alive else { return }
-            trace.note("\(queue.now) frame \(from) to \(to): \(frame.summary)")
+            trace.note(frame.traceLine(at: queue.now, from: from, to: to))
             alive.node.receive(frame, from: NodeID(Int32(from + 1)))
         case .parted(let from, let at): nodes[at].alive?.node.disconnected(from: nodes[from].configuration.id)
         case .dials: dial()
@@ -303,7 +303,7 @@ final class SimulatedWorld {
     private func turn(_ node: SimulatedNode, _ alive: SimulatedNode.Alive, _ core: Int) {
         let now = queue.now
         let next = alive.cores[core].turn(at: node.clock.now)
-        trace.note("\(now) node \(node.index) core \(core): turn")
+        trace.note(.turn(at: now, node: node.index, core: core))
         let due = next.flatMap(node.clock.worldTime(of:)).map { max($0, now + 1) }
         check { () throws(SimulationFailure) in try alive.spins.noteTurn(of: core, on: node.index, leavesWorkDue: due == now + 1) }
         alive.deadlines[core] = due
