@@ -48,21 +48,24 @@ struct Shares {
     private let inverseWeights: [Double]
     private let fractions: [Double]
 
-    init(_ topology: Topology, among takesPart: (PlacementNode) -> Bool) {
-        let isMember = topology.nodes.map(takesPart)
+    private init(weights: [Double], isMember: [Bool]) {
         let members = isMember.indices.filter { isMember[$0] }
-        let sum = members.reduce(0) { $0 + topology.weights[$1] }
+        let sum = members.reduce(0) { $0 + weights[$1] }
         self.isMember = isMember
         self.members = members
-        inverseWeights = topology.weights.map { 1 / $0 }
-        fractions = isMember.indices.map { isMember[$0] ? topology.weights[$0] / sum : 0 }
-        counts = Array(repeating: 0, count: topology.count)
+        inverseWeights = weights.map { 1 / $0 }
+        fractions = isMember.indices.map { isMember[$0] ? weights[$0] / sum : 0 }
+        counts = Array(repeating: 0, count: weights.count)
     }
 
-    static func ofReplicas(_ topology: Topology) -> Shares { Shares(topology) { $0.acceptsReplicas && $0.isUp } }
+    static func ofReplicas(_ topology: Topology) -> Shares {
+        Shares(weights: topology.weights, isMember: topology.nodes.map { $0.acceptsReplicas && $0.isUp })
+    }
 
-    /// A node that is down keeps its share, because a leadership waits for its node at no cost.
-    static func ofLeaderships(_ topology: Topology) -> Shares { Shares(topology) { $0.acceptsReplicas && $0.servesAllClients } }
+    /// The shares are equal, because leading takes no disk space. A node that is down keeps its share, which waits for it at no cost.
+    static func ofLeaderships(_ topology: Topology) -> Shares {
+        Shares(weights: topology.nodes.map { _ in 1 }, isMember: topology.nodes.map { $0.acceptsReplicas && $0.servesAllClients })
+    }
 
     mutating func clear() {
         for node in counts.indices { counts[node] = 0 }

@@ -86,8 +86,8 @@ def test_a_new_node_gets_its_start_command_and_its_share(new_cluster):
     moved = json.loads(out)["partitionsMoved"]
     replicas = [p["replicas"] for load in loads for p in cluster.partitions(load.topic)]
     count = sum(4 in r for r in replicas)
-    # 8 partitions of theirs and 6 small ones, with three replicas each, on four nodes.
-    assert moved == 14 * 3 // 4 and 3 <= count <= 8, (moved, replicas)
+    # A quarter of the replicas of their 8 partitions. The 6 empty ones move only while they matter for the nodes' bytes.
+    assert 6 <= moved <= 11 and count == 6, (moved, replicas)
     # It has its share: there is nothing more to do.
     assert json.loads(run_cluster(cluster, "add-node", "4", "--output", "json").stdout) == {"node": 4, "partitionsMoved": 0}
     cluster.wait_healthy()

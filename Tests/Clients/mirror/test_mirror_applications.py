@@ -40,7 +40,7 @@ def test_a_group_waits_for_its_changelog_and_a_job_repeats_its_commit(new_node: 
         assert changelog in link.finding("group-waiting")
         assert changelog in link.run("promote", status=1) and new.poll(0) is None
         remedies = {found["code"]: found["remedy"] for found in link.status()["findings"]}
-        [command] = re.findall(r"`martlet (mirror update .*?)`", remedies["group-partly-mirrored"])
+        [command, _] = re.findall(r"`martlet (mirror update .*?)`", remedies["group-partly-mirrored"])
         target.run(*shlex.split(command))
         assert new.poll(DEADLINE).offset() == 10
     link.promote()

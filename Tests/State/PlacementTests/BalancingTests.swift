@@ -83,6 +83,15 @@ struct BalancingTests {
         #expect(layout.replicaCounts() == [10, 10, 10, 20])
     }
 
+    @Test func aNodeWithASmallDiskLeadsAsMuchAsTheOthers() {
+        var layout = TestLayout("---")
+        for (node, volume) in [(1, 1), (2, 100), (3, 100)] {
+            layout[node].disk = DiskSpace(volumeBytes: Int64(volume) << 30, storedBytes: 0, roomBytes: 1 << 30)
+        }
+        layout.addTopic(sizes: Array(repeating: 0, count: 6))
+        #expect(layout.leaderCounts() == [2, 2, 2])
+    }
+
     @Test func aDiskGetsOnlyWhatFits() {
         var layout = TestLayout("---")
         layout.addTopic(sizes: Array(repeating: 20 * Self.megabyte, count: 12))
