@@ -63,6 +63,7 @@ import Testing
         let cluster = try ScriptedCluster(nodes: 5)
         // The nodes that hold the coordinators are also the voters of the metadata.
         let (voters, source, target) = ([1, 2, 3], 4, 5)
+        try cluster.commit(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: "auto.balance.mode", value: "off")]))
         try cluster.commit(.placeShards(ShardPlacement(count: 1, replicas: voters.map { NodeID(Int32($0)) })))
         try cluster.run(until: "three nodes vote on the metadata") {
             cluster.core(1)?.replication.replica(.metadata)?.configuration.voters.count == voters.count
