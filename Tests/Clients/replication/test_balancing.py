@@ -132,6 +132,19 @@ def test_a_run_is_cancelled_and_a_cordoned_node_gets_nothing(new_cluster: NewClu
     first.martlet("topics", "create", "new", "--partitions", "8")
     assert counts(cluster, "new")[3] == 0 and all(4 not in move["to"] for move in balance(cluster, "--dry-run")["moves"])
     assert "cordoned" in run_cluster(cluster, "remove-node", "3", status=1).stderr
+    assert "configure --node 4 --delete cordoned.log.dirs" in run_cluster(cluster, "add-node", "4", status=1).stderr
+    first.martlet("cluster", "configure", "--node", "4", "--delete", "cordoned.log.dirs")
+    assert all(4 in move["to"] for move in balance(cluster, "--dry-run")["moves"] if move["copiedBytes"])
+
+
+def test_a_refused_removal_of_several_nodes_changes_none_of_them(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(config=FEW_SHARDS)
+    cluster.add()
+    assert "there is no node 9" in run_cluster(cluster, "remove-node", "4", "9", status=1).stderr
+    assert "remove-node 4 3 --allow-lower-fault-tolerance`" in run_cluster(cluster, "remove-node", "4", "3", status=1).stderr
+    assert not problem(cluster.nodes[0], "node_leaving") and len(report(cluster.nodes[0])["nodes"]) == 4
+    run_cluster(cluster, "remove-node", "4", "3", "--allow-lower-fault-tolerance")
+    assert len(report(cluster.nodes[0])["nodes"]) == 2
 
 
 def test_a_small_disk_is_not_filled_and_a_filling_one_is_named_and_relieved(new_cluster: NewCluster, small_disk: pathlib.Path) -> None:

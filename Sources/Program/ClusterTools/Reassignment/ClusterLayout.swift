@@ -10,7 +10,7 @@ package struct ClusterLayout: Sendable {
         package var isUp = true
         /// Active also if the node did not report its state. The controller enforces it in any case.
         package var state = NodeState.active
-        var isCordoned = false
+        package var isCordoned = false
         var disk: DiskSpace?
     }
 

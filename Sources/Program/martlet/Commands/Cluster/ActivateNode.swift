@@ -6,6 +6,9 @@ struct ActivateNode: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "activate", abstract: "Return a drained node to service, or cancel its decommissioning.",
         discussion: """
+            After a cancelled decommission, moves that have begun still finish. `martlet cluster balance` then gives the node its \
+            share again.
+
             EXAMPLES
               martlet cluster activate 2
             """)

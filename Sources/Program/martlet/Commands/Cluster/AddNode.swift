@@ -152,6 +152,11 @@ struct AddNode: AsyncParsableCommand {
                     \.place))
         }
         let balancer = BalanceClient(client, timeout: cluster.timeout, note: Console.note)
+        guard try await client.layout().nodes[node]?.isCordoned != true else {
+            throw CommandRefusal(
+                "node \(node) has joined, but is cordoned and gets no replicas: run "
+                    + "`martlet cluster configure --node \(node) --delete cordoned.log.dirs` first, or add --no-spread")
+        }
         let before = try await replicas()
         let plan = try await balancer.plan(refusal: "node \(node) has joined, but replicas cannot move to it")
         if plan.manualCount > 0 {

@@ -51,7 +51,9 @@ struct RemoveNode: AsyncParsableCommand {
                 let texts = checks.map { "can be removed: \($0.status(layout).left.counting("replica")) would move to other nodes" }
                 return try report("removable", texts)
             }
-            for node in nodes { try await markLeaving(node, client) }
+            // A node that is not listed has gone already, or its id is wrong. That fails before another node begins to leave.
+            for node in nodes where layout.nodes[node] == nil { try await markLeaving(node, client) }
+            for node in nodes where layout.nodes[node] != nil { try await markLeaving(node, client) }
             let advice = "The removal continues in the cluster: run this command again, or cancel it with `martlet cluster activate "
             for check in checks {
                 let wait = ReassignmentWait(
@@ -76,8 +78,14 @@ struct RemoveNode: AsyncParsableCommand {
             var layout = actual
             var losses: [String] = []
             for node in nodes {
-                if let loss = try RemovalCheck(node: node, voters: voters).admit(layout, hasConsent: allowLowerFaultTolerance) {
-                    losses.append(loss)
+                do throws(CommandRefusal) {
+                    let loss = try RemovalCheck(node: node, voters: voters).admit(layout, hasConsent: allowLowerFaultTolerance)
+                    if let loss { losses.append(loss) }
+                } catch {
+                    // The command that the refusal suggests must remove the other nodes too.
+                    var refusal = error
+                    refusal.reason.replace("remove-node \(node) ", with: "remove-node \(nodes.map(String.init).joined(separator: " ")) ")
+                    throw refusal
                 }
                 layout.nodes[node]?.state = .leaving
             }
