@@ -48,3 +48,18 @@ def test_a_topic_is_tiered_as_on_the_source(new_node: Callable[..., Node], store
     link.create()
     target.run(*link.remedy("topic-tiered", "topics alter"))
     link.wait("the finding is gone", lambda: all(found["code"] != "topic-tiered" for found in link.status()["findings"]))
+
+
+def test_a_queue_whose_dead_letter_topic_is_excluded_needs_one_here(new_node: Callable[..., Node]) -> None:
+    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+    link.source.create(link.name)
+    link.source.write(link.name, 1)
+    letters = link.source.create(f"dlq.{link.name}")
+    link.source.run("groups", "configure", link.name, "--config=share.auto.offset.reset=earliest", "--dead-letter-topic", letters)
+    link.source.run("consume", link.name, "--share-group", link.name)
+    link.create("--exclude-topics", letters)
+    assert f"{letters} is missing, so create it here" in link.finding("group-not-copied")
+    link.run("promote", status=1)
+    link.target.create(letters)
+    link.promote()
+    assert letters in link.target.run("groups", "configure", link.name).stdout

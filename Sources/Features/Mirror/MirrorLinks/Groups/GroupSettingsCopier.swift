@@ -32,7 +32,7 @@ struct GroupSettingsPlan: Sendable {
     var limits = MetadataLimits()
     /// Whether this cluster has an authorizer.
     var checksAcls = false
-    /// Whether the source has the group's dead-letter topic. The group then waits for its mirror.
+    /// Whether the source has the group's dead-letter topic, and the link does not exclude it. The group then waits for its mirror.
     var hasDeadLetterTopic = false
 
     /// Whether a client of the group could notice the setting.
@@ -102,7 +102,7 @@ struct GroupSettingsPlan: Sendable {
             problem = "its dead letters need a user of this cluster, so mirror \(topic), and run `\(command)` as that user"
         } else {
             let exists = hasDeadLetterTopic || image.topics[topic] != nil || broker[Keys.deadLetterAutoCreate]
-            return exists ? nil : "its dead-letter topic \(topic) does not exist, so create it on the source"
+            return exists ? nil : "its dead-letter topic \(topic) is missing, so create it here, or mirror it from the source"
         }
         for name in [Keys.deadLetterTopic.name, Keys.deadLetterCopyEnable.name, owner] { wanted[name] = current[name] }
         return problem
@@ -181,12 +181,15 @@ struct GroupSettingsCopier {
         for config in described.configs {
             settings[config.name] = config.value.map { .init(value: $0, isOwn: config.configSource == ConfigSource.group.rawValue) }
         }
+        let deadLetters = [settings[ShareDeliveryConfigs.deadLetterTopic.name]?.value ?? ""].filter(facts.catalog.contains)
+        let awaited =
+            deadLetters.isEmpty ? [] : LinkFilter(orNothing: [".*"], excluding: facts.link.settings.excludedTopics).select(deadLetters)
         let context = source.context
         let plan = GroupSettingsPlan(
             link: source.name, group: facts.name, kind: facts.source.kind, settings: settings, isSourceMartlet: facts.link.isSourceMartlet,
             node: context.node.id, staticConfigs: context.node.staticConfigs, limits: context.node.limits.metadata,
             checksAcls: context.node.authorization(in: context.image) != nil,
-            hasDeadLetterTopic: facts.catalog.contains(settings[ShareDeliveryConfigs.deadLetterTopic.name]?.value ?? ""))
+            hasDeadLetterTopic: !awaited.isEmpty)
         func finish(_ problem: String?) {
             var facts = facts
             facts.settings = plan.settings.mapValues(\.value)
