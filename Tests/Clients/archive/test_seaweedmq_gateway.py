@@ -156,6 +156,8 @@ def check_blocked_groups(node: Node) -> None:
     until("the member has joined", lambda: member.poll(0.1) or member.assignment())
     assert check(node, "orders", "modern", status=1) == {"running", "protocol", "requests"}
     member.close()
+    own = node.martlet("topics", "check-move", "shapes", "--group", "reader", "--gateway", node.address, "--accept", "requests", status=1)
+    assert "names a node of this cluster" in " ".join(own.split())
     assert "expected one of" in node.martlet("topics", "check-move", "orders", "--group", "g", "--gateway", GATEWAY, "--accept", "setup", status=64)
 
 

@@ -69,7 +69,11 @@ package struct GatewayMove {
         try await checkGroup()
         guard found.allSatisfy(\.kind.isAcceptable) else { return }
         // A request that names a missing topic could create it there.
-        let count = try await there.cluster(topics: nil).topic(name)?.partitions.count ?? 0
+        let gateway = try await there.cluster(topics: nil)
+        guard try await here.cluster().clusterID != gateway.clusterID else {
+            return note(.setup, "--gateway names a node of this cluster: give the address of weed mq.kafka.gateway")
+        }
+        let count = gateway.topic(name)?.partitions.count ?? 0
         guard count == positions.partitions.count else {
             return note(.waiting, "the gateway has \(count) partitions of \(name), not \(positions.partitions.count): check again later")
         }
@@ -129,8 +133,11 @@ package struct GatewayMove {
         if let own, let copied, own != copied, [Kind.offsets, .onlyHere, .onlyThere].allSatisfy({ differences[$0] == nil }) {
             note(.offsets, "the offset \(own) of \(place) is \(copied) at the gateway")
         }
+        if let own, let copied, copied < own, differences[.onlyThere] != nil {
+            note(.onlyThere, "the offset \(own) of \(place) is \(copied) at the gateway: if it stays lower, restart the gateway")
+        }
         for (kind, records) in differences {
-            note(kind, "\(records.count) in \(place), from offset \(records.first) on: \(Self.meaning(of: kind))")
+            note(kind, "\(Self.meaning(of: kind)) (\(records.count) in \(place), from offset \(records.first) on)")
         }
     }
 
