@@ -41,6 +41,8 @@ import Testing
                 self.deadline = nil
                 connection.hangUp(world)
             }
+            // Behind a single address, an attempt may have reached the frozen node, and would outlast the election.
+            if connection.peer == nil { connection.hangUp(world) }
             connection.open(to: node - 1, world)
             guard connection.peer != nil else { return }
             deadline = world.queue.now + timeout.nanosecondsSaturating
@@ -191,6 +193,8 @@ import Testing
         let coordinator = try #require(cluster.nodeIDs.first { cluster.core($0)?.gateway.coordinators[shard]?.isLeading == true })
         let others = cluster.nodeIDs.filter { $0 != coordinator }
         try cluster.createPartition(on: [coordinator] + others)
+        // A simulated node opens only when it is seen to be ready, which it is not during the election.
+        try cluster.run(until: "the nodes are open") { cluster.world.nodes.allSatisfy { $0.alive?.isOpen ?? false } }
         let entry = others[0]
         cluster.world.freeze(others[1] - 1, for: 400_000_000)
         cluster.kill(coordinator)
@@ -205,8 +209,7 @@ import Testing
         let start = cluster.world.queue.now
         try cluster.run(until: "all requests succeed") { callers.allSatisfy(\.isIdle) }
         #expect(cluster.world.queue.now - start < 5_000_000_000)
-        // Behind a single address, Metadata is served by a random node. Whether it waits depends on that node, and on the controller.
-        for caller in callers where caller.timeout == .milliseconds(50) && !(isForwarded && caller.name == "Metadata") {
+        for caller in callers where caller.timeout == .milliseconds(50) {
             #expect(caller.timeouts > 0, "\(caller.name) must have waited")
         }
     }
