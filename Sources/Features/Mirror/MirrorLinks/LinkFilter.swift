@@ -16,6 +16,9 @@ struct LinkFilter: Sendable {
     init(topicsOf link: MirrorLink) { self.init(orNothing: link.settings.topics, excluding: link.settings.excludedTopics) }
     init(groupsOf link: MirrorLink) { self.init(orNothing: link.settings.groups, excluding: link.settings.excludedGroups) }
 
+    /// Every topic that the link does not exclude, whether it mirrors it or not.
+    init(notExcludedBy link: MirrorLink) { self.init(orNothing: [Self.everything], excluding: link.settings.excludedTopics) }
+
     /// For expressions that are validated elsewhere.
     init(orNothing included: [String], excluding excluded: [String] = []) {
         do { try self.init(included, excluding: excluded) } catch { self.init() }

@@ -181,15 +181,13 @@ struct GroupSettingsCopier {
         for config in described.configs {
             settings[config.name] = config.value.map { .init(value: $0, isOwn: config.configSource == ConfigSource.group.rawValue) }
         }
-        let deadLetters = [settings[ShareDeliveryConfigs.deadLetterTopic.name]?.value ?? ""].filter(facts.catalog.contains)
-        let awaited =
-            deadLetters.isEmpty ? [] : LinkFilter(orNothing: [".*"], excluding: facts.link.settings.excludedTopics).select(deadLetters)
+        let deadLetters = settings[ShareDeliveryConfigs.deadLetterTopic.name]?.value ?? ""
         let context = source.context
         let plan = GroupSettingsPlan(
             link: source.name, group: facts.name, kind: facts.source.kind, settings: settings, isSourceMartlet: facts.link.isSourceMartlet,
             node: context.node.id, staticConfigs: context.node.staticConfigs, limits: context.node.limits.metadata,
             checksAcls: context.node.authorization(in: context.image) != nil,
-            hasDeadLetterTopic: !awaited.isEmpty)
+            hasDeadLetterTopic: facts.catalog.contains(deadLetters) && LinkFilter(notExcludedBy: facts.link).includes(deadLetters))
         func finish(_ problem: String?) {
             var facts = facts
             facts.settings = plan.settings.mapValues(\.value)

@@ -55,7 +55,7 @@ struct SourceCatalog {
             guard let first = image.topics[name]?.partitions.first else { return false }
             return first.group > oldest && !isPresent(name, in: image)
         }
-        return LinkFilter(orNothing: [".*"], excluding: link.settings.excludedTopics).select(names.sorted())
+        return LinkFilter(notExcludedBy: link).select(names.sorted())
     }
 }
 
