@@ -110,6 +110,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let publishingPositions = FeatureLevel(15)
     /// New links from SeaweedMQ have `ImportFormat.gateway`, and a promotion can accept what differs from SeaweedMQ.
     public static let gatewayImports = FeatureLevel(16)
+    /// Streams groups exist (KIP-1071).
+    public static let streamsGroups = FeatureLevel(16)
     /// Nodes report to each other which nodes they hear, and so find broken links.
     public static let linkReports = FeatureLevel(16)
     /// A recovery point names the groups of the topics that it does not cover, and a restore can hold all topics.

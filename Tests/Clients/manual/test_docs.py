@@ -185,7 +185,7 @@ def test_a_new_problem_is_one_declaration(problem_tree: Path, file: str) -> None
     ],
 )
 def test_a_new_setting_is_one_declaration(tmp_path: Path, file: str, declaration: str, generated: str, expected: str) -> None:
-    copied = [source for name in ("*Limits", "*+Keys", "Share*Configs", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
+    copied = [source for name in ("*Limits", "*+Keys", "S*Configs", "*+All", "ServeFlags") for source in ROOT.glob(f"Sources/**/{name}.swift")]
     write_tree(tmp_path, {str(source.relative_to(ROOT)): source.read_text() for source in copied})
     run(ROOT / "scripts/generate/setting-tables", "--check", tmp_path)
     with next(tmp_path.rglob(f"{file}.swift")).open("a") as source:

@@ -301,8 +301,8 @@ extension BrokerConfigs {
     // MARK: The consumer group protocol (KIP-848)
 
     package static let groupCoordinatorRebalanceProtocols = start(
-        "group.coordinator.rebalance.protocols", .list, "classic,consumer", .listOf(["classic", "consumer", "streams", "share"]),
-        "The enabled rebalance protocols. Without consumer, clients cannot use group.protocol=consumer (KIP-848). classic and share are always enabled; streams is not supported."
+        "group.coordinator.rebalance.protocols", .list, "classic,consumer,streams", .listOf(["classic", "consumer", "streams", "share"]),
+        "The enabled rebalance protocols. Clients need consumer for group.protocol=consumer (KIP-848), and streams for group.protocol=streams (KIP-1071). classic and share are always enabled."
     )
     package static let groupConsumerAssignors = start(
         "group.consumer.assignors", .list, "uniform,range,roundrobin",

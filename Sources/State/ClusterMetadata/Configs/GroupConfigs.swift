@@ -1,12 +1,11 @@
 package import Environment
 
-/// The per-group settings (KIP-848 and its successors). The `streams.*` settings have no effect. Broker settings supply their
-/// defaults and bounds.
+/// The per-group settings (KIP-848 and its successors). Broker settings supply their defaults and bounds.
 package enum GroupConfigs {
     struct Entry: Sendable {
         var config: ConfigDefinition
-        /// The names of the broker settings that hold the default, the minimum and the maximum.
-        var broker: (value: String, low: String, high: String)?
+        /// The names of the broker settings that hold the default, the minimum and the maximum. Without a setting, the minimum is 0.
+        var broker: (value: String, low: String?, high: String?)?
     }
 
     /// All definitions as one node sees them, sorted by name.
@@ -40,21 +39,12 @@ package enum GroupConfigs {
         func number(_ name: String) -> Int64? { settings.text(name).flatMap { Int64($0) } }
         var config = entry.config
         if let value = number(broker.value) { config.defaultValue = String(value) }
-        if let low = number(broker.low), let high = number(broker.high), low <= high { config.rule = .within(low, high) }
+        let low = broker.low.flatMap(number) ?? 0
+        if let high = broker.high.flatMap(number), low <= high { config.rule = .within(low, high) }
         return config
     }
 
-    private static let entries = (declared + withoutEffect).sorted { $0.config.name < $1.config.name }
-
-    private static let withoutEffect: [Entry] = [
-        stored(
-            "streams.heartbeat.interval.ms", .int, "5000", .within(5000, 15000), "The heartbeat interval of this streams group's members."),
-        stored(
-            "streams.initial.rebalance.delay.ms", .int, "3000", .atLeast(0),
-            "How long a new streams group waits for members before its first rebalance."),
-        stored("streams.num.standby.replicas", .int, "0", .within(0, 2), "The number of standby replicas of this streams group."),
-        stored("streams.session.timeout.ms", .int, "45000", .within(45000, 60000), "The session timeout of this streams group's members."),
-    ]
+    private static let entries = (declared + StreamsConfigs.groupEntries).sorted { $0.config.name < $1.config.name }
 
     /// Declares a group setting that no broker setting bounds.
     /// - Parameter isListed: whether DescribeConfigs lists it although it is not set.
@@ -62,11 +52,5 @@ package enum GroupConfigs {
         _ name: String, _ type: ConfigType<Value>, _ value: String, _ rule: ConfigRule, isListed: Bool = false, _ documentation: String
     ) -> BrokerKey<Value> {
         BrokerConfigs.key(name, type, value, rule, .dynamic, isListedOnlyWhenSet: !isListed, documentation)
-    }
-
-    private static func stored(
-        _ name: String, _ kind: ConfigKind, _ value: String, _ rule: ConfigRule, _ documentation: String
-    ) -> Entry {
-        Entry(config: ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation), broker: nil)
     }
 }

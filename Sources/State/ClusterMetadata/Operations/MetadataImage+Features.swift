@@ -14,16 +14,20 @@ extension FeatureLevel {
     /// The feature that says whether the cluster has share groups: 1 with KIP-932, and 2 with dead-letter topics (KIP-1191).
     package static let shareName = "share.version"
     package static let shareVersion: Int16 = 2
-    fileprivate static let allNames = "\(name), \(groupName), \(shareName) and \(transactionName)"
+    /// The feature that says whether the cluster has streams groups (KIP-1071).
+    package static let streamsName = "streams.version"
+    package static let streamsVersion: Int16 = 1
+    fileprivate static let allNames = "\(name), \(groupName), \(shareName), \(streamsName) and \(transactionName)"
 
     /// The value of ``groupName`` in a cluster at this level.
     package var groupFeature: Int16 { self >= .consumerProtocol ? Self.groupVersion : 0 }
     package var shareFeature: Int16 { self >= .shareGroups ? Self.shareVersion : 0 }
+    package var streamsFeature: Int16 { self >= .streamsGroups ? Self.streamsVersion : 0 }
 
     /// The features that follow from this level. Setup scripts for Kafka 4.1 enable share groups with `share.version=1`, so UpdateFeatures
     /// accepts that too.
     fileprivate func derivedFeatures(transactions: Int16) -> [String: Int16] {
-        [Self.transactionName: transactions, Self.groupName: groupFeature, Self.shareName: shareFeature]
+        [Self.transactionName: transactions, Self.groupName: groupFeature, Self.shareName: shareFeature, Self.streamsName: streamsFeature]
     }
 }
 
