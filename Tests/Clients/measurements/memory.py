@@ -1,8 +1,10 @@
-"""What nodes keep in memory while clients ask for more than there is: `python -m measurements.memory [BUDGET_MIB]` (256), or `scripts/measure/memory`.
+"""The resident memory of nodes, as `top` shows it: `python -m measurements.memory [BUDGET_MIB]` (256), or `scripts/measure/memory`.
 
-Three nodes, 200 partitions, batches of 1 MB from producers that never pause, 50 readers that ask for records and hardly take any, and a node that
-stands still now and then, so that the others have to keep what it lacks. One JSON line: the budget, and the most that any node had, in MiB. The exit
-status is 1 if a node had more than its budget and what it needs for itself.
+Prints two JSON lines, in MiB. The first is for a single node: idle, and at its peak with 1,000 members in 100 groups.
+
+The second is for three nodes with 200 partitions. Producers send batches of 1 MB without a pause, 50 consumers read their responses slowly, and one node
+stalls repeatedly, so that the others must keep what it lacks. The exit status is 1 if a node's anonymous memory exceeded its budget and OWN_MIB. That
+check leaves out the program's code, which is resident too, but which the kernel can evict.
 """
 
 import json
@@ -25,9 +27,24 @@ OWN_MIB = 64
 """What a node needs beside records: its code's data, 200 partitions, connections."""
 
 
-def anonymous_bytes(node: Node) -> int:
+def status_bytes(node: Node, field: str) -> int:
+    """VmRSS is the resident memory, VmHWM its peak, and RssAnon the part that no file backs."""
     status = pathlib.Path(f"/proc/{node.pid}/status").read_text()
-    return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith("RssAnon:"))
+    return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith(f"{field}:"))
+
+
+def measure_single_node() -> None:
+    with tempfile.TemporaryDirectory() as directory:
+        node = Node(pathlib.Path(directory) / "node")
+        try:
+            node.start()
+            time.sleep(5)
+            idle, anonymous = status_bytes(node, "VmRSS"), status_bytes(node, "RssAnon")
+            node.martlet("bench", "groups", "--members", "1000", "--groups", "100")
+            peak = status_bytes(node, "VmHWM")
+        finally:
+            node.stop()
+    print(json.dumps({"idleMiB": idle >> 20, "idleAnonymousMiB": anonymous >> 20, "membersPeakMiB": peak >> 20}), flush=True)
 
 
 def read_slowly(cluster: Cluster, partition: int, ended: threading.Event) -> None:
@@ -48,11 +65,12 @@ def read_slowly(cluster: Cluster, partition: int, ended: threading.Event) -> Non
 
 def main() -> int:
     budget = int(sys.argv[1]) if len(sys.argv) > 1 else 256
+    measure_single_node()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(pathlib.Path(directory), config={"limits.memory.bytes-max": f"{budget}MiB", "log.retention.bytes": 20 << 20})
         cluster.start()
         ended = threading.Event()
-        most = [0] * len(cluster.nodes)
+        anonymous = 0
         try:
             with Wire(cluster.host, cluster.port) as wire:
                 assert wire.create_topic("load", PARTITIONS, replicas=3) == 0
@@ -68,8 +86,7 @@ def main() -> int:
                 if (second % 20 == 5) != paused and second % 20 in (5, 10):
                     paused = not paused
                     (cluster.pause if paused else cluster.resume)(lagging)
-                for place, node in enumerate(cluster.nodes):
-                    most[place] = max(most[place], anonymous_bytes(node))
+                anonymous = max(anonymous, *(status_bytes(node, "RssAnon") for node in cluster.nodes))
                 time.sleep(1)
             if paused:
                 cluster.resume(lagging)
@@ -81,12 +98,14 @@ def main() -> int:
             with Wire(cluster.host, cluster.port) as wire:
                 written = sum(max(0, cluster_end(cluster, p)) for p in range(PARTITIONS)) * 10_000 / 1e9
             time.sleep(5)
-            after = max(anonymous_bytes(node) for node in cluster.nodes)
+            peaks = [status_bytes(node, "VmHWM") >> 20 for node in cluster.nodes]
+            after = max(status_bytes(node, "VmRSS") for node in cluster.nodes)
         finally:
             ended.set()
             cluster.end()
-    held = max(most) <= (budget + OWN_MIB) << 20
-    print(json.dumps({"budgetMiB": budget, "mostMiB": [m >> 20 for m in most], "afterMiB": after >> 20, "writtenGB": round(written, 1), "held": held}))
+    held = anonymous <= (budget + OWN_MIB) << 20
+    memory = {"budgetMiB": budget, "peakMiB": peaks, "anonymousPeakMiB": anonymous >> 20, "afterMiB": after >> 20}
+    print(json.dumps({**memory, "writtenGB": round(written, 1), "held": held}))
     return 0 if held else 1
 
 
