@@ -1,13 +1,11 @@
 """The counts, versions and repeated figures of the manual agree with their sources."""
 
 import re
-from xml.etree import ElementTree
 
 import pytest
 
 from behaviour import DIFFERENCES, FAMILIES, listed
 from harness.node import ROOT
-from measurements.chart import comparison
 from replay.scenario import read_scenarios
 
 pytestmark = pytest.mark.computes
@@ -51,20 +49,10 @@ def test_the_tested_java_clients_are_those_that_the_tests_install() -> None:
     assert f"Java client | {', '.join(versions)} |" in page("docs/reference/tested-clients.md")
 
 
-def test_the_chart_has_the_rates_of_the_table() -> None:
-    texts = [element.text or "" for element in ElementTree.parse(ROOT / "docs/operate/comparison.svg").iterfind(".//{*}text")]
-    drawn = [text for text in texts if re.fullmatch(r"[\d,–]+", text)]
-    assert drawn and drawn == [cell.split()[0] for row in comparison() for cell in row[1:]]
-
-
-def test_the_cpu_example_uses_the_measured_costs() -> None:
-    measured = {cost for row in comparison() for cost in re.findall(r"\((.*)\)", row[1])}
-    rows = re.findall(r"^\| ([\d,]+) .*\| ([\d.]+) µs \| ([\d.]+) \|$", page("docs/operate/sizing.md"), re.MULTILINE)
-    assert rows
-    for rate, cost, cores in rows:
-        assert cost in measured
-        assert float(cores) == pytest.approx(int(rate.replace(",", "")) * float(cost) / 1e6, abs=0.01)
-    assert f"| Total | | {sum(float(cores) for _, _, cores in rows):.1f} |" in page("docs/operate/sizing.md")
+def test_the_cpu_example_uses_the_measured_cost() -> None:
+    [(rate, cost, cores)] = re.findall(r"([\d,]+) single records/s at ([\d.]+) µs each need ([\d.]+) cores", page("docs/operate/sizing.md"))
+    assert f"| Single records, 32 clients | {cost} µs |" in page("docs/operate/performance.md")
+    assert float(cores) == pytest.approx(int(rate.replace(",", "")) * float(cost) / 1e6, abs=0.01)
 
 
 def test_the_headline_figures_are_on_the_performance_page() -> None:

@@ -1,7 +1,8 @@
 """Compares the program under test with Apache Kafka: `python -m measurements.comparison 'KAFKA/libs/*'`.
 
 Each server runs every load once to warm up, and then again for the figure. Kafka repeats the warm-up, so that the JVM can compile its code.
-Prints the rows of the table in docs/operate/performance.md, from which `python -m measurements.chart` draws the chart.
+Prints a row for each load, with Martlet and Kafka on three nodes, and then on one. A cell has the rate, and in brackets the CPU per operation in µs.
+The default warm-up leaves Kafka far from its steady rate, and three JVMs need more than two cores.
 """
 
 import argparse
