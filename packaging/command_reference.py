@@ -39,6 +39,10 @@ def command_table(commands: list[Command]) -> str:
 
 def argument_table(arguments: list[Argument]) -> str:
     def description(argument: Argument) -> str:
+        # The help has one description for --spread and --no-spread.
+        positive = argument.spelling.replace("--no-", "--", 1)
+        if positive != argument.spelling and any(other.spelling == positive for other in arguments):
+            return f"The opposite of `{positive}`."
         if argument.default:
             return f"{inline(argument.description)} Default: `{argument.default}`."
         return inline(argument.description) + ("" if argument.is_optional else " Required.")

@@ -44,6 +44,10 @@ def test_the_command_reference_lists_the_options_that_help_prints() -> None:
         assert set(re.findall(r"^\| `(?:-\w, )?(--[\w-]+)", section, re.MULTILINE)) == printed - {"--help", "--version"}
 
 
+def test_a_negated_flag_does_not_have_the_description_of_its_opposite() -> None:
+    assert "| `--no-spread` | The opposite of `--spread`. |" in (ROOT / "docs/reference/commands.md").read_text()
+
+
 GUIDE = """\
 # A guide
 ## `acks=all` & the *leader's* [epoch](#a-guide), v1.2
