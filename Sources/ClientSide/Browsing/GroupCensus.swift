@@ -7,7 +7,7 @@ package struct GroupCensus: Sendable {
     package struct Group: Sendable, Encodable {
         package var name: String
         package var state: String
-        /// `classic`, `consumer` or `share`; empty if the node is too old to report it.
+        /// `classic`, `consumer`, `share` or `streams`; empty if the node is too old to report it.
         package var type: String
         package var coordinator: Int32
         /// The topics that the group has committed offsets of, or that are assigned to it; nil if its offsets could not be fetched.

@@ -51,6 +51,7 @@ extension ConsolePages {
             /// The member's own protocol, in a group of the consumer protocol.
             var type: String?
             var isAway: Bool
+            var streams: StreamsMemberSummary?
         }
 
         var state: String
@@ -70,6 +71,8 @@ extension ConsolePages {
         /// The newest first.
         var rebalances: [RebalanceSummary]
         var advice: [String]
+        /// Nil unless this is a streams group.
+        var subtopologies: [GroupDescription.Topology.Subtopology]?
         var may: [String]
         var notes: [String]
     }
@@ -78,6 +81,7 @@ extension ConsolePages {
         let group = try await client.existingGroup(query.text("name"))
         if group.isShare { return try await QueuePage(group, self) }
         var notes = UnmatchedSubscription.all(of: group).prefix(10).map(\.text)
+        if let reason = group.notReadyReason { notes.append("the group is not ready: \(reason)") }
         let lags = await part("lag is not known", &notes) { try await GroupLag(of: group, ages: await guest.viewer.recordAges, client) }
         if let outage = lags?.outage { notes.append("the lag is incomplete: \(outage)") }
         if let problem = lags?.ages.problem { notes.append(problem) }
@@ -100,6 +104,13 @@ extension ConsolePages {
                 }
                 return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
             }
+            if group.isStreams {
+                let request = StreamsGroupDescribeRequest.with {
+                    $0.groups = [group.id]
+                    $0.includeAuthorizedOperations = true
+                }
+                return try await client.send(request, to: .coordinator(group.id)).groups.first?.authorizedOperations
+            }
             let request = DescribeGroupsRequest.with {
                 $0.groups = [group.id]
                 $0.includeAuthorizedOperations = true
@@ -111,11 +122,13 @@ extension ConsolePages {
             state: group.state, type: group.type, protocolType: group.protocolType, assignor: group.assignor, generation: group.generation,
             coordinator: group.coordinator,
             members: group.members.map {
-                GroupPage.Member(id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host, type: $0.type, isAway: $0.isAway)
+                GroupPage.Member(
+                    id: $0.id, instance: $0.instanceID, client: $0.clientID, host: $0.host, type: $0.type, isAway: $0.isAway,
+                    streams: StreamsMemberSummary($0))
             },
             partitions: rows, lag: lags?.lag, lagIsEstimate: lags?.lagIsEstimate, ageMs: lags?.ageMs, ageIsPartial: lags?.ageIsPartial,
             heldBack: held ?? [], rebalances: stories.reversed(),
-            advice: RebalanceSummary.advice(for: stories), may: may, notes: notes)
+            advice: RebalanceSummary.advice(for: stories), subtopologies: group.topology?.subtopologies, may: may, notes: notes)
     }
 
     func resetPreview() async throws -> [PlannedOffset] {

@@ -17,6 +17,7 @@ from harness.flow import Flow
 from harness.node import NODES, Node
 from harness.racks import fill, start_in_racks
 from harness.records import fresh
+from harness.streams_member import StreamsMember, settle
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
@@ -202,6 +203,32 @@ def test_the_picture_shows_pending_revocations(page: Page, cluster: Cluster) -> 
             expect(page.get_by_role("list", name="Rebalances")).to_contain_text("reconciled after another")
             visit(page, cluster, "groups", search="shipping")
             expect(rows(page, "Groups")).to_contain_text([re.compile("600.*Stable.*consumer.*2")])
+
+
+def test_a_streams_group_shows_why_it_is_not_ready_and_then_its_tasks(page: Page, cluster: Cluster) -> None:
+    node = cluster.nodes[0]
+    node.martlet("groups", "configure", "tally", "--config", "streams.num.standby.replicas=1", "--config", "streams.initial.rebalance.delay.ms=0")
+    with StreamsMember(cluster.address, "tally", "anna", "votes") as anna, StreamsMember(cluster.address, "tally", "bert", "votes") as bert:
+        anna.beat()
+        visit(page, cluster, "group", name="tally")
+        expect(page.get_by_text(re.compile("The group is not ready: .*votes"))).to_be_visible()
+        node.martlet("topics", "create", "votes", "--partitions", "2")
+        settle(anna, tasks=4)
+        bert.beat()
+        expect(rows(page, "Tasks")).to_contain_text([re.compile("process-anna.*to revoke"), re.compile("process-bert.*waits for")])
+        settle(anna, bert, tasks=4, standbys=2)
+        for row, each in enumerate((anna, bert)):
+            expect(rows(page, "Tasks").nth(row).locator("td.wide")).to_have_text([" ".join(each.active), " ".join(each.standby)])
+        expect(rows(page, "Subtopologies")).to_contain_text(["votes", "tally-changelog"])
+        expect(page.get_by_role("list", name="Members and their partitions").locator(".tile")).to_have_count(4)
+        expect(page.get_by_role("list", name="Rebalances")).to_contain_text("(client bert) joined")
+        check_access(page, "streams")
+        anna.leave()
+        bert.leave()
+    press(page, "Delete group")
+    press(page, "Delete")
+    expect(page.get_by_role("heading", name="Groups")).to_be_visible()
+    node.martlet("topics", "delete", "votes", "tally-changelog", "tally-repartition")
 
 
 def test_offsets_are_reset_to_what_the_preview_has_shown(page: Page, cluster: Cluster) -> None:

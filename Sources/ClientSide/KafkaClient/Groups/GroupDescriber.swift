@@ -12,7 +12,7 @@ struct GroupDescriber {
     func describe(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {
         guard let first = names.first else { return [] }
         var found = try await describeClassic(names)
-        // When asked to explain, Martlet describes both kinds of group in the classic form.
+        // When asked to explain, Martlet describes consumer groups and streams groups in the classic form too.
         let undecided = names.filter { name in found[name].map { explaining && $0.protocolType == "consumer" } ?? true }
         if !undecided.isEmpty, try await client.version(of: ConsumerGroupDescribeRequest.self, at: .coordinator(first)) != nil {
             for var group in try await describeConsumer(undecided) {
@@ -23,6 +23,11 @@ struct GroupDescriber {
             found.merge(try await describeClassic(undecided.filter { found[$0] == nil })) { earlier, _ in earlier }
         }
         for group in try await describeShare(names.filter { found[$0] == nil }) { found[group.id] = group }
+        let remaining = names.filter { name in found[name].map { explaining && $0.protocolType == "streams" } ?? true }
+        for var group in try await describeStreams(remaining) {
+            group.rebalances = found[group.id]?.rebalances
+            found[group.id] = group
+        }
         return names.map { found[$0] ?? GroupDescription(missing: $0, coordinator: coordinator) }
     }
 
@@ -53,6 +58,25 @@ struct GroupDescriber {
             found.append(GroupDescription(group, coordinator: coordinator))
         }
         return found
+    }
+
+    private func describeStreams(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {
+        guard let first = names.first, try await client.version(of: StreamsGroupDescribeRequest.self, at: .coordinator(first)) != nil else {
+            return []
+        }
+        var found: [StreamsGroupDescribeResponse.Group] = []
+        for group in try await client.send(StreamsGroupDescribeRequest.with { $0.groups = names }, to: .coordinator(first)).groups {
+            if group.errorCode == .groupIdNotFound || group.errorCode == .unsupportedVersion { continue }
+            try KafkaClient.check(group.errorCode, "group \(group.groupId)", group.errorMessage)
+            found.append(group)
+        }
+        guard !found.isEmpty else { return [] }
+        // The response names tasks. Which partitions they consume depends on the sizes of the topics.
+        var counts: [String: Int] = [:]
+        for topic in try await client.cluster(topics: Set(found.flatMap(\.topics)).sorted()).topics where !topic.partitions.isEmpty {
+            counts[topic.name] = topic.partitions.count
+        }
+        return found.map { GroupDescription($0, partitionCounts: counts, coordinator: coordinator) }
     }
 
     private func describeConsumer(_ names: [String]) async throws(KafkaClientError) -> [GroupDescription] {

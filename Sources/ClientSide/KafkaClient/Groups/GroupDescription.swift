@@ -26,8 +26,10 @@ public struct GroupDescription: Sendable {
         /// The regular expression that the member subscribes with, in addition to ``topics``.
         public var expression: String?
         public var rack: String?
-        /// The protocol that this member uses, `classic` or `consumer`. A group has both while it migrates.
+        /// The protocol that this member uses, `classic`, `consumer` or `streams`. A group has the first two while it migrates.
         public var type: String?
+        /// Nil unless this is a streams group, in which ``assigned`` and ``target`` are the partitions of the active tasks.
+        public var streams: StreamsDetails?
 
         /// The partitions that the member has yet to revoke, sorted.
         public var revoking: [TopicPartition] { target.map { Set(assigned ?? []).subtracting($0).sorted() } ?? [] }
@@ -56,7 +58,7 @@ public struct GroupDescription: Sendable {
     public var id: String
     /// `Dead` if there is no such group.
     public var state: String
-    /// `classic`, `consumer` (KIP-848) or `share` (KIP-932).
+    /// `classic`, `consumer` (KIP-848), `share` (KIP-932) or `streams` (KIP-1071).
     public var type: String
     public var protocolType: String
     /// The assignor of a consumer group, or the selected protocol of another kind of group. Empty if there is none.
@@ -71,9 +73,12 @@ public struct GroupDescription: Sendable {
     public var members: [Member]
     /// The group's rebalances and their causes, oldest first; nil if not requested or not reported.
     public var rebalances: [DescribeGroupsResponse.Rebalance]?
+    /// Nil unless this is a streams group.
+    public var topology: Topology?
 
     public var exists: Bool { state != "Dead" }
     package var isShare: Bool { type == "share" }
+    package var isStreams: Bool { type == "streams" }
 
     /// The current owner of each partition. If a faulty assignor gave a partition to several members, the last of them is shown.
     public var owners: [TopicPartition: Member] {

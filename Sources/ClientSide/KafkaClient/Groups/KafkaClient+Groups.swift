@@ -105,7 +105,7 @@ public struct GroupListing: Hashable, Sendable {
     public var id: String
     /// `Stable`, `Empty`, `PreparingRebalance`, ...; nil if the node is too old to report it.
     public var state: String?
-    /// `classic`, `consumer` (KIP-848) or `share`; nil if the node is too old to report it.
+    /// `classic`, `consumer` (KIP-848), `share` or `streams`; nil if the node is too old to report it.
     public var type: String?
     /// `consumer`, `connect`, ...; empty for a group that never had members.
     public var protocolType: String

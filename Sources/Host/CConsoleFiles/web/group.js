@@ -11,7 +11,7 @@ import { lagAge, lagCount, lagMark, lagNotes, picture } from "./picture.js";
 import { queueView } from "./queue.js";
 import { resetOffsets } from "./reset.js";
 import { heldBackCard } from "./transactions.js";
-import { ask, badge, button, card, changes, heading, link, muted, named, notice, wholeList } from "./widgets.js";
+import { ask, badge, button, card, changes, heading, link, muted, named, notice, table, wholeList } from "./widgets.js";
 
 /** @param {string} group */
 const remove = (group) => ask("Delete the group", h("p", {}, "The committed offsets of ", named(group), " will be deleted. Its offset history can restore them while it is retained."), "Delete", async () => {
@@ -29,13 +29,14 @@ function course({ waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJ
   return `formed after ${span(joinMilliseconds)} with ${counted(members, "member")}, ${assigned}${last}`;
 }
 
-/** The same for a group of the consumer protocol.
+/** The same for a consumer group or a streams group.
  * @param {Rebalance} rebalance */
-function reconciliation({ generation, waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
+function reconciliation({ type, generation, waitsFor, members, joinMilliseconds, syncMilliseconds, lastToJoin }) {
   if (generation === undefined) return `in progress for ${span(joinMilliseconds)}, waiting for the target assignment`;
   if (!members) return "the group was left without members";
   const assigned = `assigned after ${span(joinMilliseconds)} to ${counted(members, "member")}`;
-  if (waitsFor) return `${assigned}; waiting for ${waitsFor.length ? `${waitsFor.join(", ")} to revoke partitions` : "members to take their partitions"}`;
+  const items = type === "streams" ? "tasks" : "partitions";
+  if (waitsFor) return `${assigned}; waiting for ${waitsFor.length ? `${waitsFor.join(", ")} to revoke ${items}` : `members to take their ${items}`}`;
   if (syncMilliseconds === undefined) return `${assigned}; replaced before all members had reconciled`;
   return `${assigned}; reconciled after another ${span(syncMilliseconds)}${members > 1 && lastToJoin ? `, last was ${lastToJoin}` : ""}`;
 }
@@ -50,10 +51,10 @@ function story({ rebalances, advice }) {
   return [
     advice.map((text) => notice("warn", sentence(text))),
     h("ol.story", { tabindex: 0, "aria-label": "Rebalances, the newest first" }, rebalances.map((rebalance) => h("li", {},
-      h("strong", {}, rebalance.waitsFor ? "In progress " : `${rebalance.type === "consumer" ? "Epoch" : "Generation"} ${rebalance.generation} `),
+      h("strong", {}, rebalance.waitsFor ? "In progress " : `${rebalance.type === "classic" ? "Generation" : "Epoch"} ${rebalance.generation} `),
       muted(time(rebalance.begunAtMilliseconds)),
       rebalance.causes.map((cause, index) => h("p", {}, brief(`${index ? "then" : "because"} ${cause.words}`))),
-      h("p.muted", {}, brief((rebalance.type === "consumer" ? reconciliation : course)(rebalance)))))),
+      h("p.muted", {}, brief((rebalance.type === "classic" ? course : reconciliation)(rebalance)))))),
   ];
 }
 
@@ -72,6 +73,41 @@ function offsets({ partitions }) {
   ];
 }
 
+/** A member's tasks of one role, and those that it has yet to revoke or to receive.
+ * @param {string[]} current @param {string[]} target */
+function taskList(current, target) {
+  const [has, wanted] = [new Set(current), new Set(target)];
+  const [revoking, awaited] = [current.filter((task) => !wanted.has(task)), target.filter((task) => !has.has(task))];
+  return [
+    visible(current.join(" ")) || muted("none"),
+    revoking.length > 0 && h("div", {}, badge("warn", "to revoke"), " ", visible(revoking.join(" "))),
+    awaited.length > 0 && h("div", {}, badge("plain", "waits for"), " ", visible(awaited.join(" "))),
+  ];
+}
+
+/** @param {GroupPage} group */
+function tasks({ members }) {
+  const rows = members.flatMap((member) => (member.streams ? { ...member, ...member.streams } : []));
+  return wholeList("Tasks", rows, (row) => row.id, [
+    { head: "Process", sort: "process", by: (row) => row.process, cell: (row) => [named(row.process), row.endpoint && h("div", {}, muted(named(row.endpoint)))] },
+    { head: "Member", sort: "member", by: (row) => row.client, cell: (row) => [named(row.client), muted(" …", named(row.id.slice(-6)))] },
+    { head: "Active", isWide: true, cell: (row) => taskList(row.tasks.active, row.targetTasks.active) },
+    { head: "Standby", isWide: true, cell: (row) => taskList(row.tasks.standby, row.targetTasks.standby) },
+  ], { name: "tasks", order: "process" });
+}
+
+/** @param {Subtopology[]} subtopologies */
+function topology(subtopologies) {
+  /** @param {string[]} topics */
+  const links = (topics) => (topics.length ? topics.map((topic) => h("div", {}, link("topic", topic))) : muted("none"));
+  return table("Subtopologies", subtopologies, (row) => row.id, [
+    { head: "Subtopology", cell: (row) => named(row.id) },
+    { head: "Reads", isWide: true, cell: (row) => links([...row.sourceTopics, ...row.repartitionSourceTopics]) },
+    { head: "Repartitions into", isWide: true, cell: (row) => links(row.repartitionSinkTopics) },
+    { head: "Changelogs", isWide: true, cell: (row) => links(row.changelogTopics) },
+  ]);
+}
+
 /** @param {GroupPage | QueuePage} group @param {Fields} query */
 export function note(group, query) {
   record(`lag ${query.name}`, group.lag);
@@ -83,10 +119,10 @@ export function view(group, { name }, welcome) {
   if (group.type === "share") return queueView(group, name, welcome);
   const facts = [
     counted(group.members.length, "member"),
-    group.type === "consumer" && "consumer protocol",
-    group.protocolType && group.protocolType !== "consumer" && `protocol ${group.protocolType}`,
+    group.type !== "classic" && `${group.type} protocol`,
+    group.type === "classic" && group.protocolType && group.protocolType !== "consumer" && `protocol ${group.protocolType}`,
     group.assignor && `assignor ${group.assignor}`,
-    group.generation && `${group.type === "consumer" ? "epoch" : "generation"} ${group.generation}`,
+    group.generation && `${group.type === "classic" ? "generation" : "epoch"} ${group.generation}`,
     `coordinated by node ${group.coordinator}`,
   ];
   return [
@@ -105,6 +141,7 @@ export function view(group, { name }, welcome) {
             group.ageMs !== undefined && [muted(" and "), h("span.figure", {}, lagAge(group))], muted(" behind")),
           lagNotes([group]), lagChart(name)),
         card("Rebalances", story(group)))),
+    group.subtopologies && [card("Tasks", tasks(group)), card("Topology", topology(group.subtopologies))],
     card("Offsets", offsets(group)),
   ];
 }

@@ -10,7 +10,7 @@ import { badge, choice, filter, heading, link, list, muted } from "./widgets.js"
 /** @type {Fields} */
 const states = {
   Stable: "Stable", PreparingRebalance: "Preparing a rebalance", CompletingRebalance: "Completing a rebalance",
-  Assigning: "Assigning", Reconciling: "Reconciling", Empty: "Empty",
+  Assigning: "Assigning", Reconciling: "Reconciling", NotReady: "Not ready", Empty: "Empty",
 };
 
 /** @param {string} state */

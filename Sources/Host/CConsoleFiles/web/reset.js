@@ -69,6 +69,7 @@ export function resetOffsets(name, group) {
       const amount = amounts[target];
       return [
         group.members.length > 0 && notice("warn", "The group has members. Stop its consumers first."),
+        group.type === "streams" && notice("warn", "A reset does not change the application's state, which stays in its internal topics."),
         group.type === "share" && notice("warn", "A reset forgets which records are acknowledged or have failed. It cannot be undone."),
         select("Move to", { name: "to", oninput: (event) => (target = valueOf(event)) }, offered),
         amount && field(amount[0], { name: "at", required: true, ...amount[1] }),

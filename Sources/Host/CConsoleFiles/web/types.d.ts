@@ -91,7 +91,12 @@ interface RecordsPage { records: FoundRecord[]; next?: number[]; searched: numbe
 interface Lag { lag?: number; lagIsEstimate?: boolean; ageMs?: number; ageIsPartial?: boolean }
 interface GroupRow extends Lag { name: string; state: string; type: string; topics?: string[]; members?: number }
 interface GroupsPage { groups: GroupRow[]; paging: Paging; states: Record<string, number>; ageMs: number; topic?: string }
-interface Member { id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean }
+interface Tasks { active: string[]; standby: string[]; warmup: string[] }
+interface Member {
+  id: string; instance?: string; client: string; host: string; type?: string; isAway: boolean;
+  streams?: { process: string; endpoint?: string; tasks: Tasks; targetTasks: Tasks };
+}
+interface Subtopology { id: string; sourceTopics: string[]; repartitionSourceTopics: string[]; repartitionSinkTopics: string[]; changelogTopics: string[] }
 interface PartitionLag extends Place, Lag {
   committed?: number; logStart?: number; logEnd?: number; lost?: number; member?: string; revoking?: boolean; unavailable?: boolean; nextMember?: string;
 }
@@ -101,8 +106,8 @@ interface Rebalance {
   syncMilliseconds?: number; members: number; waitsFor?: string[];
 }
 interface GroupPage extends Lag {
-  state: string; type: "classic" | "consumer"; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
-  partitions: PartitionLag[]; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[];
+  state: string; type: "classic" | "consumer" | "streams"; protocolType: string; assignor: string; generation?: number; coordinator: number; members: Member[];
+  partitions: PartitionLag[]; heldBack: HeldBack[]; rebalances: Rebalance[]; advice: string[]; may: string[]; subtopologies?: Subtopology[];
 }
 interface UnfinishedRange { firstOffset: number; lastOffset: number; state: string; deliveryCount: number; member?: string; dueAtMs?: number; blockedBy?: number }
 interface QueuePartition extends Place, Lag {

@@ -20,7 +20,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         var followsFailover: Bool { kind == "sessionExpired" && reason != nil }
     }
 
-    /// The group's protocol at the time: `classic` or `consumer`.
+    /// The group's protocol at the time: `classic`, `consumer` or `streams`.
     var type: String
     /// The generation, or the epoch of the target assignment. Nil until there is one.
     var generation: Int32?
@@ -52,7 +52,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         for rebalance in rebalances.reversed() {
             let story = RebalanceSummary(rebalance, type: type, isLatest: stories.isEmpty)
             if let change = story.causes.first(where: { $0.kind == "protocolChanged" }) {
-                type = change.reason == "consumer" ? "classic" : "consumer"
+                type = change.reason == "classic" ? "consumer" : "classic"
             }
             stories.append(story)
         }
@@ -60,7 +60,7 @@ package struct RebalanceSummary: Encodable, Equatable {
     }
 
     init(_ rebalance: DescribeGroupsResponse.Rebalance, type: String = "classic", isLatest: Bool = true) {
-        let isReconciling = type == "consumer" && isLatest && rebalance.syncMs < 0 && rebalance.members > 0
+        let isReconciling = type != "classic" && isLatest && rebalance.syncMs < 0 && rebalance.members > 0
         let isOver = rebalance.generation >= 0 && !isReconciling
         self.type = type
         generation = rebalance.generation >= 0 ? rebalance.generation : nil
@@ -77,11 +77,11 @@ package struct RebalanceSummary: Encodable, Equatable {
     /// The explanation as lines of text. The first line is not indented.
     package var words: [String] {
         var lines: [String] = []
-        let subject = generation.map { "\(type == "consumer" ? "epoch" : "generation") \($0)" } ?? "a rebalance"
+        let subject = generation.map { "\(type == "classic" ? "generation" : "epoch") \($0)" } ?? "a rebalance"
         let because = causes.first.map { " because \($0.words)" } ?? ""
         lines.append("\(subject) began \(begunAt)\(because)")
         for cause in causes.dropFirst() { lines.append("  then \(cause.words)") }
-        if type == "consumer" { return lines + ["  \(reconciliation)"] }
+        if type != "classic" { return lines + ["  \(reconciliation)"] }
         if let waitsFor {
             let awaited = waitsFor.isEmpty ? "for more members to join" : "for \(waitsFor.joined(separator: ", "))"
             lines.append("  in progress for \(Self.span(joinMilliseconds)), waiting \(awaited)")
@@ -98,13 +98,14 @@ package struct RebalanceSummary: Encodable, Equatable {
         return lines
     }
 
-    /// How far the members of a group of the consumer protocol have followed the new target assignment.
+    /// How far the members of a consumer group or a streams group have followed the new target assignment.
     private var reconciliation: String {
         guard generation != nil else { return "in progress for \(Self.span(joinMilliseconds)), waiting for the target assignment" }
         guard members > 0 else { return "the group was left without members" }
         let assigned = "assigned after \(Self.span(joinMilliseconds)) to \(members == 1 ? "1 member" : "\(members) members")"
         if let waitsFor {
-            let awaited = waitsFor.isEmpty ? "members to take their partitions" : "\(waitsFor.joined(separator: ", ")) to revoke partitions"
+            let items = type == "streams" ? "tasks" : "partitions"
+            let awaited = waitsFor.isEmpty ? "members to take their \(items)" : "\(waitsFor.joined(separator: ", ")) to revoke \(items)"
             return "\(assigned); waiting for \(awaited)"
         }
         guard let syncMilliseconds else { return "\(assigned); replaced before all members had reconciled" }

@@ -104,7 +104,7 @@ package struct GatewayMove {
         guard let described = try await here.describeGroups([group]).first else { return }
         if !described.members.isEmpty { note(.running, "the group has members here: stop them") }
         if described.isShare { note(.setup, "the gateway has no share groups") }
-        if described.type == "consumer" { note(.groupProtocol, "the gateway needs group.protocol=classic") }
+        if described.type == "consumer" || described.isStreams { note(.groupProtocol, "the gateway needs group.protocol=classic") }
     }
 
     /// - Parameters:

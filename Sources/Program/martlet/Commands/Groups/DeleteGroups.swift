@@ -44,11 +44,16 @@ struct DeleteGroups: AsyncParsableCommand {
             for group in groups {
                 if !ifExists { try GroupMessages.requireExists(group) }
                 if group.isShare { try GroupMessages.requireNoMembers(group, to: "deleting a share group") }
+                // LeaveGroup does not remove the members of a streams group.
+                if group.isStreams { try GroupMessages.requireNoMembers(group, to: "deleting a streams group") }
                 if !force, !group.members.isEmpty {
                     throw KafkaClientError.refused(
                         .nonEmptyGroup, about: "group \(group.id)",
                         detail: "it has members: \(GroupMessages.names(of: group.members)). Stop them first, or give --force")
                 }
+            }
+            for group in groups {
+                if let note = group.streamsStateNote { Console.note("\(group.id): \(note)") }
             }
             if confirmation.dryRun { return try preview(groups) }
             let existing = groups.filter(\.exists).map(\.id)

@@ -16,6 +16,9 @@ struct DescribeGroups: AsyncParsableCommand {
             target assignment is shown with that target, the partitions that it has yet to revoke, and those that it waits for. \
             Subscriptions that match no topic are listed after the members.
 
+            A streams group (KIP-1071) also shows each member's process and tasks, and its subtopologies. The partitions of a member are \
+            those of its active tasks. If the state is NotReady, the last line before the offsets gives the reason.
+
             For a share group, LAG and AGE cover all unfinished records. `martlet groups unfinished` explains the other columns.
 
             EXAMPLES
@@ -55,6 +58,7 @@ struct DescribeGroups: AsyncParsableCommand {
         var target: PartitionsByTopic?
         var revoking: PartitionsByTopic?
         var awaited: PartitionsByTopic?
+        var streams: StreamsMemberSummary?
 
         init(_ described: GroupDescription.Member) {
             member = described.id
@@ -72,6 +76,7 @@ struct DescribeGroups: AsyncParsableCommand {
             target = PartitionsByTopic(wanted)
             revoking = PartitionsByTopic(described.revoking)
             awaited = PartitionsByTopic(described.awaited)
+            streams = StreamsMemberSummary(described)
         }
     }
 
@@ -96,6 +101,9 @@ struct DescribeGroups: AsyncParsableCommand {
         var heldBack: [HeldBack]?
         /// The subscriptions that match no topic; nil if there are none.
         var unmatched: [UnmatchedSubscription]?
+        /// Nil unless this is a streams group.
+        var subtopologies: [GroupDescription.Topology.Subtopology]?
+        var notReady: String?
     }
 
     func validate() throws {
@@ -126,7 +134,8 @@ struct DescribeGroups: AsyncParsableCommand {
                     members: offsetsOnly ? nil : group.members.map(Member.init),
                     partitions: lags?.partitions, lag: lags?.lag, lagIsEstimate: lags?.lagIsEstimate, ageMs: lags?.ageMs,
                     ageIsPartial: lags?.ageIsPartial, heldBack: heldBack.isEmpty ? nil : heldBack,
-                    unmatched: unmatched.isEmpty ? nil : unmatched)
+                    unmatched: unmatched.isEmpty ? nil : unmatched, subtopologies: group.topology?.subtopologies,
+                    notReady: group.notReadyReason)
                 switch output {
                 case .json: try Console.json(description)
                 case .table: show(description)
@@ -145,19 +154,23 @@ struct DescribeGroups: AsyncParsableCommand {
             member.member, member.instance.map { "instance \($0)" }, "client \(text(member.client))", "host \(text(member.host))",
             member.rack.map { "rack \($0)" }, member.away == true ? "away" : member.epoch.map { "epoch \($0)" },
             member.type == "classic" ? "type classic" : nil, member.expression.map { "expression \($0)" },
+            member.streams.map { "process \($0.process)" }, member.streams?.endpoint.map { "endpoint \($0)" },
         ]
         Console.line("  " + facts.compactMap { $0 }.joined(separator: "  "))
         Console.line("    \(member.assigned?.description ?? "(an assignment of protocol \(text(protocolType)))")")
         if let target = member.target, target != member.assigned { Console.line("    target: \(target)") }
         if let revoking = member.revoking, !revoking.isEmpty { Console.line("    has yet to revoke: \(revoking)") }
         if let awaited = member.awaited, !awaited.isEmpty { Console.line("    waits for: \(awaited)") }
+        guard let streams = member.streams else { return }
+        Console.line("    tasks: \(streams.tasks)")
+        if streams.targetTasks != streams.tasks { Console.line("    target tasks: \(streams.targetTasks)") }
     }
 
     private func show(_ description: Description) {
         func number(_ value: Int64?) -> String { value.map(String.init) ?? "-" }
         var head = "\(description.group)  state \(description.state)  type \(description.type)  protocol \(text(description.protocolType))"
         head += "  assignor \(text(description.assignor))  coordinator \(description.coordinator)"
-        if let generation = description.generation { head += "  \(description.type == "consumer" ? "epoch" : "generation") \(generation)" }
+        if let generation = description.generation { head += "  \(description.type == "classic" ? "generation" : "epoch") \(generation)" }
         if let epoch = description.assignmentEpoch { head += "  assignment epoch \(epoch)" }
         Console.line(head)
         if let members = description.members {
@@ -165,6 +178,8 @@ struct DescribeGroups: AsyncParsableCommand {
             for member in members { show(member, protocolType: description.protocolType) }
         }
         for unmatched in description.unmatched ?? [] { Console.line("  \(unmatched.text)") }
+        for subtopology in description.subtopologies ?? [] { Console.line("  \(subtopology.text)") }
+        if let reason = description.notReady { Console.line("  not ready: \(reason)") }
         guard let partitions = description.partitions else { return }
         if partitions.isEmpty { return Console.line("  (no committed offsets)") }
         // Without --age the column comes last, so that scripts find the other columns where they have always been.

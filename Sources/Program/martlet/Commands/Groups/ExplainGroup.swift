@@ -37,6 +37,8 @@ struct ExplainGroup: AsyncParsableCommand {
         var revoking: [String: PartitionsByTopic]?
         /// The subscriptions that match no topic; nil if there are none.
         var unmatched: [UnmatchedSubscription]?
+        /// Why a streams group is in the state `NotReady`.
+        var notReady: String?
     }
 
     func validate() throws {
@@ -59,8 +61,8 @@ struct ExplainGroup: AsyncParsableCommand {
             let explanation = Explanation(
                 group: group.id, state: group.state, type: group.type, generation: group.generation, members: group.members.count,
                 coordinator: group.coordinator, rebalances: stories, advice: RebalanceSummary.advice(for: all),
-                revoking: group.type == "consumer" ? Dictionary(revoking) { first, _ in first } : nil,
-                unmatched: unmatched.isEmpty ? nil : unmatched)
+                revoking: group.type != "classic" ? Dictionary(revoking) { first, _ in first } : nil,
+                unmatched: unmatched.isEmpty ? nil : unmatched, notReady: group.notReadyReason)
             switch output {
             case .json: try Console.json(explanation)
             case .table: show(explanation)
@@ -69,7 +71,7 @@ struct ExplainGroup: AsyncParsableCommand {
     }
 
     private func show(_ explanation: Explanation) {
-        let generation = explanation.generation.map { "\(explanation.type == "consumer" ? "epoch" : "generation") \($0), " } ?? ""
+        let generation = explanation.generation.map { "\(explanation.type == "classic" ? "generation" : "epoch") \($0), " } ?? ""
         let members = explanation.members == 1 ? "1 member" : "\(explanation.members) members"
         Console.line("\(explanation.group)  \(explanation.state), \(generation)\(members), coordinator \(explanation.coordinator)")
         if explanation.rebalances.isEmpty { Console.line("  (no rebalance is on record)") }
@@ -78,6 +80,7 @@ struct ExplainGroup: AsyncParsableCommand {
             Console.line("  \(member) has yet to revoke \(partitions)")
         }
         for unmatched in explanation.unmatched ?? [] { Console.line("  \(unmatched.text)") }
+        if let reason = explanation.notReady { Console.line("  not ready: \(reason)") }
         for advice in explanation.advice { Console.line(advice) }
     }
 }

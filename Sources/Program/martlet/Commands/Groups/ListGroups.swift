@@ -5,7 +5,7 @@ import KafkaClient
 
 struct ListGroups: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "List the consumer groups and share groups.",
+        commandName: "list", abstract: "List the consumer, share and streams groups.",
         discussion: """
             With --lag, LAG is each group's unread records and AGE the age of the oldest, as in `martlet groups describe`. ~ marks an \
             estimate, and >= an age that covers only some partitions. The ages cost at most 1,024 batches, 64 MiB or 3 s in all.
@@ -22,11 +22,12 @@ struct ListGroups: AsyncParsableCommand {
     @Option(
         name: .customLong("state"),
         help: """
-            Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Dead; may be repeated.
+            Only groups in this state: Stable, Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, NotReady, \
+            Dead; may be repeated.
             """)
     var states: [String] = []
 
-    @Option(name: .customLong("type"), help: "Only groups of this type: classic, consumer or share; may be repeated.")
+    @Option(name: .customLong("type"), help: "Only groups of this type: classic, consumer, share or streams; may be repeated.")
     var types: [String] = []
 
     @Flag(help: "Also count their members, which needs another request to each coordinator.") var members = false

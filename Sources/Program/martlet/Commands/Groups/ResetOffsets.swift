@@ -116,6 +116,7 @@ struct ResetOffsets: AsyncParsableCommand {
             let positions = try await findPositions(of: description, client)
             let committed = try await positions.current()
             if description.isShare { Console.note(GroupPositions.shareWarning) }
+            if let note = description.streamsStateNote { Console.note(note) }
             let places = try await places(target, committed, client)
             if places.isEmpty { throw KafkaClientError.invalid("group \(group) has no committed offsets: name topics with --topic") }
             let plan = try await client.planReset(of: places, to: target, committed: committed)
@@ -151,6 +152,7 @@ struct ResetOffsets: AsyncParsableCommand {
             if copy.isFromShareGroup { Console.note(GroupPositions.startOffsetsNote) }
             if description.isShare { Console.note(GroupPositions.shareWarning) }
             try GroupMessages.requireNoMembers(description, to: "copying offsets")
+            if let note = description.streamsStateNote { Console.note(note) }
             let creation = try await GroupCreation(of: description, create: create, client)
             if creation == nil, let warning = await UndoCheck(of: group, client).resetWarning { Console.note(warning) }
             if mode.execute {
@@ -171,6 +173,7 @@ struct ResetOffsets: AsyncParsableCommand {
             for description in try await client.describeGroups([group]) {
                 try GroupMessages.requireNoShare(description, for: "the offset history")
                 try GroupMessages.requireNoMembers(description, to: "resetting offsets")
+                if let note = description.streamsStateNote { Console.note(note) }
                 if create == false, !description.exists { throw await GroupMessages.notFound(group, client) }
             }
             let timeline = try await OffsetTimeline(ofKnown: group, client)
