@@ -162,7 +162,8 @@ layers["State"] = [
 layers["Broker"] = [
     module("ClusterHealth", ["Placement"], exclude: readme),
     module("PeerCalls", ["KafkaMessages", "ClusterMetadata", "TransactionCoordinator", "Storage"], exclude: readme),
-    module("Gateway", ["ClusterHealth", "GroupCoordinator", "PeerCalls", "AdminProtocol", "RecordFormats"], exclude: readme),
+    module(
+        "Gateway", ["ClusterHealth", "GroupCoordinator", "PeerCalls", "AdminProtocol", "RecordFormats", "DisplayText"], exclude: readme),
     module("FeatureInterfaces", ["Gateway"]),
     module("AdminHandlers", ["Gateway"], exclude: readme, flags: settingsSmall),
     module(

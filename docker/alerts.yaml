@@ -226,6 +226,14 @@ groups:
           summary: "A certificate of node {{ $labels.affected_node }} expires within 30 days."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletAuditIncomplete
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="audit_incomplete"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The audit log of node {{ $labels.affected_node }} lacks events."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletWeakerNode
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"serves_no_client|acls_not_enforced"}) > 0
         for: 5m
@@ -275,6 +283,7 @@ groups:
             kind!~"disk_filling",
             kind!~"disk_full",
             kind!~"limit_reached",
+            kind!~"audit_incomplete",
             kind!~"certificate_ends",
             kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped",
             kind!~"serves_no_client|acls_not_enforced",

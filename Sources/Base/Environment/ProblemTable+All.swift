@@ -24,6 +24,7 @@ extension NodeProblem.Kind {
         Self("disk_filling", .warning, mayStop: .anyNode),
         Self("disk_full", .unavailable, mayStop: .affectedNode),
         Self("limit_reached", .warning, mayStop: .anyNode),
+        Self("audit_incomplete", .warning, mayStop: .anyNode),
         Self("certificate_ends", .degraded, mayStop: .noNode),
         Self("not_compacted", .warning, mayStop: .anyNode),
         Self("not_archived", .warning, mayStop: .anyNode),

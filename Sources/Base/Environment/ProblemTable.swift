@@ -65,6 +65,10 @@ extension NodeProblem.Kind {
     /// group's regular expression is too costly to match, or a share group has too many unfinished records to get new ones. Remedy: Delete
     /// what is unused, finish the records, or raise the limit that the problem names. Alert: MartletLimitReached.
     package static let limitReached = Self("limit_reached", .warning, mayStop: .anyNode)
+    /// The audit log of a node has lost or omitted events in the last 10 minutes, or has been unable to write for 10 s. Remedy: Make
+    /// `audit.file` writable. After a flood, stop the client that the log names, or raise `limits.audit.bytes-per-second`. Alert:
+    /// MartletAuditIncomplete.
+    package static let auditIncomplete = Self("audit_incomplete", .warning, mayStop: .anyNode)
     /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace the file. Alert:
     /// MartletCertificateExpiring.
     package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)

@@ -108,7 +108,8 @@ package final class Node: Sendable {
         self.elections = elections
         let localNode = LocalNode(
             id: configuration.id, environment: environment, limits: configuration.limits, staticConfigs: configuration.settings,
-            logins: configuration.logins, authorization: configuration.authorization, security: configuration.security)
+            logins: configuration.logins, authorization: configuration.authorization, security: configuration.security,
+            audit: configuration.audit)
         self.features = features.map { $0.init(localNode) }
         gateway = GatewayShared(
             localNode, features: self.features, metadata: metadata,

@@ -19,6 +19,8 @@ package struct NodeConfiguration: Sendable {
     package var authorization: Authorizer.Settings?
     /// The listeners and security settings that the node registers; nil: it registers none, and is not compared with the other nodes.
     package var security: NodeSecurity?
+    /// Nil if the node keeps no audit log.
+    package var audit: AuditLog?
     /// Created if the cluster has no SCRAM user.
     package var firstUsers: [FirstUser] = []
     package var limits = Limits()

@@ -12,11 +12,14 @@ struct ClientTLS: ConnectionSecurity {
     private let makeAcceptor: @Sendable (HandshakeQueues) -> TLSAcceptor
     private let name: TLSOptions.ClientName
     private let rules: PrincipalRules
+    private var listener: String
+    private let audit: AuditLog?
 
     /// Sets up all TLS listeners, by name.
     /// - Throws: `PrincipalRules.Problem`.
     static func make(
-        _ listeners: [ListenerOptions], tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment, limits: ConnectionLimits
+        _ listeners: [ListenerOptions], tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment, limits: ConnectionLimits,
+        audit: AuditLog?
     ) throws -> [String: ClientTLS] {
         guard listeners.contains(where: { $0.security != .plaintext }) else { return [:] }
         let queues = HandshakeQueues(cores.pool.cores)
@@ -29,20 +32,31 @@ struct ClientTLS: ConnectionSecurity {
             }
             made[listener.name] = ClientTLS(
                 acceptor: make(queues), makeAcceptor: make,
-                name: options.clientName, rules: try PrincipalRules(options.clientRules))
+                name: options.clientName, rules: try PrincipalRules(options.clientRules), listener: listener.name, audit: audit)
         }
         return made
     }
 
-    /// The same certificates and rules, for connections on other event loops.
-    func moved(to loops: any EventLoopGroup) -> ClientTLS {
+    /// The same certificates and rules, for another port on other event loops.
+    func moved(to loops: any EventLoopGroup, as listener: String) -> ClientTLS {
         var moved = self
+        moved.listener = listener
         moved.acceptor = makeAcceptor(HandshakeQueues(loops))
         return moved
     }
 
     func secure(_ channel: any Channel, of client: SocketAddress?, secured: @escaping (Principal) throws -> Void) throws {
-        try acceptor.accept(channel, from: client) { certificate in try secured(try principal(certificate)) }
+        func record(_ principal: Principal, refusal: String?) {
+            let client = AuditEvent.Client("\(principal)", at: client?.ipAddress ?? "unknown", on: listener)
+            audit?.record(AuditEvent(authentication: "TLS", of: client, refusal: refusal))
+        }
+        try acceptor.accept(channel, from: client) { certificate in
+            let principal = try principal(certificate)
+            if certificate != nil { record(principal, refusal: nil) }
+            try secured(principal)
+        } refused: { cause in
+            record(.anonymous, refusal: cause)
+        }
     }
 
     func principal(_ certificate: CertificateDetails?) throws(TLSProblem) -> Principal {

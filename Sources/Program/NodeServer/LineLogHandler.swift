@@ -8,7 +8,7 @@ import Metrics
 import NodeConfig
 import Platform
 
-/// Writes each message as one line to standard error, in one call, so that lines of several threads do not mix.
+/// Writes each message as one line to standard error.
 struct LineLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     /// Shared by all copies, so that the level can be changed at run time.
@@ -45,12 +45,9 @@ struct LineLogHandler: LogHandler {
         let line = Self.line(
             format, time: LogTime.text(seconds: Int(time.tv_sec), milliseconds: Int(time.tv_nsec) / 1_000_000), level: "\(event.level)",
             message: "\(event.message)", metadata: all.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
-        var text = line + "\n"
-        recent.append(text)
-        text.withUTF8 { bytes in
-            // A failure to write the log cannot be reported anywhere.
-            _ = write(STDERR_FILENO, bytes.baseAddress, bytes.count)
-        }
+        recent.append(line + "\n")
+        // A failure to write the log cannot be reported anywhere.
+        do { try LogOutput.standardError.append(line + "\n") } catch { return }
     }
 
     /// A longer message is shortened. Messages contain names that clients choose.

@@ -25,7 +25,7 @@ final class NodeListeners: CustomStringConvertible {
     private let needLogin: Set<ListenerName>
     private var listening: [ListenerName: ClientListener] = [:]
 
-    init(_ options: ServeOptions, tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment) throws {
+    init(_ options: ServeOptions, tls: NodeTLS, cores: EventLoopCores, environment: MachineEnvironment, audit: AuditLog?) throws {
         self.cores = cores
         self.environment = environment
         limits = options.node.limits.connections
@@ -48,7 +48,8 @@ final class NodeListeners: CustomStringConvertible {
         let shared = BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() }
         openAddresses = zip(addresses, options.listeners).filter { $1.login == nil && !shared.contains($1.name) }.map(\.0)
         description = texts.joined(separator: ", ")
-        let securities = try ClientTLS.make(options.listeners, tls: tls, cores: cores, environment: environment, limits: limits)
+        let securities = try ClientTLS.make(
+            options.listeners, tls: tls, cores: cores, environment: environment, limits: limits, audit: audit)
         configurations = options.listeners.map { listener in
             ClientListener.Configuration(
                 name: ListenerName(listener.name), host: listener.address.host, port: Int(listener.address.port),

@@ -9,7 +9,7 @@ extension RegistryPortOptions {
         var configuration = RegistryServer.Configuration(host: listen.host, port: Int(listen.port), listener: ListenerName(listener.name))
         if let tls {
             configuration.secure = { loops in
-                let own = tls.moved(to: loops)
+                let own = tls.moved(to: loops, as: AuditEvent.Client.registry)
                 return { channel, secured in try own.secure(channel, of: channel.remoteAddress, secured: secured) }
             }
         } else if listener.login == nil, listen.host.isLoopbackHost {

@@ -67,6 +67,7 @@ package struct Server {
         let disk = try await openDisk()
         // Only after the data directory is locked: a second start by mistake must not remove the running node's file.
         let readyFile = try options.readyFile.map { try ReadyFile($0) }
+        let audit = try options.openAuditLog()
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
         let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(
@@ -81,9 +82,10 @@ package struct Server {
         }
         var adminConfiguration = options.admin(logLevel: logLevel, reported, adminTLS, &files)
         let consoleOptions = options.console.map { files.addFiles(of: $0, tls: tls) }
-        let console = consoleOptions.map { WebConsole($0, of: options, access: adminConfiguration.access, logger: logger) }
+        let console = consoleOptions.map { WebConsole($0, of: options, access: adminConfiguration.access, audit: audit, logger: logger) }
         adminConfiguration.console = console
         adminConfiguration.recentLog = recentLog
+        adminConfiguration.audit = audit
         let admin = try await AdminServer.start(adminConfiguration, logger: quietLogger)
         for setting in options.given { logger.debug("\(setting.key)=\(setting.shownValue), from \(setting.source)") }
         if filesMax < Self.filesWanted {
@@ -97,6 +99,7 @@ package struct Server {
         for warning in options.warnings { logger.warning("\(warning)") }
         var configuration = options.node
         configuration.release = Release.version
+        configuration.audit = audit
         configuration.backgroundWindow = .milliseconds(10)
         configuration.settings.merge(options.describedSettings) { own, _ in own }
         configuration.limits.metadata.processFilesMax = filesMax
@@ -114,7 +117,7 @@ package struct Server {
         }
         configuration.sourceConnector = importDialler
         configuration.hostLookup = { HostAddresses.find(of: $0, done: $1) }
-        let listeners = try NodeListeners(options, tls: tls, cores: cores, environment: environment)
+        let listeners = try NodeListeners(options, tls: tls, cores: cores, environment: environment, audit: audit)
         configuration.endpoints = listeners.addresses.map(\.endpoint) + (try options.peerEndpoints())
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {
             configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
@@ -197,6 +200,8 @@ package struct Server {
         try await admin.close()
         try await cores.shutdown()
         try await store?.close()
+        for _ in 0..<100 where audit?.isIdle == false { await pause(.milliseconds(10)) }
+        if audit?.isIdle == false { logger.warning("the last events of the audit log are lost, because its output is too slow") }
         logger.info("stopped")
     }
 

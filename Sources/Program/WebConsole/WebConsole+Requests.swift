@@ -2,6 +2,7 @@ package import AdminAPI
 import ClusterTools
 import DisplayText
 import Foundation
+import Gateway
 import KafkaClient
 import Logging
 import NIOCore
@@ -73,28 +74,46 @@ extension WebConsole: ConsoleBackend {
 
     private nonisolated func post(_ body: Data, _ request: ConsoleRequest) async throws -> ByteBuffer {
         switch request.name {
-        case "login": return try Self.json(await logIn(JSONDecoder().decode(Credentials.self, from: body), request))
+        case "login":
+            let credentials = try JSONDecoder().decode(Credentials.self, from: body)
+            do {
+                let session = try await logIn(credentials, request)
+                audit?.record(AuditEvent(loginOf: await user(ofSession: session), request, error: nil))
+                return try Self.json(session)
+            } catch {
+                audit?.record(AuditEvent(loginOf: credentials.user, request, error: error))
+                throw error
+            }
         case "logout":
             await logOut(request)
             return try Self.json("logged out")
-        default:
+        case "schema-preview":
             let guest = try await admit(request)
             if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
-            if request.name == "schema-preview" {
-                // It changes nothing, but a schema does not fit into a URL.
-                let change = try JSONDecoder().decode(SchemaChange.self, from: body)
-                return try Self.json(await guest.viewer.change { try await change.preview($0, as: guest) })
-            }
-            let change = try ConsoleChanges.read(request.name, body)
-            let author = (guest.viewer.login?.user ?? (isOpen ? "an anonymous user" : "a user with the admin token")).plain()
-            do {
-                let done = try await guest.viewer.change { try await change.make($0, as: guest) }
-                logger.info("console: \(author) \(done.plain())")
-                return try Self.json(done)
-            } catch let partial as PartialChange {
-                logger.info("console: \(author) \(partial.description.plain())")
-                throw partial
-            }
+            // It changes nothing, but a schema does not fit into a URL.
+            let change = try JSONDecoder().decode(SchemaChange.self, from: body)
+            return try Self.json(await guest.viewer.change { try await change.preview($0, as: guest) })
+        default:
+            let guest = try await admit(request)
+            let result: Result<String, any Error>
+            do { result = .success(try await perform(request.name, body, as: guest)) } catch { result = .failure(error) }
+            audit?.record(AuditEvent(action: request, body, by: guest.viewer.login?.user, result))
+            return try Self.json(result.get())
+        }
+    }
+
+    /// - Returns: a description of what was done.
+    private nonisolated func perform(_ action: String, _ body: Data, as guest: Guest) async throws -> String {
+        if let cause = guest.readOnly { throw ConsoleProblem(.forbidden, cause) }
+        let change = try ConsoleChanges.read(action, body)
+        let author = (guest.viewer.login?.user ?? (isOpen ? "an anonymous user" : "a user with the admin token")).plain()
+        do {
+            let done = try await guest.viewer.change { try await change.make($0, as: guest) }
+            logger.info("console: \(author) \(done.plain())")
+            return done
+        } catch let partial as PartialChange {
+            logger.info("console: \(author) \(partial.description.plain())")
+            throw partial
         }
     }
 }

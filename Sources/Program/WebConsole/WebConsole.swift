@@ -5,7 +5,7 @@ import ClusterMetadata
 import ClusterTools
 import Environment
 import Foundation
-import Gateway
+package import Gateway
 import KafkaClient
 import KafkaProtocol
 package import Logging
@@ -69,6 +69,7 @@ package actor WebConsole {
     private static let requestsMax = 32
 
     let logger: Logger
+    let audit: AuditLog?
     private let access: AdminAccess
     private let target: Viewer.ConnectionTarget?
     /// Empty if the console's listener does not use SASL.
@@ -87,13 +88,14 @@ package actor WebConsole {
     private var sessions: [String: Session] = [:]
     private var requests = 0
 
-    package init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, logger: Logger) {
+    package init(_ console: ConsoleOptions, of options: ServeOptions, access: AdminAccess, audit: AuditLog?, logger: Logger) {
         let isOpen = options.admin.consoleIsOpen && console.listener?.login == nil
         let access = isOpen ? AdminAccess() : access
         self.isOpen = isOpen
         self.access = access
         metricsAreOpen = options.admin.metricsAreOpen
         self.logger = logger
+        self.audit = audit
         func advertised(_ listener: ListenerOptions) -> HostPort {
             listener.advertisedAddress(hostName: ProcessInfo.processInfo.hostName).address
         }
@@ -246,6 +248,9 @@ package actor WebConsole {
         sessions[id] = Session(viewer: viewer, authorization: token, validity: validity, end: .now + Self.sessionAgeMax)
         return id
     }
+
+    /// Nil if the session has only the admin token.
+    func user(ofSession id: String) -> String? { sessions[id]?.viewer.login?.user }
 
     func logOut(_ request: ConsoleRequest) { if let id = request.session { sessions[id] = nil } }
 

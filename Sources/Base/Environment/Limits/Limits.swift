@@ -18,6 +18,7 @@ public struct Limits: Sendable {
     public var peers = PeerLimits()
     public var forwarding = ForwardingLimits()
     public var groups = GroupLimits()
+    public var audit = AuditLimits()
     /// Only those that were changed, by their type.
     private var ofFeatures: [ObjectIdentifier: any FeatureLimits] = [:]
 

@@ -7,7 +7,7 @@ import KafkaProtocol
 /// DescribeAcls, v1-v3: the ACLs that match a filter.
 ///
 /// - v1: pattern types (KIP-290). v2: flexible. v3: users as resources (KIP-373).
-struct DescribeAclsHandler: RequestHandler {
+struct DescribeAclsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...3
     static let forwarding = ForwardingRule.never
 

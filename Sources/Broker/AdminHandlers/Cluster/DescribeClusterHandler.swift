@@ -8,7 +8,7 @@ import KafkaProtocol
 ///
 /// - v1: brokers or controllers (KIP-919). Every Martlet node is both, and has only broker endpoints.
 /// - v2: on request, also fenced brokers (KIP-1073): nodes that have long been unresponsive, or that serve no client.
-struct DescribeClusterHandler: RequestHandler {
+struct DescribeClusterHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
 

@@ -11,7 +11,7 @@ import Storage
 /// - v4: size and free bytes of the volume (KIP-827).
 /// - v5: whether the directory is cordoned (KIP-1066). It is also while the node is being decommissioned.
 /// - On request: the progress of compaction and of publishing (`IncludeCompaction` and `IncludePublishing`, Martlet extensions).
-struct DescribeLogDirsHandler: RequestHandler {
+struct DescribeLogDirsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule.logDirsOfAllNodes
 

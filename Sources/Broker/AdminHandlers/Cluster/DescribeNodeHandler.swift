@@ -9,7 +9,7 @@ import Placement
 import Quotas
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
-struct DescribeNodeHandler: AdminHandler {
+struct DescribeNodeHandler: AdminHandler, Unaudited {
     static let access = OperationAccess.checkedByHandler
 
     let localNode: LocalNode

@@ -14,7 +14,7 @@ import Storage
 /// - v1: last fetch and caught-up times (KIP-836). v2: data directories, addresses and error texts (KIP-853).
 ///
 /// Any node can respond, even a follower, because it queries all live nodes.
-struct DescribeQuorumHandler: RequestHandler {
+struct DescribeQuorumHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
 

@@ -5,7 +5,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// ListPartitionReassignments, v0 (KIP-455): the reassignments in progress.
-struct ListPartitionReassignmentsHandler: RequestHandler {
+struct ListPartitionReassignmentsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule.never
 

@@ -8,7 +8,7 @@ import KafkaProtocol
 ///
 /// - v1: config sources and synonyms (KIP-226).
 /// - v3: types and documentation (KIP-569). v4: flexible.
-struct DescribeConfigsHandler: RequestHandler {
+struct DescribeConfigsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule.never
 

@@ -8,7 +8,7 @@ import KafkaProtocol
 ///
 /// - v0: only client metrics subscriptions (KIP-714), which Martlet does not have.
 /// - v1: the requested resource types, or all for an empty list.
-struct ListConfigResourcesHandler: RequestHandler {
+struct ListConfigResourcesHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule.never
 

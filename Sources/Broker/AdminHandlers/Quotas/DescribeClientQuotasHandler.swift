@@ -6,7 +6,7 @@ import Quotas
 /// DescribeClientQuotas, v0 and v1: the quotas that match a filter (KIP-546).
 ///
 /// - v1: flexible.
-struct DescribeClientQuotasHandler: RequestHandler {
+struct DescribeClientQuotasHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule.never
 

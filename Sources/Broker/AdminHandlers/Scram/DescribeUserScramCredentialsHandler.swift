@@ -4,7 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// DescribeUserScramCredentials, v0 (KIP-554): the SCRAM users and their mechanisms. It returns no salts or keys.
-struct DescribeUserScramCredentialsHandler: RequestHandler {
+struct DescribeUserScramCredentialsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule.never
 

@@ -7,7 +7,7 @@ import NIOCore
 /// DescribeDelegationToken, v0-v3 (KIP-48): the tokens that a client owns, has requested or may renew, and those that ACLs let it see.
 ///
 /// - v2: flexible. v3: the token's requester (KIP-373).
-struct DescribeDelegationTokenHandler: RequestHandler {
+struct DescribeDelegationTokenHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...3
     static let forwarding = ForwardingRule.never
 

@@ -6,7 +6,7 @@ import KafkaProtocol
 
 /// DescribeTopicPartitions, v0 (KIP-966): topics sorted by name, with a limit on the partitions per response. The response's cursor says
 /// where the next page begins.
-struct DescribeTopicPartitionsHandler: RequestHandler {
+struct DescribeTopicPartitionsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule.never
 

@@ -7,6 +7,7 @@ package struct Access {
     package let request: Request
     private let control: AccessControl
     private let rights: Rights
+    private var recordsDenials = true
 
     fileprivate init(_ request: Request, _ rights: Rights, control: AccessControl) {
         self.request = request
@@ -16,6 +17,13 @@ package struct Access {
 
     /// The newest published metadata.
     package var metadata: MetadataImage { control.cluster.metadata }
+
+    /// The same permissions, for a check that another node repeats and records.
+    var unrecorded: Access {
+        var access = self
+        access.recordsDenials = false
+        return access
+    }
 
     /// The client, for checking its permissions later; nil if authorization is disabled.
     package var asConfigOwner: ConfigOwner? {
@@ -56,12 +64,16 @@ package struct Access {
 
     private func refuses(_ operation: AccessOperation, on type: ResourceType, _ name: String) -> Bool {
         let isTrial = control.refusals.isTrial
+        guard recordsDenials else { return !isTrial }
         if !isTrial { request.context.refusedNames.count += 1 }
-        guard request.context.refusedNames.takeRecord() else { return !isTrial }
+        guard request.context.refusedNames.takeRecord() else {
+            control.localNode.audit?.omit(.denial)
+            return !isTrial
+        }
         return control.refusals.note(
             Refusal(
                 principal: Name("\(request.context.principal)"), address: request.connection.address, operation: operation, type: type,
-                name: Name(name)), in: control.localNode.environment)
+                name: Name(name)), in: control.localNode.environment, on: "\(request.context.listener)", clientID: request.clientID)
     }
 }
 
@@ -107,9 +119,9 @@ extension Access {
 
 /// Determines the permissions of clients from the newest ACLs, and caches them in their connections. Confined to its core.
 package final class AccessControl {
-    fileprivate let localNode: LocalNode
+    let localNode: LocalNode
     fileprivate let refusals: Refusals
-    fileprivate let cluster: ClusterState
+    let cluster: ClusterState
     /// nil: every client may do everything.
     private var authorizer: Authorizer?
     /// The ``MetadataImage/aclsVersion`` for which `authorizer` has its settings.

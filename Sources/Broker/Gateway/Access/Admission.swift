@@ -20,11 +20,16 @@ package enum Admission<Answer: ResponseMessage> {
 
 /// A change that is applied to a response just before it is sent.
 protocol ResponseAddition {
+    /// Whether it only records the response in the audit log.
+    var isAudit: Bool { get }
+
     func completed<Message: ResponseMessage>(_ message: Message) -> Message
 }
 
 struct TypedResponseAddition<Answer: ResponseMessage>: ResponseAddition {
     let add: (inout Answer) -> Void
+
+    var isAudit: Bool { false }
 
     func completed<Message: ResponseMessage>(_ message: Message) -> Message {
         guard var response = message as? Answer else { return message }

@@ -53,11 +53,23 @@ package final class Refusals: Sendable {
     /// Whether denials are only recorded, and not enforced (``Authorizer/Settings/isTrial``).
     package let isTrial: Bool
     private let state = Mutex(State())
+    private let audit: AuditLog?
 
-    init(isTrial: Bool) { self.isTrial = isTrial }
+    init(isTrial: Bool, audit: AuditLog? = nil) {
+        self.isTrial = isTrial
+        self.audit = audit
+    }
 
-    /// Records a denial, and returns whether it is enforced.
-    package func note(_ refusal: Refusal, in environment: any NodeEnvironment) -> Bool {
+    /// Records a denial, also in the audit log, and returns whether it is enforced.
+    /// - Parameter listener: nil for work that the node does later on a client's behalf.
+    package func note(_ refusal: Refusal, in environment: any NodeEnvironment, on listener: String? = nil, clientID: String? = nil) -> Bool
+    {
+        if let audit, audit.records(.denial) {
+            var event = AuditEvent(
+                .denial, "\(refusal.operation)", by: .init(refusal.principal.text, at: refusal.address, on: listener, id: clientID))
+            event.add("\(refusal.type)", refusal.type == .cluster ? "" : refusal.name.text, isTrial ? .wouldBeDenied : .denied)
+            audit.record(event)
+        }
         var refusal = refusal
         refusal.principal = Self.shortened(refusal.principal)
         refusal.name = Self.shortened(refusal.name)

@@ -32,7 +32,11 @@ extension Request {
     ///
     /// A message that cannot be encoded closes the connection. Strings above Kafka's limit are shortened.
     package func respond(_ message: some ResponseMessage) {
-        guard connection.isOpen else { return }
+        guard connection.isOpen else {
+            // A client that has hung up may still have changed something.
+            if context.additions.contains(where: \.isAudit) { _ = completed(message) }
+            return
+        }
         let connections = connection.coreConnections
         send(Self.encode(completed(message), id: responseID, version: version, with: &connections.writer))
     }
@@ -58,7 +62,7 @@ extension Request {
 
     private var responseID: Int32 { connection.isForwarded && context.isInDoubt ? ForwardingChannel.correlationInDoubt : correlationID }
 
-    /// Adds the authorization errors and the throttle time.
+    /// Adds the authorization errors and the throttle time, and records a change in the audit log.
     private func completed<Message: ResponseMessage>(_ message: Message) -> Message {
         let message = context.additions.isEmpty ? message : context.additions.reduce(message) { $1.completed($0) }
         guard context.throttle > .zero, var throttled = message as? any ThrottledResponse else { return message }

@@ -5,7 +5,7 @@ import Environment
 package final class RequestContext {
     package let principal: Principal
     package let listener: ListenerName
-    /// Add the authorization errors of a partly denied request to its response.
+    /// Add the authorization errors of a partly denied request to its response, and record a change in the audit log.
     var additions: [any ResponseAddition] = []
     /// Nil if no quota applies to the client.
     var quotas: ClientQuotas?

@@ -54,7 +54,8 @@ package final class GatewayCore {
         inboxes: shared.inboxes, forwardingPeers: shared.forwardingPeers, connections: connections)
     private lazy var forwarder = Forwarder(
         runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, forwardingPeers: shared.forwardingPeers,
-        pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, router: router, decodingLimits: decodingLimits)
+        pauses: shared.pauses, cluster: cluster, links: forwardingLinks, workers: workers, accessControl: accessControl, router: router,
+        decodingLimits: decodingLimits)
     package private(set) lazy var administration = Administration(router.adminRoutes, of: self, limits: decodingLimits)
     package private(set) var featureParts: [any FeaturePart] = []
     let router: Router

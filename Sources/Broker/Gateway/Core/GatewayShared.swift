@@ -54,7 +54,7 @@ package final class GatewayShared: Sendable {
         self.liveCluster = LiveCluster(seenBy: localNode.id, leaders: leaders, sync: sync, nodes: nodes, voters: voters)
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
-        self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false)
+        self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false, audit: localNode.audit)
         self.featureParts = features.compactMap { [refusals] in $0.makeSharedPart(localNode, metadata: metadata, refusals: refusals) }
         self.servesRegistry = servesRegistry
         self.validationWorkers = FairWorkers(environment.validationLanes)
@@ -65,9 +65,11 @@ package final class GatewayShared: Sendable {
             random: environment.random(for: "fetch sessions"), sessionsMax: limits.fetchSessionsMax
         ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.problems = problems
+        var sources: [any ProblemSource] = [forwardingPeers, connections, limitRejections]
+        if let audit = localNode.audit { sources.append(audit) }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster,
-            problems: problems, sources: [forwardingPeers, connections, limitRejections], featureParts: featureParts)
+            problems: problems, sources: sources, featureParts: featureParts)
     }
 
     /// The time over which Kafka measures a client's usage: all sample windows except the newest, which has just begun.

@@ -17,12 +17,15 @@ package final class LocalNode: Sendable {
     package let security: NodeSecurity?
     /// Nil if delegation tokens are disabled.
     package let tokens: TokenRules?
+    /// Nil if the node keeps no audit log.
+    package let audit: AuditLog?
     package let coreCount: Int
     private let singleAddressListeners: Set<ListenerName>
 
     package init(
         id: NodeID, environment: any NodeEnvironment, limits: Limits, staticConfigs: [String: String],
-        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil
+        logins: [ListenerName: SaslSettings] = [:], authorization: Authorizer.Settings? = nil, security: NodeSecurity? = nil,
+        audit: AuditLog? = nil
     ) {
         self.id = id
         self.environment = environment
@@ -31,6 +34,7 @@ package final class LocalNode: Sendable {
         self.logins = logins
         self.authorization = authorization
         self.security = security
+        self.audit = audit
         tokens = TokenRules(staticConfigs)
         coreCount = environment.cores.coreCount
         singleAddressListeners = Set(BrokerConfigs.singleAddressListeners.value(in: staticConfigs).map { ListenerName($0.uppercased()) })

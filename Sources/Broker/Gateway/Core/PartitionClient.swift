@@ -91,7 +91,9 @@ package final class PartitionClient: CorePart {
                 } done: { (result: Result<Value, StorageError>) in
                     switch result {
                     case .success(let value): collector.set(position, .success(value))
-                    case .failure(let error): collector.set(position, .failure(error))
+                    case .failure(let error):
+                        if case .outcomeUnknown = error { request.context.isInDoubt = true }
+                        collector.set(position, .failure(error))
                     }
                     ended()
                 }

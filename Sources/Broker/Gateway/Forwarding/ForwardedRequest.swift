@@ -73,7 +73,10 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
     private func store(_ outcome: Outcome?, at position: Int, isInDoubt: Bool) -> AttemptResult {
         outcomes[position] = outcome
         guard let code = outcome.map(plan.code), code != .notLeaderOrFollower, code != .notCoordinator else {
-            if isInDoubt { doubtful.insert(position) }
+            if isInDoubt {
+                doubtful.insert(position)
+                request.context.isInDoubt = true
+            }
             if let codeInDoubt = plan.codeInDoubt, doubtful.contains(position) { outcomes[position] = plan.failure(position, codeInDoubt) }
             return .missed(isInDoubt: isInDoubt)
         }

@@ -14,6 +14,7 @@ final class Forwarder {
     let cluster: ClusterState
     let links: ForwardingLinks
     private let workers: RequestWorkers
+    private let accessControl: AccessControl
     private let router: Router
     private let decodingLimits: DecodingLimits
     /// False once the node is about to stop.
@@ -21,7 +22,7 @@ final class Forwarder {
 
     init(
         runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, forwardingPeers: ForwardingPeers, pauses: PauseWatch,
-        cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers,
+        cluster: ClusterState, links: ForwardingLinks, workers: RequestWorkers, accessControl: AccessControl,
         router: Router, decodingLimits: DecodingLimits
     ) {
         self.runtime = runtime
@@ -32,6 +33,7 @@ final class Forwarder {
         self.forwardingPeers = forwardingPeers
         self.pauses = pauses
         self.workers = workers
+        self.accessControl = accessControl
         self.router = router
         self.decodingLimits = decodingLimits
     }
@@ -71,7 +73,8 @@ final class Forwarder {
         let partitions = PartitionPlans(request: request, metadata: cluster.metadata, localNode: localNode)
         let coordinators = CoordinatorPlans(request: request, metadata: cluster.metadata, workers: workers)
         return forward(
-            ForwardingPlanner(forwarder: self, request: request, session: session, partitions: partitions, coordinators: coordinators))
+            ForwardingPlanner(
+                forwarder: self, request: request, session: session, audit: rule.audit, partitions: partitions, coordinators: coordinators))
     }
 
     /// This node, and the others that a direct listener would list. If one of them is unreachable, the client gets an error instead of a
@@ -84,7 +87,8 @@ final class Forwarder {
     }
 
     func start<Message, Outcome>(
-        _ request: Request, in session: ForwardingSession, _ makePlan: (Message) -> RequestPlan<Message, Outcome>?
+        _ request: Request, in session: ForwardingSession, audit: ForwardingRule.Audit?,
+        _ makePlan: (Message) -> RequestPlan<Message, Outcome>?
     ) -> Bool {
         let message: Message
         do throws(ProtocolError) {
@@ -97,6 +101,7 @@ final class Forwarder {
         guard let plan = makePlan(message), !plan.parts.isEmpty, plan.parts.count <= localNode.limits.connections.requestWorkMax else {
             return false
         }
+        audit?(message, request, accessControl)
         session.queues.add(ForwardedRequest(request, plan, in: session), parts: plan.parts)
         return true
     }

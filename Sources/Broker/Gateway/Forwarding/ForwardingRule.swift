@@ -4,10 +4,14 @@ import KafkaProtocol
 
 /// How a single-address listener forwards the requests of one API. Each ``RequestHandler`` declares its rule.
 package struct ForwardingRule: Sendable {
+    typealias Audit = @Sendable (any RequestMessage, Request, AccessControl) -> Void
+
     /// Whether the requests show that members of consumer groups use the connection.
     let carriesMembers: Bool
     /// Returns false if this node's own handler is to serve the request.
     let forward: (@Sendable (ForwardingPlanner) -> Bool)?
+    /// Begins the audit event of a request that is forwarded; nil for an ``Unaudited`` API. Its ``Route`` sets it.
+    var audit: Audit?
 
     package init(carriesMembers: Bool = false, _ forward: (@Sendable (ForwardingPlanner) -> Bool)?) {
         self.carriesMembers = carriesMembers
@@ -28,6 +32,7 @@ package struct ForwardingPlanner {
     let forwarder: Forwarder
     let request: Request
     let session: ForwardingSession
+    let audit: ForwardingRule.Audit?
     let partitions: PartitionPlans
     package let coordinators: CoordinatorPlans
 
@@ -36,6 +41,6 @@ package struct ForwardingPlanner {
     /// Decodes the request, and forwards it as planned.
     /// - Returns: false if this node's own handler is to serve the request.
     package func start<Message, Outcome>(_ makePlan: (Message) -> RequestPlan<Message, Outcome>?) -> Bool {
-        forwarder.start(request, in: session, makePlan)
+        forwarder.start(request, in: session, audit: audit, makePlan)
     }
 }

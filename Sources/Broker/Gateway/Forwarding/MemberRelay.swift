@@ -61,7 +61,7 @@ final class MemberRelay {
         self.session = session
         // The serving node authorizes the whole request again.
         let additions = request.context.additions
-        request.context.additions = []
+        request.context.additions = additions.filter(\.isAudit)
         guard forwarder.forwardByRule(request, in: session) else {
             request.context.additions = additions
             return false

@@ -46,8 +46,10 @@ final class Authenticator {
     }
 
     /// Logs a failed authentication, unless its address has caused the same or many others in the last minute.
+    /// - Parameter audited: replaces a cause that may quote the client's token in the audit log.
     /// - Returns: the reason with which to close the connection.
-    func noteFailedLogin(of connection: Connection, _ cause: String) -> CloseReason {
+    func noteFailedLogin(of connection: Connection, _ cause: String, audited: String? = nil) -> CloseReason {
+        audit(connection, as: connection.authentication.login?.claimed.map { Principal(name: $0) }, refusal: audited ?? cause)
         let (line, opensWindow) = failedLogins.note(cause, from: connection.address, at: runtime.now)
         if let line { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(line)") }
         if opensWindow {
@@ -56,6 +58,15 @@ final class Authenticator {
             }
         }
         return .authentication(cause)
+    }
+
+    /// - Parameter principal: nil for the connection's.
+    private func audit(_ connection: Connection, as principal: Principal? = nil, refusal: String? = nil) {
+        guard let audit = localNode.audit, audit.records(.authentication), let login = connection.authentication.login else { return }
+        let client = AuditEvent.Client(
+            "\(principal ?? connection.principal)", at: connection.address, on: "\(connection.listener)", id: connection.latestClientID)
+        let details = [login.mechanism.map { "mechanism=\($0.name)" }, login.token.map { "token=\($0.id)" }]
+        audit.record(AuditEvent(authentication: "SASL", of: client, refusal: refusal, details.compactMap(\.self)))
     }
 
     /// How many characters of a user name are logged. The client chooses the name.
@@ -82,6 +93,7 @@ final class Authenticator {
             case .success(.answer(let response)?): done(.success(response))
             case .success(.loggedIn(let principal, let response)?):
                 connection.principal = principal
+                audit(connection)
                 done(.success(response))
             case .failure(let refusal): refuse(connection, refusal) { done(.failure(refusal)) }
             }
@@ -93,7 +105,7 @@ final class Authenticator {
         // No further request is read during the delay.
         let user =
             connection.authentication.login?.claimed.map { ", as user '\(String($0.unicodeScalars.prefix(Self.userShownMax)))'" } ?? ""
-        connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)"))
+        connection.finish(noteFailedLogin(of: connection, "\(refusal.cause)\(user)", audited: "\(refusal)"))
         _ = runtime.setTimer(at: runtime.now + (connection.authentication.login?.rules.refusalDelay ?? .zero), done)
     }
 

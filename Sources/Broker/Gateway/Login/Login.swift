@@ -43,6 +43,8 @@ struct Login: Sendable {
     private(set) var phase = Phase.begun
     /// The principal of the last successful authentication.
     private var principal: Principal?
+    /// The mechanism of the latest handshake that has succeeded.
+    private(set) var mechanism: LoginMechanism?
     /// The name that the client has claimed, which may be unverified; nil if it has sent none.
     private(set) var claimed: String?
     /// The delegation token that the client authenticates with; nil if it uses other credentials.
@@ -106,6 +108,7 @@ struct Login: Sendable {
             guard let tokens = rules.tokens else { return .unknown }
             phase = .proving(.bearer(BearerServer(), tokens), isBare: isBare)
         }
+        self.mechanism = mechanism
         return .taken
     }
 
@@ -123,9 +126,9 @@ struct Login: Sendable {
         switch proof {
         case .plain:
             self.token = nil
-            claimed = token.split(separator: 0, omittingEmptySubsequences: false).dropFirst().first.map {
-                String(decoding: $0, as: UTF8.self)
-            }
+            let parts = token.split(separator: 0, omittingEmptySubsequences: false)
+            // In a message that lacks a part, the second one may be the password.
+            claimed = parts.count == 3 ? String(decoding: parts[1], as: UTF8.self) : nil
             return .loggedIn(try end(as: Principal(name: try rules.passwords.user(provenBy: token)), at: now), [])
         case .scram(var server):
             let mechanism = server.mechanism

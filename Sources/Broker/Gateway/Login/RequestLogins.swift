@@ -29,6 +29,7 @@ package final class RequestLogins: Sendable {
     private let settings: SaslSettings
     private let environment: any NodeEnvironment
     private let metadata: MetadataCell
+    private let auditLog: AuditLog?
     private let sessions = Mutex<[Credentials: Session]>([:])
     private let waiting = Mutex<[String: Int]>([:])
     private let failures = LogLimiter<String>(per: .seconds(60), keysMax: FailedLogins.addressesMax)
@@ -39,6 +40,7 @@ package final class RequestLogins: Sendable {
         self.settings = settings
         environment = gateway.localNode.environment
         metadata = gateway.metadata
+        auditLog = gateway.localNode.audit
     }
 
     /// How long to delay the response to wrong credentials.
@@ -78,13 +80,26 @@ package final class RequestLogins: Sendable {
                 if sessions.count >= Self.sessionsMax { sessions = [:] }
                 sessions[credentials] = session
             }
+            audit(credentials, of: session.principal, from: address, refusal: nil)
             return session.principal
         } catch {
+            var claimed = Principal.anonymous
+            // Without a password, the user's place may hold a token.
+            if case .basic(let user, let password) = credentials, !password.isEmpty {
+                claimed = Principal(name: String(decoding: user, as: UTF8.self))
+            }
+            audit(credentials, of: claimed, from: address, refusal: "\(error)")
             if let admitted = failures.admit(address, at: environment.clock.now) {
                 environment.log(.info, admitted.line("HTTP client \(address): \(error.cause)"))
             }
             return nil
         }
+    }
+
+    private func audit(_ credentials: Credentials, of principal: Principal, from address: String, refusal: String?) {
+        let method = if case .basic = credentials { "Basic" } else { "Bearer" }
+        let client = AuditEvent.Client("\(principal)", at: address, on: AuditEvent.Client.registry)
+        auditLog?.record(AuditEvent(authentication: method, of: client, refusal: refusal))
     }
 
     private func verify(_ credentials: Credentials) throws(LoginRefusal) -> Session {

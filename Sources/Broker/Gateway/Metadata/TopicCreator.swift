@@ -62,6 +62,7 @@ package final class TopicCreator {
         _ = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: localNode.limits.metadata) }
         createTopics(wanted) { [weak self, wanted] result in
             guard let self else { return }
+            audit(wanted, result, for: request)
             charge.settle(result) { $0.partitions.count }
             var failures: [String: OperationError] = [:]
             var made: [String] = []
@@ -86,6 +87,22 @@ package final class TopicCreator {
             let groups = made.flatMap { image.topics[$0]?.partitions.map(\.group) ?? [] }
             leaderWaits.whenLed(groups, within: localNode.limits.metadata.leaderWaitMax) { done(failures) }
         }
+    }
+
+    /// Records the topics that a request has created as a side effect. Failures are left out, because clients repeat such requests.
+    package func audit(
+        _ wanted: [TopicCreation], _ result: Result<[Result<TopicRecord, OperationError>], MetadataError>, for request: Request
+    ) {
+        var event = AuditEvent(.change, "AutoCreateTopics", by: .init(of: request))
+        switch result {
+        case .failure(.outcomeUnknown): for topic in wanted { event.add("topic", topic.name, .unknown) }
+        case .failure: break
+        case .success(let outcomes):
+            for case .success(let topic) in outcomes {
+                event.add("topic", topic.name, .succeeded, ["partitions=\(topic.partitions.count)"])
+            }
+        }
+        localNode.audit?.record(event)
     }
 
     /// Whether a topic of this name may be created automatically.

@@ -11,8 +11,15 @@ package protocol AdminHandler: SendableMetatype {
     /// There is no default, so that a new operation must decide.
     static var access: OperationAccess { get }
 
+    /// Like ``RequestHandler/change(in:_:)``.
+    func change(in operation: Operation) -> AuditedChange<Operation.Reply>?
+
     /// Calls `respond` exactly once, on this core, now or in a later turn.
     func handle(_ operation: Operation, _ request: Request, respond: @escaping (Operation.Reply) -> Void)
+}
+
+extension AdminHandler where Self: Unaudited {
+    package func change(in operation: Operation) -> AuditedChange<Operation.Reply>? { nil }
 }
 
 /// The ACLs that an operation needs.
@@ -32,7 +39,7 @@ package struct AdminRoute: Sendable {
         name = Handler.Operation.name
         makeEndpoint = { core in
             guard let handler = makeHandler(core) else { return nil }
-            return AdminEndpoint(accessControl: core.accessControl, access: Handler.access, handle: handler.handle)
+            return AdminEndpoint(accessControl: core.accessControl, access: Handler.access, change: handler.change, handle: handler.handle)
         }
     }
 }
@@ -41,17 +48,25 @@ private protocol EncodedAdminEndpoint {
     func serve(_ message: MartletAdminRequest, _ request: Request, limits: DecodingLimits)
 }
 
-/// The only way to a handler, so that both forms of an operation are authorized alike.
+/// The only way to a handler, so that both forms of an operation are authorized and audited alike.
 package struct AdminEndpoint<Operation: AdminOperation>: EncodedAdminEndpoint {
     fileprivate let accessControl: AccessControl
     fileprivate let access: OperationAccess
+    fileprivate let change: (Operation) -> AuditedChange<Operation.Reply>?
     fileprivate let handle: (Operation, Request, @escaping (Operation.Reply) -> Void) -> Void
 
     package func perform(_ operation: Operation, _ request: Request, done: @escaping (Result<Operation.Reply, AdminRefusal>) -> Void) {
+        let audit = accessControl.auditScope(of: request).flatMap { scope in
+            change(operation).map { PendingChange($0, action: Operation.name, of: request, scope) }
+        }
         if case .onCluster(let needed) = access, !accessControl.access(of: request).allowsOnCluster(needed) {
+            audit?.deny()
             return done(.failure(AdminRefusal(.clusterAuthorizationFailed, nil)))
         }
-        handle(operation, request) { done(.success($0)) }
+        handle(operation, request) { reply in
+            audit?.finish(with: reply)
+            done(.success(reply))
+        }
     }
 
     fileprivate func serve(_ message: MartletAdminRequest, _ request: Request, limits: DecodingLimits) {
@@ -65,7 +80,7 @@ package struct AdminEndpoint<Operation: AdminOperation>: EncodedAdminEndpoint {
 }
 
 /// MartletAdmin, v0: passes each operation to the handler that was registered for it.
-package struct Administration: RequestHandler {
+package struct Administration: RequestHandler, Unaudited {
     package static let versions = MartletAdminRequest.versions
     package static let forwarding = ForwardingRule.never
 
@@ -83,7 +98,7 @@ package struct Administration: RequestHandler {
         endpoints[Operation.name] as? AdminEndpoint<Operation>
     }
 
-    /// Each endpoint authorizes its own operation.
+    /// Each endpoint authorizes and audits its own operation.
     package static func admit(_ message: inout MartletAdminRequest, for access: Access) -> Admission<MartletAdminResponse> { .served }
 
     package func handle(_ message: MartletAdminRequest, _ request: Request) {

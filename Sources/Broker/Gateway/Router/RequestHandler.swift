@@ -16,6 +16,13 @@ package protocol RequestHandler: SendableMetatype {
     /// Authorizes a request, and removes from the message what its client may not access.
     static func admit(_ message: inout Message, for access: Access) -> Admission<Answer>
 
+    /// The request's event in the audit log; nil if it changes nothing, such as a dry run. There is no default, so that a new API must
+    /// decide: a handler that never makes an administrative change conforms to ``Unaudited`` instead.
+    static func change(in message: Message, _ scope: AuditScope) -> AuditedChange<Answer>?
+
+    /// False for an ``Unaudited`` handler. No handler implements this.
+    static var isAudited: Bool { get }
+
     /// Responds to a decoded request exactly once, now or in a later turn, or closes the connection.
     func handle(_ message: Message, _ request: Request)
 
@@ -24,7 +31,15 @@ package protocol RequestHandler: SendableMetatype {
     func serve(_ request: Request, limits: DecodingLimits, accessControl: AccessControl)
 }
 
+extension RequestHandler where Self: Unaudited {
+    package static var isAudited: Bool { false }
+
+    package static func change(in message: Message, _ scope: AuditScope) -> AuditedChange<Answer>? { nil }
+}
+
 extension RequestHandler {
+    package static var isAudited: Bool { true }
+
     package func serve(_ request: Request, limits: DecodingLimits, accessControl: AccessControl) {
         var message: Message
         do throws(ProtocolError) {
@@ -33,13 +48,18 @@ extension RequestHandler {
             // The client is faulty, or is not a Kafka client.
             return request.connection.close(CloseReason(error, decoding: request))
         }
+        // The event describes the whole message, and the response with its authorization errors.
+        let audit = Self.isAudited ? Self.beginAudit(of: message, request, accessControl: accessControl) : nil
         if accessControl.isEnabled {
             switch Self.admit(&message, for: accessControl.access(of: request)) {
             case .served: break
-            case .refused(let response): return request.respond(response)
+            case .refused(let response):
+                audit?.finish(with: response)
+                return request.respond(response)
             case .partly(let add): request.context.additions.append(TypedResponseAddition(add: add))
             }
         }
+        if let audit { request.context.additions.append(audit) }
         handle(message, request)
     }
 }

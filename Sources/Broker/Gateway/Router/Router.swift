@@ -13,7 +13,9 @@ package struct Route: Sendable {
     package init<Handler: RequestHandler>(listedFrom: FeatureLevel? = nil, _ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
         apiKey = Handler.Answer.apiKey
         versions = Handler.versions
-        forwarding = Handler.forwarding
+        var forwarding = Handler.forwarding
+        if Handler.isAudited { forwarding.audit = { Handler.auditForwarded($0, $1, accessControl: $2) } }
+        self.forwarding = forwarding
         self.listedFrom = listedFrom
         self.makeHandler = { makeHandler($0) }
     }

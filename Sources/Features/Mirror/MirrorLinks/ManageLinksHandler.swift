@@ -23,6 +23,24 @@ struct ManageLinksHandler: AdminHandler {
     let accessControl: AccessControl
     let limits: LinkLimits
 
+    func change(in message: ManageLinks) -> AuditedChange<ManageLinksReply>? {
+        // `handle` rejects what is not decoded here.
+        guard message.mirrorOperation.readableBytes <= Self.bytesMax,
+            case .success(let operation) = Result(catching: { try MirrorOperation.decodeValue(message.mirrorOperation) }),
+            let (action, link, details) = operation.audited
+        else { return nil }
+        return AuditedChange { encoded, event in
+            var reply: MirrorReply?
+            if let encoded, case .success(let decoded) = Result(catching: { try MirrorReply.decodeValue(encoded.mirrorReply) }) {
+                reply = decoded
+            }
+            event.action = action
+            event.add("link", link, reply?.code, details)
+            guard let reply, reply.code.isNone else { return }
+            for topic in reply.topics { event.add("topic", topic, reply.code) }
+        }
+    }
+
     func handle(_ message: ManageLinks, _ request: Request, respond deliver: @escaping (ManageLinksReply) -> Void) {
         func respond(_ reply: MirrorReply) { deliver(.with { $0.mirrorReply = reply.encodedValue() }) }
         let bytes = message.mirrorOperation
@@ -73,5 +91,43 @@ struct ManageLinksHandler: AdminHandler {
             timer = runtime.setTimer(at: min(deadline, runtime.now + limits.holdMax), watch)
         }
         watch()
+    }
+}
+
+extension MirrorOperation {
+    /// How the audit log shows a change; nil for a query and a dry run. It never has the credentials for a source.
+    fileprivate var audited: (action: String, link: String, details: [String])? {
+        func each(_ name: String, _ values: [some Any]?) -> [String] { (values ?? []).map { "\(name)=\($0)" } }
+        func details(_ settings: LinkSettings) -> [String] {
+            each("source", settings.bootstrap) + each("topics", settings.topics) + ["acls=\(settings.copiesAcls)"]
+        }
+        switch self {
+        case .status: return nil
+        case .create(let link, let settings, let isDryRun): return isDryRun ? nil : ("CreateLink", link, details(settings))
+        case .update(let link, let changes):
+            let lists = [
+                each("source", changes.bootstrap), each("topics", changes.topics), each("excluded-topics", changes.excludedTopics),
+                each("groups", changes.groups), each("excluded-groups", changes.excludedGroups),
+            ]
+            let values: [String?] = [
+                changes.security.map { _ in "security=[hidden]" }, changes.copiesAcls.map { "acls=\($0)" },
+                changes.copiesQuotas.map { "quotas=\($0)" }, changes.forwardsWrites.map { "forward-writes=\($0)" },
+                changes.bytesPerSecond.map { "bytes-per-second=\($0)" },
+            ]
+            return ("UpdateLink", link, lists.flatMap(\.self) + values.compactMap(\.self))
+        case .promote(let link, let topics, let options), .promoteDespiteDifferences(let link, let topics, let options):
+            return options.isDryRun ? nil : ("PromoteLink", link, ["force=\(options.isForced)"] + each("topics", topics))
+        case .revert(let link, let cancels, let isDryRun): return isDryRun ? nil : ("RevertLink", link, ["cancel=\(cancels)"])
+        case .reverse(let link, let topics, _, _, let isDryRun): return isDryRun ? nil : ("ReverseLink", link, each("topics", topics))
+        case .moveGroups(let link, let groups): return ("MoveGroups", link, each("group", groups))
+        case .recopy(let link, let topics, let isDryRun): return isDryRun ? nil : ("RecopyTopics", link, each("topics", topics))
+        case .fenceSource(let link, let topics, let isDryRun): return isDryRun ? nil : ("FenceSource", link, each("topics", topics))
+        case .delete(let link, let deletesTopics, let isDryRun):
+            return isDryRun ? nil : ("DeleteLink", link, ["delete-topics=\(deletesTopics)"])
+        case .yield(let link, let cluster, let settings, let topics, let isDryRun):
+            return isDryRun ? nil : ("YieldTopics", link, ["cluster=\(cluster)"] + details(settings) + each("topic", topics.map(\.name)))
+        case .handOver(let cluster, let topics, let step):
+            return isReadOnly ? nil : ("HandOverTopics", "", ["cluster=\(cluster)", "step=\(step)"] + each("topic", topics.map(\.name)))
+        }
     }
 }

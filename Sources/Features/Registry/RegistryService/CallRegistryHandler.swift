@@ -5,8 +5,9 @@ import KafkaMessages
 import NIOCore
 import RecordFormats
 
-/// Lets the commands and the console reach the registry with the address and the credentials that they already have.
-struct CallRegistryHandler: AdminHandler {
+/// Lets the commands and the console reach the registry with the address and the credentials that they already have. ``RegistryGate``
+/// audits its changes, like those of the REST API.
+struct CallRegistryHandler: AdminHandler, Unaudited {
     static let access = OperationAccess.checkedByHandler
 
     let runtime: CoreRuntime

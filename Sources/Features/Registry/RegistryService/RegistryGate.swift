@@ -72,18 +72,33 @@ package final class RegistryGate: SchemaService {
                 throw RegistryError(.tooLarge, "The request is too large for limits.schema-registry.schema-bytes-max")
             }
             request = try RegistryRequest(method: method, target: target, body: body)
-            if request.isWrite { try request.authorizeWrite(access(of: caller)) }
         } catch {
             return done(RegistryResponse(failure: error))
         }
-        if let response = operation(request, of: caller).immediateResponse() {
+        guard request.isWrite else {
+            guard let response = operation(request, of: caller).immediateResponse() else { return pass(request, from: caller, done: done) }
             cache?.keep(response, to: target)
             return done(response)
         }
+        let finish: @Sendable (RegistryResponse) -> Void = { [localNode] response in
+            if let log = localNode.audit, let change = request.audited(response) {
+                let client = AuditEvent.Client("\(caller.principal)", at: caller.address, on: AuditEvent.Client.registry)
+                var event = AuditEvent(.change, change.action, by: client)
+                let error = response.status < 300 ? nil : "HTTP \(response.status)"
+                event.add(change.type, change.name, .init(httpStatus: response.status), error: error, change.details)
+                log.record(event)
+            }
+            done(response)
+        }
+        do { try request.authorizeWrite(access(of: caller)) } catch { return finish(RegistryResponse(failure: error)) }
+        pass(request, from: caller, done: finish)
+    }
+
+    private func pass(_ request: RegistryRequest, from caller: RegistryCaller, done: @escaping @Sendable (RegistryResponse) -> Void) {
         guard let backend = backend.withLock({ $0 }) else {
             return done(RegistryResponse(.unavailable, "This node has no schema registry"))
         }
-        let bytes = body.readableBytes + Self.requestBytes
+        let bytes = request.body.readableBytes + Self.requestBytes
         guard charge(bytes, to: caller) else { return done(RegistryResponse(.busy, "Too many requests are in progress: retry later")) }
         backend.serve(request, from: caller) { [weak self] response in
             _ = self?.charge(-bytes, to: caller)
@@ -126,7 +141,7 @@ package final class RegistryGate: SchemaService {
         return RegistryAccess(rights, isTrial: refusals.isTrial) { [refusals, localNode] operation, resource in
             let denial = Refusal(
                 principal: principal, address: caller.address, operation: operation, type: resource.type, name: resource.name)
-            _ = refusals.note(denial, in: localNode.environment)
+            _ = refusals.note(denial, in: localNode.environment, on: AuditEvent.Client.registry)
         }
     }
 

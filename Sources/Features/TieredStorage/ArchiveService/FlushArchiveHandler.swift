@@ -14,6 +14,12 @@ struct FlushArchiveHandler: AdminHandler {
     let cluster: ClusterState
     let archive: ArchiveStanding
 
+    /// The later requests of a flush only ask for its progress.
+    func change(in flush: FlushArchive) -> AuditedChange<FlushArchiveReply>? {
+        guard !archive.flushes.hasBegun(flush.id) else { return nil }
+        return AuditedChange { reply, event in event.add("cluster", "", reply == nil ? nil : ErrorCode.none) }
+    }
+
     func handle(_ flush: FlushArchive, _ request: Request, respond: @escaping (FlushArchiveReply) -> Void) {
         let progress = archive.flushes.request(flush.id)
         let image = cluster.metadata

@@ -93,7 +93,7 @@ extension ConsoleRequest {
         self.init(
             name: name, query: query, body: request.method == .POST ? request.body : nil, wantsEvents: request.accepts("text/event-stream"),
             host: request.host, authorization: request.authorization, session: request.headers.first(name: "Martlet-Session"),
-            hasCertificate: request.hasCertificate)
+            hasCertificate: request.hasCertificate, address: request.address)
     }
 }
 

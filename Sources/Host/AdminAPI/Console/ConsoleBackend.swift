@@ -22,6 +22,8 @@ package struct ConsoleRequest: Sendable {
     /// The session token that a login returned.
     package var session: String?
     package var hasCertificate: Bool
+    /// The browser's IP address, or that of a reverse proxy.
+    package var address: String
 }
 
 package enum ConsoleResponse: Sendable {

@@ -1,3 +1,4 @@
+package import Gateway
 package import Logging
 package import NIOCore
 import NIOPosix
@@ -20,6 +21,8 @@ package final class AdminServer: Sendable {
         /// The lines of /debug/settings. They must not contain secrets.
         package var settings: [String] = []
         package var recentLog = RecentLog()
+        /// Nil if the node keeps no audit log.
+        package var audit: AuditLog?
         package var access = AdminAccess()
         /// Nil: requests may name any host.
         package var hosts: AdminHosts?

@@ -67,6 +67,10 @@ extension MetricsText {
         for share in shares { add(share.bytes, share.kind.rawValue) }
         begin(.recordMemoryMax)
         for share in shares { add(share.bytesMax, share.kind.rawValue) }
+        begin(.auditEvents)
+        for kind in AuditEvent.Kind.allCases {
+            for fate in AuditLog.Fate.allCases { add(node.configuration.audit?.count(of: kind, fate) ?? 0, kind.rawValue, fate.rawValue) }
+        }
         begin(.omitted)
         add(omitted)
     }

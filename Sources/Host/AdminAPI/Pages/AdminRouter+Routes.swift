@@ -39,6 +39,9 @@ extension AdminRouter {
         }
         guard access.exempts(page) || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
+            if request.authorization != nil {
+                audit?.record(AuditEvent(authentication: "Bearer", of: request.auditedClient, refusal: "the admin token is wrong"))
+            }
             var refusal = AdminResponse.text(
                 .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")
             refusal.headers.add(name: "WWW-Authenticate", value: "Bearer")
@@ -69,7 +72,20 @@ extension AdminRouter {
         case .logs: reply(AdminResponse(.ok, "text/plain; charset=utf-8", ByteBuffer(string: recentLog.text)))
         case .cpuProfile: ProfilePage.respond(.cpu, query: request.query, on: loop, reply)
         case .memoryProfile: ProfilePage.respond(.memory, query: request.query, on: loop, reply)
-        case .logLevel: reply(request.method == .PUT ? changeLogLevel(request) : .text(.ok, logLevel.level.name))
+        case .logLevel where request.method == .PUT:
+            let response = changeLogLevel(request)
+            var event = AuditEvent(.change, "SetLogLevel", by: request.auditedClient)
+            let status = Int(response.status.code)
+            let details = status < 300 ? ["level=\(logLevel.level.name)"] : []
+            event.add("log", "", .init(httpStatus: status), error: status < 300 ? nil : "HTTP \(status)", details)
+            audit?.record(event)
+            reply(response)
+        case .logLevel: reply(.text(.ok, logLevel.level.name))
         }
     }
+}
+
+extension AdminRequest {
+    /// The admin port has no users.
+    fileprivate var auditedClient: AuditEvent.Client { .init("\(Principal.anonymous)", at: address, on: "admin") }
 }

@@ -1,4 +1,5 @@
 import Environment
+import Gateway
 import NIOCore
 import Node
 import Platform
@@ -29,6 +30,7 @@ final class AdminRouter: HTTPRouter {
     let logLevel: LogThreshold
     let settings: [String]
     let recentLog: RecentLog
+    let audit: AuditLog?
     let access: AdminAccess
     let hosts: AdminHosts?
     let reported: MetricRegistry
@@ -45,6 +47,7 @@ final class AdminRouter: HTTPRouter {
         logLevel = configuration.logLevel
         settings = configuration.settings
         recentLog = configuration.recentLog
+        audit = configuration.audit
         access = configuration.access
         hosts = configuration.hosts
         reported = configuration.reported

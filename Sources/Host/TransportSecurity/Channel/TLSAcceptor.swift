@@ -32,26 +32,34 @@ public final class TLSAcceptor: Sendable {
     /// - Parameter secured: called on the loop when the handshake is done, with the peer's certificate if it has shown one; adds the
     ///   handlers that serve the connection, or refuses it by throwing.
     public func accept(_ channel: any Channel, secured: @escaping (CertificateDetails?) throws -> Void) throws {
-        try accept(channel, from: channel.remoteAddress, secured: secured)
+        try accept(channel, from: channel.remoteAddress, secured: secured, refused: { _ in })
     }
 
-    /// - Parameter remote: the client's address, for the log. Behind a proxy it differs from the channel's.
-    package func accept(_ channel: any Channel, from remote: SocketAddress?, secured: @escaping (CertificateDetails?) throws -> Void) throws
-    {
+    /// - Parameters:
+    ///   - remote: the client's address, for the log. Behind a proxy it differs from the channel's.
+    ///   - refused: gets the cause of a failed handshake, unless the peer has only disconnected.
+    package func accept(
+        _ channel: any Channel, from remote: SocketAddress?, secured: @escaping (CertificateDetails?) throws -> Void,
+        refused: @escaping (String) -> Void
+    ) throws {
         guard let queue = queues[channel.eventLoop] else {
             violated("a connection must run on an event loop of the handshake queues' group")
         }
+        func report(_ failure: HandshakeFailure) {
+            logFailure(failure, remote)
+            if failure.isNotable { refused(failure.cause) }
+        }
         let gate = HandshakeGate(queue: queue, patience: patience) { gate in
-            try self.begin(channel, from: remote, behind: gate, secured: secured)
+            try self.begin(channel, behind: gate, secured: secured, failed: report)
         } failed: { failure in
-            self.logFailure(failure, remote)
+            report(failure)
         }
         try channel.pipeline.syncOperations.addHandler(gate)
     }
 
     private func begin(
-        _ channel: any Channel, from remote: SocketAddress?, behind gate: HandshakeGate,
-        secured: @escaping (CertificateDetails?) throws -> Void
+        _ channel: any Channel, behind gate: HandshakeGate, secured: @escaping (CertificateDetails?) throws -> Void,
+        failed: @escaping (HandshakeFailure) -> Void
     ) throws {
         let handler = NIOSSLServerHandler(context: contexts[policy])
         let watch = HandshakeWatch(handler) { peer in
@@ -65,9 +73,7 @@ public final class TLSAcceptor: Sendable {
             guard !gate.hasFailed else { return }
             let now = self.environment.clock.wallTime
             let isOver = gate.hasLeftEarly && gate.alert == nil
-            self.logFailure(
-                isOver ? .leftEarly : HandshakeFailure(error, alert: gate.alert, peer: peer, own: self.contexts.ownCertificate, at: now),
-                remote)
+            failed(isOver ? .leftEarly : HandshakeFailure(error, alert: gate.alert, peer: peer, own: self.contexts.ownCertificate, at: now))
         }
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
     }

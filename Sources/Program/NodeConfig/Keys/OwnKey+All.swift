@@ -53,5 +53,7 @@ extension OwnKey {
         readyFile,
         logLevel,
         logFormat,
+        auditEvents,
+        auditFile,
     ]
 }

@@ -176,4 +176,10 @@ extension OwnKey {
         "log-level", .text("level"), standard: "info", allowed: "debug, info, warning or error", "The lowest severity that is logged.")
     package static let logFormat = Self(
         "log-format", .text("format"), standard: "text", allowed: "text or json", "The format of log lines.")
+    package static let auditEvents = Self(
+        "audit.events", .text("kinds"), standard: "change", allowed: "none, or a list of change, authentication and denial",
+        "The kinds of events in the audit log, which has one line of JSON for each.")
+    package static let auditFile = Self(
+        "audit.file", .file, standard: "standard error, with the node's log", allowed: "the path of a file",
+        "The file to which the audit log is appended. It may be renamed or deleted while the node runs.")
 }

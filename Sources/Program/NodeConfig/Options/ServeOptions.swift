@@ -2,7 +2,7 @@ import Authorization
 import ClusterHealth
 import ClusterMetadata
 package import Environment
-import Gateway
+package import Gateway
 package import Node
 import Platform
 
@@ -39,6 +39,9 @@ package struct ServeOptions {
     package var cores: Int?
     package var logLevel = LogLevel.info
     package var logFormat = LogFormat.text
+    package var auditedEvents: Set<AuditEvent.Kind> = [.change]
+    /// Nil for standard error.
+    package var auditFile: String?
     package var node = NodeConfiguration()
     /// The settings that name files, which must be readable.
     var files: [Setting] = []
@@ -162,6 +165,16 @@ package struct ServeOptions {
         case .logFormat:
             guard let format = LogFormat(rawValue: value) else { throw ConfigurationError(setting, allowed: key.allowed) }
             logFormat = format
+        case .auditEvents:
+            let names = value == "none" ? [] : value.split { $0 == "," || $0 == " " }
+            let kinds = names.compactMap { AuditEvent.Kind(rawValue: String($0)) }
+            guard kinds.count == names.count, value == "none" || !kinds.isEmpty else {
+                throw ConfigurationError(setting, allowed: key.allowed)
+            }
+            auditedEvents = Set(kinds)
+        case .auditFile:
+            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.allowed) }
+            auditFile = value
         default: break  // The part that the setting belongs to, such as ArchiveOptions, reads it together with its others.
         }
     }

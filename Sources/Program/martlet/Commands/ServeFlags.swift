@@ -55,6 +55,8 @@ struct ServeFlags: ParsableArguments {
     @Option(help: .about(.readyFile), completion: .file()) var readyFile: String?
     @Option(help: .about(.logLevel)) var logLevel: String?
     @Option(help: .about(.logFormat)) var logFormat: String?
+    @Option(help: .about(.auditEvents)) var auditEvents: String?
+    @Option(help: .about(.auditFile), completion: .file()) var auditFile: String?
 
     var values: [(OwnKey, String?)] { [
         (.dataDir, dataDir),
@@ -107,6 +109,8 @@ struct ServeFlags: ParsableArguments {
         (.readyFile, readyFile),
         (.logLevel, logLevel),
         (.logFormat, logFormat),
+        (.auditEvents, auditEvents),
+        (.auditFile, auditFile),
     ]
     }
 }

@@ -26,7 +26,7 @@ import Testing
         func write(to writer: inout WireWriter, version: Int16) { writer.int32(number) }
     }
 
-    private struct IncrementHandler: AdminHandler {
+    private struct IncrementHandler: AdminHandler, Unaudited {
         static let access = OperationAccess.onCluster(.alter)
 
         func handle(_ operation: Increment, _ request: Request, respond: @escaping (Increment) -> Void) {

@@ -8,7 +8,7 @@ import KafkaProtocol
 /// - v3: flexible; the client names its software (KIP-511). The connection itself responds to unsupported versions, in the v0 format.
 /// - v4: as v3.
 /// - v5: the client names the cluster and the node that it expects, and must bootstrap again if it has reached another (KIP-1242).
-struct ApiVersionsHandler: RequestHandler {
+struct ApiVersionsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule.never
 

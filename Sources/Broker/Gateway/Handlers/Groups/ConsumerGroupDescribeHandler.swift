@@ -6,7 +6,7 @@ import KafkaProtocol
 /// ConsumerGroupDescribe, v0-v1: groups of the consumer protocol (KIP-848), each described by its coordinator.
 ///
 /// - v1: whether each member uses the classic protocol (KIP-1099).
-struct ConsumerGroupDescribeHandler: RequestHandler {
+struct ConsumerGroupDescribeHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule { $0.start($0.coordinators.consumerGroupDescribe) }
 

@@ -13,7 +13,7 @@ import PeerCalls
 /// NOT_COORDINATOR.
 ///
 /// - v1: regular expressions; the client makes its member id (KIP-1082).
-struct ConsumerGroupHeartbeatHandler: RequestHandler {
+struct ConsumerGroupHeartbeatHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule(carriesMembers: true) { planner in
         planner.start { (message: ConsumerGroupHeartbeatRequest) in

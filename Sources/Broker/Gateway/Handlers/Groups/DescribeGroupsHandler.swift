@@ -9,7 +9,7 @@ import KafkaProtocol
 /// - v1: throttle time. v3: authorized operations (KIP-430). v4: static members. v5: flexible. v6: error text; an unknown group is an
 ///   error.
 /// - From v5, on request: why the groups rebalanced (`ExplainRebalances`, a Martlet extension).
-struct DescribeGroupsHandler: RequestHandler {
+struct DescribeGroupsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...6
     static let forwarding = ForwardingRule { $0.start($0.coordinators.describeGroups) }
 

@@ -13,7 +13,7 @@ import PeerCalls
 /// - v6: Kafka's internal share coordinator. Partitions keep that state here, so the key type is rejected as unknown.
 ///
 /// Waits briefly for shards without a leader, because a client's back-off is longer than an election.
-struct FindCoordinatorHandler: RequestHandler {
+struct FindCoordinatorHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...6
     static let forwarding = ForwardingRule.never
 

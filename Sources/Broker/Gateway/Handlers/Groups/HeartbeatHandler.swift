@@ -5,7 +5,7 @@ import KafkaProtocol
 /// begins and not at their next heartbeat.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible.
-struct HeartbeatHandler: RequestHandler {
+struct HeartbeatHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.heartbeat) }
 

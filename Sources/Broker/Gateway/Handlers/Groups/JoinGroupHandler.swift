@@ -6,7 +6,7 @@ import KafkaProtocol
 ///
 /// - v1: rebalance timeout. v2: throttle time. v4: MEMBER_ID_REQUIRED (KIP-394). v5: static members (KIP-345).
 /// - v6: flexible. v7: protocol type. v8: reason (KIP-800). v9: skip assignment (KIP-814).
-struct JoinGroupHandler: RequestHandler {
+struct JoinGroupHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...9
     static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.joinGroup) }
 

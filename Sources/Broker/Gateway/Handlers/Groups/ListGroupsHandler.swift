@@ -7,7 +7,7 @@ import KafkaProtocol
 /// ListGroups, v0-v5: the groups of all shards that this node leads, sorted by id.
 ///
 /// - v1: throttle time. v3: flexible. v4: states, and a filter by them (KIP-518). v5: types, and a filter by them (KIP-848).
-struct ListGroupsHandler: RequestHandler {
+struct ListGroupsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: ListGroupsRequest) in planner.coordinators.listGroups(message, from: planner.servingNodes) }

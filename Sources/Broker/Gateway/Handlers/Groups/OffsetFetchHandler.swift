@@ -10,7 +10,7 @@ import KafkaProtocol
 /// - v2: all topics (null); a group-level error. v3: throttle time. v5: leader epochs. v6: flexible. v7: stable offsets (KIP-447).
 /// - v8: many groups (KIP-709). v9: members (KIP-848). v10: topics by id.
 /// - From v8, on request: the offset history instead of the offsets (`IncludeHistory`, a Martlet extension).
-struct OffsetFetchHandler: RequestHandler {
+struct OffsetFetchHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...10
     static let forwarding = ForwardingRule {
         $0.request.version < 8 ? $0.start($0.coordinators.offsetFetchOfOneGroup) : $0.start($0.coordinators.offsetFetch)

@@ -4,7 +4,7 @@ import KafkaProtocol
 /// SyncGroup, v0-v5: the group's leader sends the assignments, and each member gets its own.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible. v5: protocol type and name (KIP-559).
-struct SyncGroupHandler: RequestHandler {
+struct SyncGroupHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule(carriesMembers: true) { $0.start($0.coordinators.syncGroup) }
 

@@ -6,7 +6,7 @@ import NIOCore
 /// SaslAuthenticate, v0-v2 (KIP-152): a token of the mechanism that SaslHandshake chose.
 ///
 /// - v1: session lifetime (KIP-368). v2: flexible.
-struct SaslAuthenticateHandler: RequestHandler {
+struct SaslAuthenticateHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule.never
 

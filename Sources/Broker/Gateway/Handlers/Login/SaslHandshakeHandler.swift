@@ -5,7 +5,7 @@ import KafkaProtocol
 /// SaslHandshake, v0-v1 (KIP-43): the client chooses a SASL mechanism.
 ///
 /// - v0: the tokens follow without request headers. v1: they follow in SaslAuthenticate requests (KIP-152).
-struct SaslHandshakeHandler: RequestHandler {
+struct SaslHandshakeHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule.never
 

@@ -15,8 +15,8 @@ import KafkaProtocol
 /// - v13: a top-level error code.
 ///
 /// An unknown topic is created if the client and the node allow it, and the response already describes it. Kafka responds first, and
-/// creates the topic afterwards.
-struct MetadataHandler: RequestHandler {
+/// creates the topic afterwards. ``TopicCreator`` audits that.
+struct MetadataHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...13
     static let forwarding = ForwardingRule.never
 

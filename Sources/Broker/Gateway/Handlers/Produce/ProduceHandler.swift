@@ -19,7 +19,7 @@ import Storage
 ///
 /// A partition that occurs twice in a request gets two appends, in order, and two results. Kafka keeps only the later batch. acks=1 is
 /// served as acks=all, so an acknowledged record is committed. acks=0 has no response: an error closes the connection, as in Kafka.
-final class ProduceHandler: RequestHandler {
+final class ProduceHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...13
     static let forwarding = ForwardingRule { $0.start($0.partitions.produce) }
 

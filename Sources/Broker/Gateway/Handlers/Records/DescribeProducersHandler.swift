@@ -4,7 +4,7 @@ import KafkaProtocol
 import Storage
 
 /// DescribeProducers, v0: the idempotent producers in each partition's state (KIP-664). Every replica responds.
-struct DescribeProducersHandler: RequestHandler {
+struct DescribeProducersHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule { $0.start($0.partitions.describeProducers) }
 

@@ -11,7 +11,7 @@ import Storage
 /// - v9: -5, the last tiered offset (KIP-1005). v10: timeout. v11: -6, the earliest offset not yet tiered (KIP-1023).
 ///
 /// A duplicate partition gets one result, INVALID_REQUEST. An unknown isolation level gets UNKNOWN_SERVER_ERROR, as in Kafka.
-struct ListOffsetsHandler: RequestHandler {
+struct ListOffsetsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...11
     static let forwarding = ForwardingRule { $0.start($0.partitions.listOffsets) }
 

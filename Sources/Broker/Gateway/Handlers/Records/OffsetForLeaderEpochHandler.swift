@@ -5,7 +5,7 @@ import Storage
 /// OffsetForLeaderEpoch, v0-v4: the end offset of a leader epoch (KIP-101, KIP-320).
 ///
 /// - v1: the epoch in the response. v2: the client's current leader epoch. v3: also for consumers. v4: flexible.
-struct OffsetForLeaderEpochHandler: RequestHandler {
+struct OffsetForLeaderEpochHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule { $0.start($0.partitions.offsetForLeaderEpoch) }
 

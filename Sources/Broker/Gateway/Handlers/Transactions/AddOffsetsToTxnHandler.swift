@@ -5,7 +5,7 @@ import TransactionCoordinator
 /// AddOffsetsToTxn, v0-v4: adds a consumer group's coordinator to a transaction, so that the producer can commit offsets in it.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: as v3.
-struct AddOffsetsToTxnHandler: RequestHandler {
+struct AddOffsetsToTxnHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...4
     static let forwarding = ForwardingRule { $0.start($0.coordinators.addOffsetsToTxn) }
 

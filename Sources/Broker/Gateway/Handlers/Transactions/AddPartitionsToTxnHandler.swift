@@ -7,7 +7,7 @@ import TransactionCoordinator
 /// AddPartitionsToTxn, v0-v5: adds partitions to a producer's transaction.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v4: many transactions, sent by brokers (KIP-890). v5: as v4.
-struct AddPartitionsToTxnHandler: RequestHandler {
+struct AddPartitionsToTxnHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule { $0.start($0.coordinators.addPartitionsToTxn) }
 

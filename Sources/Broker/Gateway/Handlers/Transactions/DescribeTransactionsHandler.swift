@@ -6,7 +6,7 @@ import KafkaProtocol
 import TransactionCoordinator
 
 /// DescribeTransactions, v0 (KIP-664): each transactional id is described by its coordinator.
-struct DescribeTransactionsHandler: RequestHandler {
+struct DescribeTransactionsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule { $0.start($0.coordinators.describeTransactions) }
 

@@ -5,7 +5,7 @@ import TransactionCoordinator
 /// EndTxn, v0-v5: commits or aborts a producer's transaction. Responds once the decision is durable. The markers are written afterwards.
 ///
 /// - v1: throttle time. v2: PRODUCER_FENCED. v3: flexible. v5: the producer gets a new epoch for its next transaction (KIP-890).
-struct EndTxnHandler: RequestHandler {
+struct EndTxnHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...5
     static let forwarding = ForwardingRule { $0.start($0.coordinators.endTxn) }
 

@@ -7,7 +7,7 @@ import TransactionCoordinator
 ///
 /// - v1: a filter by transaction duration (KIP-994).
 /// - v2: a filter by a pattern of ids (KIP-1152).
-struct ListTransactionsHandler: RequestHandler {
+struct ListTransactionsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...2
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: ListTransactionsRequest) in planner.coordinators.listTransactions(message, from: planner.servingNodes) }

@@ -1,6 +1,6 @@
 import Authorization
 package import NIOCore
-import RecordFormats
+package import RecordFormats
 
 /// A request of the REST API, with its route. The body is not parsed yet, so an event loop may create it.
 package struct RegistryRequest: Sendable {
@@ -65,7 +65,21 @@ package struct RegistryRequest: Sendable {
 
     /// Checks the ACL of a write before it takes a place in the leader's queue.
     package func authorizeWrite(_ access: RegistryAccess) throws {
-        if let (operation, subject) = route.change { try access.require(operation, on: subject) }
+        if let change = route.change { try access.require(change.operation, on: change.subject) }
+    }
+
+    /// How the audit log shows a write; nil for a read. It omits schemas, metadata and rules, which may hold secrets.
+    package func audited(_ response: RegistryResponse) -> (action: String, type: String, name: String, details: [String])? {
+        guard let change = route.change else { return nil }
+        var details = flag("permanent") ? ["permanent=true"] : []
+        if case .deleteVersion(_, let version) = route { details.append("version=\(version.map { "\($0)" } ?? "latest")") }
+        // The response to a registration repeats the schema, and an event loop has no time to parse a large one.
+        if response.body.utf8.count <= 16 << 10, case .success(let json) = Result(catching: { try JSONValue(text: response.body) }) {
+            for name in ["id", "version", "compatibility", "mode", "error_code"] {
+                if let value = json[name]?.string ?? json[name]?.integer.map({ "\($0)" }) { details.append("\(name)=\(value)") }
+            }
+        }
+        return (change.action, change.subject.isContext ? "registry" : "subject", "\(change.subject)", details)
     }
 
     // MARK: - Parameters

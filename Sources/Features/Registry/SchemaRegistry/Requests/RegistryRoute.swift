@@ -35,13 +35,17 @@ enum RegistryRoute: Sendable {
     case deleteMode(Subject)
     case deleteContext(Subject)
 
-    /// The ACL that a write needs; nil for a read.
-    var change: (AccessOperation, Subject)? {
+    /// The ACL that a write needs, and its action in the audit log; nil for a read.
+    var change: (operation: AccessOperation, subject: Subject, action: String)? {
         switch self {
-        case .register(let subject): (.write, subject)
-        case .deleteSubject(let subject), .deleteVersion(let subject, _): (.delete, subject)
-        case .setConfig(let subject), .deleteConfig(let subject), .setMode(let subject), .deleteMode(let subject): (.alterConfigs, subject)
-        case .deleteContext(let context): (.alterConfigs, context)
+        case .register(let subject): (.write, subject, "RegisterSchema")
+        case .deleteSubject(let subject): (.delete, subject, "DeleteSubject")
+        case .deleteVersion(let subject, _): (.delete, subject, "DeleteSchemaVersion")
+        case .setConfig(let subject): (.alterConfigs, subject, "SetRegistryConfig")
+        case .deleteConfig(let subject): (.alterConfigs, subject, "DeleteRegistryConfig")
+        case .setMode(let subject): (.alterConfigs, subject, "SetRegistryMode")
+        case .deleteMode(let subject): (.alterConfigs, subject, "DeleteRegistryMode")
+        case .deleteContext(let context): (.alterConfigs, context, "DeleteRegistryContext")
         case .constant, .clusterID, .contexts, .subjects, .schemas, .schema, .guid, .versions, .version, .latestWithMetadata, .lookUp,
             .checkSubject, .checkVersion, .config, .mode:
             nil

@@ -6,7 +6,7 @@ import KafkaProtocol
 /// ShareAcknowledge, v1-v2 (KIP-932).
 ///
 /// - v2: renewals, and the lock's duration in the response (KIP-1222).
-struct ShareAcknowledgeHandler: RequestHandler {
+struct ShareAcknowledgeHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...2
     /// The session is on this node, which forwards single partitions: see ``ShareForwarder``.
     static let forwarding = ForwardingRule.never

@@ -7,7 +7,7 @@ import KafkaProtocol
 /// ShareFetch, v1-v2 (KIP-932).
 ///
 /// - v2: renewals (KIP-1222), and a strict limit on the records (KIP-1206).
-struct ShareFetchHandler: RequestHandler {
+struct ShareFetchHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...2
     /// The session is on this node, which forwards single partitions: see ``ShareForwarder``.
     static let forwarding = ForwardingRule.never

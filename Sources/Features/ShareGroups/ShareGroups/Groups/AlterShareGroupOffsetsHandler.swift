@@ -40,6 +40,28 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
         }
     }
 
+    static func change(in message: AlterShareGroupOffsetsRequest, _ scope: AuditScope) -> AuditedChange<Response>? {
+        guard !message.redriveDryRun else { return nil }
+        return AuditedChange { response, event in
+            let resets = ResultCodes(response?.topics, whole: response?.errorCode) { topic in
+                topic.partitions.map { (topic.topic, $0.partitionIndex, $0.errorCode) }
+            }
+            for topic in message.topics {
+                for partition in topic.partitions {
+                    event.add(
+                        "group", message.groupId, resets[topic.topic, partition.partitionIndex]?.ifFinal,
+                        ["topic=\(topic.topic)", "partition=\(partition.partitionIndex)", "offset=\(partition.startOffset)"])
+                }
+            }
+            let redrives = ResultCodes(response?.redrives, whole: response?.errorCode) { [($0.topic, $0.partitionIndex, $0.errorCode)] }
+            for redrive in message.redrives {
+                event.add(
+                    "group", message.groupId, redrives[redrive.topic, redrive.partitionIndex]?.ifFinal,
+                    ["topic=\(redrive.topic)", "partition=\(redrive.partitionIndex)", "redrive=\(redrive.offsets)"])
+            }
+        }
+    }
+
     func handle(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
         guard let gate, gate.isActive else { return perform(message, request) }
         let topics = message.topics.map(\.topic)
@@ -187,6 +209,11 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             $0.errorMessage = message ?? code.message
         }
     }
+}
+
+extension ErrorCode {
+    /// Nil for the code of an unavailable partition, whose share state may still change.
+    var ifFinal: ErrorCode? { self == .coordinatorNotAvailable ? nil : self }
 }
 
 extension ShareAdminResult {

@@ -32,6 +32,13 @@ struct DeleteShareGroupOffsetsHandler: RequestHandler {
         }
     }
 
+    static func change(in message: DeleteShareGroupOffsetsRequest, _ scope: AuditScope) -> AuditedChange<Response>? {
+        AuditedChange { response, event in
+            let codes = ResultCodes(response?.topics, whole: response?.errorCode, name: \.topic, code: \.errorCode)
+            for topic in message.topics.map(\.topic) { event.add("group", message.groupId, codes[topic]?.ifFinal, ["topic=\(topic)"]) }
+        }
+    }
+
     func handle(_ message: DeleteShareGroupOffsetsRequest, _ request: Request) {
         guard request.context.take(work: message.topics.count) else {
             return request.respond(Self.failure(.policyViolation, "The request names too many topics."))

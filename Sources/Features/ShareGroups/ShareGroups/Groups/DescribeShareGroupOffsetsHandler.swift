@@ -10,7 +10,7 @@ import KafkaProtocol
 ///
 /// - v1: the lag (KIP-1226).
 /// - Martlet's tagged fields add the state of the unfinished records.
-struct DescribeShareGroupOffsetsHandler: RequestHandler {
+struct DescribeShareGroupOffsetsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...1
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: DescribeShareGroupOffsetsRequest) -> RequestPlan<DescribeShareGroupOffsetsRequest, Response.Group>? in

@@ -6,7 +6,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// ShareGroupDescribe, v1: the members of share groups (KIP-932), each group described by its coordinator.
-struct ShareGroupDescribeHandler: RequestHandler {
+struct ShareGroupDescribeHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...1
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: ShareGroupDescribeRequest) -> RequestPlan<ShareGroupDescribeRequest, Group>? in

@@ -7,7 +7,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// ShareGroupHeartbeat, v1 (KIP-932). Clients that are known to tolerate it (``ProvenClients``) get a short interval.
-struct ShareGroupHeartbeatHandler: RequestHandler {
+struct ShareGroupHeartbeatHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...1
     /// A retry is safe, because the coordinator repeats the assignment for any older epoch.
     static let forwarding = ForwardingRule(carriesMembers: true) { planner in

@@ -55,6 +55,8 @@ package final class ArchiveFlushes: Sendable {
         }
     }
 
+    package func hasBegun(_ id: Int64) -> Bool { state.withLock { state in state.requests.contains { $0.id == id } } }
+
     /// Begins a flush, or continues the one with this id.
     package func request(_ id: Int64) -> Progress {
         let now = clock.now

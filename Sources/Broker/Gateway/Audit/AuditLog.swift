@@ -1,0 +1,164 @@
+package import Environment
+import Synchronization
+
+/// A node's audit log. Any thread may record an event, and none waits for the output: a worker thread formats and writes the lines.
+///
+/// Events that any client can cause at will have a rate limit and a queue of their own, so they never take the place of a change.
+package final class AuditLog: Sendable {
+    package enum Fate: String, CaseIterable, Sendable {
+        case written
+        /// Over the rate limit.
+        case omitted
+        /// The output has failed, or its queue was full.
+        case lost
+    }
+
+    /// Each of these has its own rate, and each of its clients a share of that.
+    private struct Budget: Hashable {
+        var kind: AuditEvent.Kind
+        var hasSucceeded: Bool
+        var client: [String] = []
+    }
+
+    private struct State {
+        /// When each budget is full again.
+        var spentUntil: [Budget: Instant] = [:]
+        var changeBytes = 0
+        var otherBytes = 0
+        /// Since when the queued events have waited without progress.
+        var waitingSince: Instant?
+        var counts: [Fate: [AuditEvent.Kind: Int]] = [:]
+        /// The events that are not written, and that no line has reported yet.
+        var missed: [AuditEvent.Kind: Int] = [:]
+        var lastLoss: (cause: String, at: Instant)?
+        var lastOmission: Instant?
+    }
+
+    /// How much of a budget's rate a burst may use. All bursts together stay below the 10,000 lines after which systemd's journal drops a
+    /// service's lines.
+    private static let burst: Duration = .seconds(300)
+    private static let clientsPerBudget = 4
+    /// With more budgets than these, the full ones are forgotten.
+    private static let budgetsMax = 4096
+    private static let stallMax: Duration = .seconds(10)
+    /// How long a missing event stays in the health verdict.
+    private static let reported: Duration = .seconds(600)
+
+    private let kinds: Set<AuditEvent.Kind>
+    private let node: NodeID
+    private let limits: AuditLimits
+    private let clock: any Environment.Clock
+    private let lane: any Lane
+    private let write: @Sendable (String) throws -> Void
+    private let state = Mutex(State())
+    /// The commits of non-members, by connection and group. See ``AuditScope/isRoutineCommit(for:)``.
+    let commits = LogLimiter<AuditScope.Committer>(lines: 3, per: .seconds(3600), keysMax: 65_536)
+
+    /// - Parameters:
+    ///   - kinds: other events are ignored.
+    ///   - write: writes one line, which has no line break yet. Only `lane` calls it.
+    package init(
+        _ kinds: Set<AuditEvent.Kind>, node: NodeID, limits: AuditLimits, clock: any Environment.Clock, lane: any Lane,
+        write: @escaping @Sendable (String) throws -> Void
+    ) {
+        self.kinds = kinds
+        self.node = node
+        self.limits = limits
+        self.clock = clock
+        self.lane = lane
+        self.write = write
+    }
+
+    package func records(_ kind: AuditEvent.Kind) -> Bool { kinds.contains(kind) }
+
+    package func record(_ event: AuditEvent) {
+        guard records(event.kind), let outcome = event.outcome else { return }
+        let isChange = event.kind == .change && outcome.mayHaveEffect
+        let now = clock.now
+        let missed = state.withLock { state -> Int? in
+            guard isChange || charge(event, outcome, at: now, in: &state) else {
+                Self.noteOmission(of: event.kind, at: now, in: &state)
+                return nil
+            }
+            guard isChange ? state.changeBytes < limits.queuedChangeBytesMax : state.otherBytes < limits.queuedOtherBytesMax else {
+                Self.noteLoss(of: event.kind, "its output is too slow", at: now, in: &state)
+                return nil
+            }
+            if isChange { state.changeBytes += event.bytes } else { state.otherBytes += event.bytes }
+            state.waitingSince = state.waitingSince ?? now
+            return state.missed.removeValue(forKey: event.kind) ?? 0
+        }
+        guard let missed else { return }
+        lane.run { [self, time = clock.wallTime] in
+            let result = Result { for line in event.lines(at: time, on: node, missed: missed) { try write(line) } }
+            let now = clock.now
+            state.withLock { state in
+                if isChange { state.changeBytes -= event.bytes } else { state.otherBytes -= event.bytes }
+                state.waitingSince = state.changeBytes + state.otherBytes > 0 ? now : nil
+                guard case .failure(let error) = result else { return state.counts[.written, default: [:]][event.kind, default: 0] += 1 }
+                state.missed[event.kind, default: 0] += missed
+                Self.noteLoss(of: event.kind, "\(error)", at: now, in: &state)
+            }
+        }
+    }
+
+    /// Counts an event that its caller has no time to describe.
+    func omit(_ kind: AuditEvent.Kind) {
+        guard records(kind) else { return }
+        let now = clock.now
+        state.withLock { Self.noteOmission(of: kind, at: now, in: &$0) }
+    }
+
+    /// Since the node started.
+    package func count(of kind: AuditEvent.Kind, _ fate: Fate) -> Int { state.withLock { $0.counts[fate]?[kind] ?? 0 } }
+
+    /// Whether no event waits to be written.
+    package var isIdle: Bool { state.withLock { $0.waitingSince == nil } }
+
+    /// - Returns: false if the event is over its rate, or over its client's share of that.
+    private func charge(_ event: AuditEvent, _ outcome: AuditEvent.Outcome, at now: Instant, in state: inout State) -> Bool {
+        let shared = Budget(kind: event.kind, hasSucceeded: outcome == .succeeded)
+        var own = shared
+        // A client that has failed to authenticate can claim any name.
+        let isProven = event.kind != .authentication || outcome == .succeeded
+        own.client = [event.client.address, isProven ? event.client.principal : ""]
+        let start = (shared: max(now, state.spentUntil[shared] ?? now), own: max(now, state.spentUntil[own] ?? now))
+        guard max(start.shared, start.own) - now < Self.burst else { return false }
+        if state.spentUntil.count >= Self.budgetsMax { state.spentUntil = state.spentUntil.filter { $0.value > now } }
+        let cost = Duration.seconds(event.bytes) / max(1, limits.bytesPerSecond)
+        state.spentUntil[shared] = start.shared + cost
+        state.spentUntil[own] = start.own + cost * Self.clientsPerBudget
+        return true
+    }
+
+    private static func noteOmission(of kind: AuditEvent.Kind, at now: Instant, in state: inout State) {
+        state.counts[.omitted, default: [:]][kind, default: 0] += 1
+        state.missed[kind, default: 0] += 1
+        state.lastOmission = now
+    }
+
+    private static func noteLoss(of kind: AuditEvent.Kind, _ cause: String, at now: Instant, in state: inout State) {
+        state.counts[.lost, default: [:]][kind, default: 0] += 1
+        state.missed[kind, default: 0] += 1
+        state.lastLoss = (cause, now)
+    }
+}
+
+extension AuditLog: ProblemSource {
+    func problems(given inputs: HealthInputs) -> [NodeProblem] {
+        let (waitingSince, loss, omission) = state.withLock { ($0.waitingSince, $0.lastLoss, $0.lastOmission) }
+        let repair = "make audit.file writable, or check the program that reads the node's standard error"
+        if let waitingSince, inputs.now - waitingSince >= Self.stallMax {
+            return [NodeProblem(.auditIncomplete, "the audit log has been unable to write for 10 s", remedy: repair)]
+        }
+        if let loss, inputs.now - loss.at < Self.reported {
+            return [NodeProblem(.auditIncomplete, "the audit log has lost events in the last 10 minutes: \(loss.cause)", remedy: repair)]
+        }
+        guard let omission, inputs.now - omission < Self.reported else { return [] }
+        return [
+            NodeProblem(
+                .auditIncomplete, "the audit log has omitted events over its rate limit in the last 10 minutes, but no change",
+                remedy: "stop the client that floods the audit log, or raise limits.audit.bytes-per-second")
+        ]
+    }
+}

@@ -1,0 +1,60 @@
+import Environment
+import Gateway
+import Glibc
+import NodeConfig
+import Platform
+import Synchronization
+
+/// Where lines are written: standard error, or a file. Any thread.
+final class LogOutput: Sendable {
+    struct Failure: Error, CustomStringConvertible {
+        var description: String
+    }
+
+    /// The node's log and the audit log share it, so that their lines do not mix.
+    static let standardError = LogOutput(path: nil)
+
+    private let path: String?
+    /// Whether a failure has left an incomplete line.
+    private let isMidLine = Mutex(false)
+
+    init(path: String?) { self.path = path }
+
+    /// Opens the file for each text, so that rotating it needs no signal.
+    func append(_ text: String) throws(Failure) {
+        // Without O_NONBLOCK, opening a named pipe would wait for a reader.
+        let descriptor = path.map { open($0, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0o640) } ?? STDERR_FILENO
+        guard descriptor >= 0 else { throw failure(errno) }
+        defer { if path != nil { close(descriptor) } }
+        guard path == nil || fcntl(descriptor, F_SETFL, O_APPEND) == 0 else { throw failure(errno) }
+        let code = isMidLine.withLock { isMidLine -> Int32 in
+            var rest = Array((isMidLine ? "\n" + text : text).utf8)[...]
+            while !rest.isEmpty {
+                let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+                if count < 0, errno == EINTR { continue }
+                guard count > 0 else { return count < 0 ? errno : EIO }
+                isMidLine = rest[rest.startIndex + count - 1] != UInt8(ascii: "\n")
+                rest = rest.dropFirst(count)
+            }
+            return 0
+        }
+        if code != 0 { throw failure(code) }
+    }
+
+    private func failure(_ code: Int32) -> Failure {
+        Failure(description: "\(path ?? "standard error") cannot be written: \(String(cString: strerror(code)))")
+    }
+}
+
+extension ServeOptions {
+    /// Nil with `audit.events=none`.
+    /// - Throws: if `audit.file` cannot be written.
+    func openAuditLog() throws -> AuditLog? {
+        guard !auditedEvents.isEmpty else { return nil }
+        let output = auditFile.map { LogOutput(path: $0) } ?? .standardError
+        do { try output.append("") } catch { throw ConfigurationError("\(OwnKey.auditFile.rawValue): \(error)") }
+        return AuditLog(auditedEvents, node: node.id, limits: node.limits.audit, clock: MachineClock(), lane: ThreadLane(name: "audit")) {
+            try output.append($0 + "\n")
+        }
+    }
+}
