@@ -264,6 +264,11 @@ let mirror = [
     tests("MirrorTests", ["NodeFixtures"]),
 ]
 
+let offsetsTopic = [
+    module("OffsetsExport", ["Node"], exclude: readme),
+    tests("OffsetsExportTests", ["NodeFixtures"]),
+]
+
 // The folders in Sources/Features. Without its line, the server is built without a feature.
 let features: KeyValuePairs<String, [Target]> = [
     "ShareGroups": shareGroups,
@@ -271,6 +276,7 @@ let features: KeyValuePairs<String, [Target]> = [
     "SeaweedMQ": seaweedMQ,
     "Registry": registry,
     "Mirror": mirror,
+    "OffsetsTopic": offsetsTopic,
 ]
 
 let featureList = module("AllFeatures", ["Node"], flags: settings + features.map { .define("WITH_\($0.key.uppercased())") })

@@ -203,7 +203,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -285,7 +285,7 @@ groups:
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",
-            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped",
+            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",

@@ -116,6 +116,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let linkReports = FeatureLevel(16)
     /// A recovery point names the groups of the topics that it does not cover, and a restore can hold all topics.
     public static let uncoveredGroups = FeatureLevel(16)
+    /// The cluster can have the topic `__consumer_offsets`, and coordinators report their changes to its leader.
+    public static let offsetsTopic = FeatureLevel(16)
     /// Nodes report their disks, the metadata records manual placements, and the controller heals and balances.
     public static let balancing = FeatureLevel(16)
 }

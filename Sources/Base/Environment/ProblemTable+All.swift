@@ -58,6 +58,7 @@ extension NodeProblem.Kind {
         Self("mirror_stalled", .degraded, mayStop: .anyNode),
         Self("mirror_group_stuck", .warning, mayStop: .anyNode),
         Self("mirror_source_written", .warning, mayStop: .anyNode),
+        Self("offsets_topic_stalled", .warning, mayStop: .anyNode),
         Self("registry_unavailable", .degraded, mayStop: .anyNode),
         Self("dead_letters_stalled", .warning, mayStop: .anyNode),
         Self("unfinished_records_deleted", .warning, mayStop: .anyNode),

@@ -4,6 +4,9 @@ package import Node
     import Mirror
     import MirrorLinks
 #endif
+#if WITH_OFFSETSTOPIC
+    import OffsetsExport
+#endif
 #if WITH_REGISTRY
     import RegistryService
 #endif
@@ -39,6 +42,9 @@ package let allFeatures: [any NodeFeature.Type] = {
     #if WITH_MIRROR
         features.append(MirrorFeature.self)
         features.append(LinkFeature.self)
+    #endif
+    #if WITH_OFFSETSTOPIC
+        features.append(OffsetsTopicFeature.self)
     #endif
     return features
 }()

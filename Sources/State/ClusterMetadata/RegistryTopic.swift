@@ -1,6 +1,5 @@
 import Environment
 package import KafkaProtocol
-import Placement
 
 /// The topic that holds the state of the built-in schema registry. It is not `_schemas`, which an outside registry may use beside it.
 package enum RegistryTopic {
@@ -23,17 +22,6 @@ package enum RegistryTopic {
         return TopicCreation(name: name, id: id, partitions: 1, replicationFactor: replicas, configs: configs)
     }
 
-    /// The topic grows to three replicas with the cluster, because no operator has chosen its replication factor. Once it
-    /// has been reassigned, it grows only together with the coordinators, so that an operator can lower the factor to remove nodes.
-    static func growth(in image: MetadataImage, among nodes: [PlacementNode]) -> [MetadataCommand] {
-        guard let topic = image.topics[name], let partition = topic.partitions.first, partition.replicas.count < 3,
-            image.firstReplicas[partition.group] == nil || (image.shards?.replicas.count ?? 0) < 3
-        else { return [] }
-        let running = nodes.filter { $0.isUp && $0.fate == .stays }
-        guard let replicas = ReplicaPlanner(running).resize([partition.replicas], to: 3).first, replicas.count == 3 else { return [] }
-        return [.moveReplicas(topic: topic.id, [ReplicaMove(partition: 0, replicas: replicas)])]
-    }
-
     package static let archiving = ConfigUpdate(name: TopicConfigs.remoteStorageEnable.name, value: "true")
 
     /// Decides the deletion of topics, but keeps this one. Without it, ids would count from 1 again.
@@ -43,12 +31,10 @@ package enum RegistryTopic {
         let decision = image.deleteTopics(wanted)
         // A rehearsal's copy must not stand in the way of the next restore. The archive has the original.
         if ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: image.topics[name]?.configs ?? [:]))?.isReadOnly == true { return decision }
-        guard let own = image.topics[name]?.id else { return decision }
-        let refusal = OperationError(
-            .invalidRequest,
-            "\(name) holds the schema registry. Deleting it needs Alter on the cluster, and that no node has schema-registry.listen")
-        let commands = decision.commands.filter { if case .deleteTopic(own) = $0 { false } else { true } }
-        return MetadataDecision(commands, decision.value.map { $0.flatMap { $0.id == own ? .failure(refusal) : .success($0) } })
+        return decision.keeping(
+            name,
+            because:
+                "\(name) holds the schema registry. Deleting it needs Alter on the cluster, and that no node has schema-registry.listen")
     }
 
     /// Why the topic cannot have these settings; nil if it can.

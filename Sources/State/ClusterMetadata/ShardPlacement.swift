@@ -25,8 +25,8 @@ package struct ShardPlacement: Hashable, Sendable {
 
     package func contains(_ group: RaftGroupID) -> Bool { group >= first && group.rawValue - first.rawValue < UInt64(count) }
 
-    /// The shard that coordinates a consumer group or a transactional id. The hash is the one that Kafka uses for `__consumer_offsets`:
-    /// Java's `String.hashCode` over UTF-16 units, without the sign bit, modulo the count.
+    /// The shard that coordinates a consumer group or a transactional id: Java's `String.hashCode` over UTF-16 units, without the sign bit,
+    /// modulo the count. Kafka takes the hash's absolute value instead, so a shard is not a partition of ``OffsetsTopic``.
     package func group(for key: String) -> RaftGroupID {
         var hash: UInt32 = 0
         for unit in key.utf16 { hash = hash &* 31 &+ UInt32(unit) }

@@ -25,9 +25,9 @@ package enum TopicName {
         name.utf8.first == UInt8(ascii: "_") && (isReserved(name) || name == RegistryTopic.name)
     }
 
-    /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and reserves the names.
+    /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and no client can create them.
     package static func isReserved(_ name: String) -> Bool {
-        ["__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
+        [OffsetsTopic.name, "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
     }
 
     private static func allowed(_ byte: UInt8) -> Bool {

@@ -1,6 +1,6 @@
 package import Coordination
 package import Environment
-import KafkaProtocol
+package import KafkaProtocol
 
 package typealias GroupDecision = Decision<GroupRecord, GroupEffect>
 
@@ -26,6 +26,13 @@ package final class ConsumerGroups: CoordinatorLogic {
     let state: GroupShardState
 
     package var image: GroupsImage { state.image }
+
+    /// The groups that records have named since this was last set. Nothing is tracked while it is nil, which it becomes again when this
+    /// node stops leading or rolls a decision back.
+    package var changedGroups: Set<Name>? {
+        get { state.changedGroups }
+        set { state.changedGroups = newValue }
+    }
 
     /// Read at every decision. The host replaces them when the node's settings change.
     package var settings: GroupSettings {

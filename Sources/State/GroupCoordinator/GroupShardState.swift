@@ -9,6 +9,8 @@ final class GroupShardState {
     private(set) var tallies = NameTable<GroupTally>()
     /// Nil if this node does not lead, or does not export offsets.
     var uncopied: UncopiedGroups?
+    /// See ``ConsumerGroups/changedGroups``.
+    var changedGroups: Set<Name>?
     var settings: GroupSettings
     var random: SeededRandom
     let limits: GroupLimits
@@ -38,6 +40,7 @@ final class GroupShardState {
     func log(_ change: GroupRecord.Change, of group: String, in decision: inout GroupDecision) {
         let record = GroupRecord(group: group, memory.fitted(change))
         if uncopied != nil { noteUncopied(change, of: group) }
+        if changedGroups != nil { noteChanged(change, of: group) }
         image.replay(record)
         memory.replayed(change, of: group, in: image)
         switch change {
@@ -63,7 +66,17 @@ final class GroupShardState {
         image = GroupsImage()
         memory.count(image)
         uncopied = nil
+        changedGroups = nil
         tallies = [:]
+    }
+
+    /// Must run before the change is replayed, like ``noteUncopied(_:of:)``.
+    private func noteChanged(_ change: GroupRecord.Change, of group: String) {
+        if case .transactionEnded(let transaction, _, _) = change {
+            for group in image.transactional.groups(of: transaction.producerID) { changedGroups?.insert(Name(group)) }
+        } else {
+            changedGroups?.insert(Name(group))
+        }
     }
 
     /// Must run before the change is replayed, because the end of a transaction removes its list of groups.

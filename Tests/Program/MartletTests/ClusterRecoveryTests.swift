@@ -20,6 +20,11 @@ struct ClusterRecoveryTests {
         #expect(Set(outcomes.map(\.contents)).count == topics.count)
     }
 
+    @Test func theOffsetsTopicIsNotTakenForACoordinatorShard() {
+        let outcome = Outcome(place: TopicPartition(OffsetsTopic.name, 0), status: .recovered, restartsEmpty: true, isOfTopic: true)
+        #expect(outcome.state == .records)
+    }
+
     @Test func onlyAnEpochOfTheLastDayShowsAnEarlierRecovery() {
         let minutes: Int32 = 30_000_000
         let epochs: [Int32] = [-1, 7, minutes - 1440, minutes + 2]

@@ -41,6 +41,8 @@ import Testing
             .followerResumed, .leaderResumed,
             // Only later seeds run the drill. `NetworkFaultTests` reaches it.
             .networkDrilled,
+            // Only seeds above 2,000 have the topic. `OffsetsTopicSimulationTests` reaches it.
+            .offsetsTopicCompared,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.

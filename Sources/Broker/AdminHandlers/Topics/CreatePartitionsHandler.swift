@@ -32,7 +32,9 @@ struct CreatePartitionsHandler: RequestHandler {
         }
         let times = Dictionary(message.topics.map { ($0.name, 1) }, uniquingKeysWith: +)
         let repeated = times.filter { $0.value > 1 }.keys.sorted()
-        var wanted = message.topics.filter { times[$0.name] == 1 && $0.name != RegistryTopic.name }.map { increase(of: $0, request) }
+        var wanted = message.topics.filter { times[$0.name] == 1 && !InternalTopics.names.contains($0.name) }.map {
+            increase(of: $0, request)
+        }
         let conditions = cluster.conditions
         let limits = localNode.limits.metadata
         let validateOnly = message.validateOnly
@@ -60,9 +62,8 @@ struct CreatePartitionsHandler: RequestHandler {
             response.results += repeated.map {
                 Self.result($0, .invalidRequest, "Duplicate topic name: the request names '\($0)' more than once")
             }
-            if times[RegistryTopic.name] == 1 {
-                response.results.append(
-                    Self.result(RegistryTopic.name, .invalidPartitions, "The schema registry's topic must keep its one partition"))
+            response.results += InternalTopics.names.filter { times[$0] == 1 }.map {
+                Self.result($0, .invalidPartitions, "The internal topic \($0) must keep its one partition")
             }
             response.results += throttled.map { Self.result($0.topic, .throttlingQuotaExceeded, nil) }
             guard !validateOnly else { return request.respond(response) }

@@ -73,8 +73,11 @@ struct DeleteTopicsHandler: RequestHandler {
         refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
         let mayDeleteRegistry = !servesRegistry && accessControl.access(of: request).hasOnCluster(.alter)
         controllerClient.perform { [selectors] image in
-            mayDeleteRegistry && !ClusterWideSettings(image).servesRegistry
+            let decision =
+                mayDeleteRegistry && !ClusterWideSettings(image).servesRegistry
                 ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)
+            return decision.keeping(
+                OffsetsTopic.name, because: "The topic is read-only. To delete it, run `\(OffsetsTopic.disableCommand)`")
         } done: { [selectors, refused] result in
             charge.settle(result) { $0.partitions.count }
             switch result {

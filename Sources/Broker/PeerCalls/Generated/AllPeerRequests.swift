@@ -47,4 +47,5 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     LinkGroupsCall.self,  // 223
     LowerOffsetsCall.self,  // 224
     AdoptTransactionsCall.self,  // 225
+    GroupChangesCall.self,  // 230
 ]

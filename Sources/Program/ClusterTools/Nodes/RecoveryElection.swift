@@ -30,9 +30,11 @@ package struct RecoveryElection {
         package var restartsEmpty: Bool
         /// The highest leader epoch that a lost record may have; nil if no offset gets another record, or the node does not say.
         var lostEpoch: Int32?
+        /// Whether the partition was named by its number. That tells the topic `__consumer_offsets` from the coordinator's shards.
+        var isOfTopic = false
 
         package var isRecovered: Bool { if case .failed = status { false } else { true } }
-        package var state: ReplicatedState { ReplicatedState(electedAs: place.topic) }
+        package var state: ReplicatedState { isOfTopic ? ReplicatedState(topic: place.topic) : ReplicatedState(electedAs: place.topic) }
 
         /// What is lost if it restarts empty.
         package var contents: String {
@@ -76,7 +78,8 @@ package struct RecoveryElection {
             topic.partitionResult.filter { $0.errorCode != .electionNotNeeded }.map { result in
                 Outcome(
                     place: TopicPartition(topic.topic, result.partitionId), status: .init(result.errorCode, message: result.errorMessage),
-                    restartsEmpty: result.restartsEmpty, lostEpoch: result.lostEpoch < 0 ? nil : result.lostEpoch)
+                    restartsEmpty: result.restartsEmpty, lostEpoch: result.lostEpoch < 0 ? nil : result.lostEpoch,
+                    isOfTopic: partitions[topic.topic]?.isEmpty == false)
             }
         }
     }

@@ -144,6 +144,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case staticMemberReturned
     /// A member got a partition of a topic that only its regular expression matches.
     case matchedTopicAssigned
+    /// `__consumer_offsets` had the offsets of the coordinators, and these had some.
+    case offsetsTopicCompared
     /// A schema was registered while faults were injected.
     case schemaRegistered
     /// A request to the schema registry got a retriable error, or no response.

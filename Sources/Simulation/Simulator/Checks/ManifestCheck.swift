@@ -46,7 +46,7 @@ enum ManifestCheck {
         guard let owner = try ArchiveOwner.read(in: bucket), owner.clusterID == "\(image.clusterID)",
             let cluster = try ClusterManifest.read(ownerEpoch: owner.epoch, in: bucket)
         else { return "the archive has no manifest of this cluster" }
-        let topics = image.topicNamesInOrder.compactMap { image.topics[$0] }
+        let topics = image.topicNamesInOrder.filter { $0 != OffsetsTopic.name }.compactMap { image.topics[$0] }
         guard
             cluster.topics.map({ "\($0.name) \($0.id) \($0.partitions)" }) == topics.map({ "\($0.name) \($0.id) \($0.partitions.count)" }),
             cluster.rules == image.acls.inOrder

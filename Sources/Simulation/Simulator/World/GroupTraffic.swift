@@ -82,6 +82,7 @@ struct GroupTraffic: Sendable {
             }
         }
         GroupAdmin.add(to: world)
+        if world.profile.hasOffsetsTopic { world.add { OffsetsTopicOperator(index: $0, random: $1) } }
         if !consumerGroups.isEmpty { world.add { index, _ in ConsumerGroupWorkload(index: index, world: world) } }
     }
 

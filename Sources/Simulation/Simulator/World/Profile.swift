@@ -37,6 +37,8 @@ struct Profile: Sendable {
     var wireClients = 2
     /// See ``SchemaRegistrar``.
     var registrars = 0
+    /// See ``OffsetsTopicOperator``.
+    var hasOffsetsTopic = false
     /// The longest pause between two batches of a producer.
     var producePause: Duration = .milliseconds(50)
     var recordsMax = 5
@@ -70,7 +72,7 @@ struct Profile: Sendable {
     var driftMax = 0
 
     /// Whether its faults or clients need a recent release from the first start.
-    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 }
+    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 || hasOffsetsTopic }
 
     /// No random faults and the default limits: for scripted tests.
     init() {}

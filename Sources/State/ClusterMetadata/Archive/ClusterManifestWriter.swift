@@ -109,7 +109,7 @@ package struct ClusterManifestWriter: Sendable {
 }
 
 extension ClusterManifest {
-    /// Describes a cluster, without the topics that only read another topic's objects.
+    /// Describes a cluster, without `__consumer_offsets` and the topics that only read another topic's objects.
     /// - Parameter broker: the settings of the node that writes the manifest.
     package init(of image: MetadataImage, broker: BrokerSettings) {
         self.init()
@@ -124,7 +124,7 @@ extension ClusterManifest {
             if let value = broker.topicDefault(setting), value != setting.config.defaultValue { inherited[setting.config.name] = value }
         }
         topics = image.topicNamesInOrder.compactMap { name -> Topic? in
-            guard let record = image.topics[name], record.archiveOrigin?.isReadOnly != true else { return nil }
+            guard name != OffsetsTopic.name, let record = image.topics[name], record.archiveOrigin?.isReadOnly != true else { return nil }
             var topic = Topic(record)
             topic.clusterID = id
             topic.inheritedConfigs = inherited.filter { record.configs[$0.key] == nil }

@@ -297,6 +297,10 @@ extension BrokerConfigs {
     package static let offsetsHistoryRetention = live(
         "offsets.history.retention.minutes", .minutes, "10080", .atLeast(0),
         "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
+    package static let offsetsTopicEnable = live(
+        "offsets.topic.enable", .boolean, "false", .any,
+        "Whether the cluster copies committed offsets and group members into the read-only topic __consumer_offsets, for tools such as Burrow. The topic is deleted when the setting is false on all nodes."
+    )
 
     // MARK: The consumer group protocol (KIP-848)
 

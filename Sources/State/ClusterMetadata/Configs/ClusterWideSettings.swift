@@ -19,6 +19,7 @@ package struct ClusterWideSettings {
         if servesRegistry { registered[registryKey] = "true" }
         if hasArchive { registered[archiveKey] = "true" }
         if !BrokerConfigs.deleteTopicEnable.value(in: staticConfigs) { registered[BrokerConfigs.deleteTopicEnable.name] = "false" }
+        if BrokerConfigs.offsetsTopicEnable.value(in: staticConfigs) { registered[BrokerConfigs.offsetsTopicEnable.name] = "true" }
         return registered
     }
 
@@ -32,11 +33,13 @@ package struct ClusterWideSettings {
     package func hasArchive(including node: any NodeEnvironment) -> Bool { node.archive != nil || hasArchive }
 
     /// Whether `delete.topic.enable` is true on every node.
-    package var allowsTopicDeletion: Bool {
-        image.nodes.keys.allSatisfy { node in
-            let registered = image.security.nodes[node]?.settings ?? [:]
-            return BrokerSettings(of: node, in: image, staticConfigs: registered)[BrokerConfigs.deleteTopicEnable]
-        }
+    package var allowsTopicDeletion: Bool { image.nodes.keys.allSatisfy { settings(of: $0)[BrokerConfigs.deleteTopicEnable] } }
+
+    /// Whether `offsets.topic.enable` is true on any node.
+    package var enablesOffsetsTopic: Bool { image.nodes.keys.contains { settings(of: $0)[BrokerConfigs.offsetsTopicEnable] } }
+
+    private func settings(of node: NodeID) -> BrokerSettings {
+        BrokerSettings(of: node, in: image, staticConfigs: image.security.nodes[node]?.settings ?? [:])
     }
 
     private func isRegistered(_ key: String) -> Bool { image.security.nodes.values.contains { $0.settings[key] != nil } }

@@ -34,11 +34,12 @@ package enum TopicConfigs {
         return try definition.config.normalized(value)
     }
 
-    /// Like ``problem(together:)``, with the constraints of the schema registry and of publishing.
+    /// Like ``problem(together:)``, with the constraints of the internal topics, of schema validation and of publishing.
     static func problem(
         together configs: [String: String], in image: MetadataImage, ofExisting topic: String? = nil, after former: [String: String] = [:]
     ) -> ConfigProblem? {
         if topic == RegistryTopic.name, let problem = RegistryTopic.problem(with: configs) { return ConfigProblem(problem) }
+        if topic == OffsetsTopic.name, let problem = OffsetsTopic.problem(with: configs) { return ConfigProblem(problem) }
         let level = image.featureLevel
         return problem(together: configs) ?? SchemaValidation.problem(with: configs, at: level)
             ?? PublishingSettings.problem(with: configs, at: level) ?? PublishingSettings.problem(with: configs, after: former)

@@ -90,7 +90,7 @@ extension PlacementRules {
             commands.append(.placeShards(ShardPlacement(count: shards.count, replicas: voters)))
         }
         if let placement = image.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
-        return commands + RegistryTopic.growth(in: image, among: nodes)
+        return commands + InternalTopics.growth(in: image, among: nodes)
     }
 
     /// The voters that the metadata and the coordinator shards should have.

@@ -8,8 +8,7 @@ import Replication
 import Testing
 
 @Suite struct CoordinatorTests {
-    @Test func keysGoToShardsAsKafkaSendsThemToPartitions() {
-        // `__consumer_offsets` with 50 partitions: as Kafka's tools tell.
+    @Test func keysGoToShardsByTheirHashInJava() {
         let placement = ShardPlacement(count: 50, replicas: [NodeID(1)])
         #expect(placement.group(for: "").rawValue == 1)
         #expect(placement.group(for: "a").rawValue == 97 % 50 + 1)

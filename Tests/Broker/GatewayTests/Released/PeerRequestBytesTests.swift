@@ -90,6 +90,14 @@ import TransactionCoordinator
         try expectRequest(RegistryChangeReport(group: RaftGroupID(4096)), "c0", group)
     }
 
+    @Test func theOffsetsTopicAsksForChanges() throws {
+        let (one, two) = ("0000000000000001", "0000000000000002")
+        try expectRequest(GroupChangesCall(cursors: [GroupChangesCursor(shard: RaftGroupID(1), token: 2)]), "e6", "00000001", one, two)
+        let tombstone = OffsetsTopicRecord(key: ByteBuffer(string: "k"), value: nil)
+        let changes = GroupChanges(shard: RaftGroupID(1), token: 2, beginsListing: true, hasMore: false, records: [tombstone])
+        try expectResponse(of: GroupChangesCall.self, [changes], "e6", "00000001", one, two, "0100", "00000001", "000000016b", "00")
+    }
+
     @Test func whenRecordsWereWritten() throws {
         let call = RecordTimesCall(offsets: [PartitionOffset(group: RaftGroupID(4096), offset: 3)])
         try expectRequest(call, "81", "00000001", "0000000000001000", "0000000000000003")

@@ -13,7 +13,8 @@ import Synchronization
 ///
 /// Kafka lets any live replica lead. Martlet does so only if too few of the voters' disks remain, so it never discards data that may
 /// return. Besides topics it accepts `__consumer_offsets` and `__transaction_state` for the coordinator shards, and `__cluster_metadata`
-/// for the metadata. For these three, an empty partition list means all.
+/// for the metadata. For these three, an empty partition list means all. If the topic `__consumer_offsets` exists, the number 0 means its
+/// partition, and only the empty list includes shard 0.
 final class UncleanElection {
     struct Place {
         var topic: String
@@ -77,7 +78,7 @@ final class UncleanElection {
     private static let patience: Duration = .seconds(2)
     private static let retry: Duration = .milliseconds(50)
     private static let stepDownCheck: Duration = .milliseconds(250)
-    private static let shards = "__consumer_offsets"
+    private static let shards = OffsetsTopic.name
     private static let transactions = "__transaction_state"
     private static let metadata = "__cluster_metadata"
 
@@ -96,18 +97,19 @@ final class UncleanElection {
         deadline = runtime.now + time
     }
 
-    ///
-    /// - Parameter partitions: nil means all. So does an empty list, for the three internal names.
+    /// - Parameter partitions: nil means all of a topic. An empty list means all Raft groups, for the three internal names.
     static func places(_ topic: String, _ partitions: [Int32]?, _ image: MetadataImage) -> [Place] {
-        let known: [(group: RaftGroupID, replicas: [NodeID])] =
+        let ofTopic: [(group: RaftGroupID, replicas: [NodeID])] =
+            image.topics[topic]?.partitions.map { ($0.group, $0.replicas + (image.moves[$0.group] ?? [])) } ?? []
+        var known: [(group: RaftGroupID, replicas: [NodeID])] =
             switch topic {
             case shards: image.shards.map { shards in shards.groups.map { ($0, shards.replicas) } } ?? []
             case transactions: image.transactionShards.map { shards in shards.groups.map { ($0, shards.replicas) } } ?? []
             case metadata: [(.metadata, image.shards?.replicas ?? image.nodes.keys.sorted())]
-            default: image.topics[topic]?.partitions.map { ($0.group, $0.replicas + (image.moves[$0.group] ?? [])) } ?? []
+            default: []
             }
-        let isTopic = ![shards, transactions, metadata].contains(topic)
-        let wanted = partitions.flatMap { $0.isEmpty && !isTopic ? nil : $0 } ?? known.indices.map { Int32($0) }
+        var wanted = partitions ?? ofTopic.indices.map { Int32($0) }
+        if wanted.isEmpty { wanted = known.indices.map { Int32($0) } } else { known = ofTopic + known.dropFirst(ofTopic.count) }
         return wanted.map { index in
             let found = known.indices.contains(Int(index)) ? known[Int(index)] : nil
             return Place(topic: topic, index: index, group: found?.group, replicas: found?.replicas ?? [])
@@ -166,9 +168,10 @@ final class UncleanElection {
             guard let group = place.group else { continue }
             // Every node has a copy of the metadata, and may have become a voter without this node's knowledge.
             let holders: [NodeID] = place.replicas + (group == .metadata ? image.nodes.keys.sorted() : [])
+            let topic = group.isPartition ? image.topics[place.topic] : nil
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
-                lastTerm: lostTermMax(of: group, in: image.topics[place.topic], reports[group] ?? []), running: running)
+                lastTerm: lostTermMax(of: group, in: topic, reports[group] ?? []), running: running)
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
@@ -176,7 +179,7 @@ final class UncleanElection {
                 unreadable[group] = lost.reports.filter(\.isUnreadable).map(\.member.node).filter(nodes.contains).min()
             }
             if case .refound(let node, let term) = verdict {
-                let isMirror = image.topics[place.topic].flatMap { image.mirrors[$0.id] }?.phase.followsSource ?? false
+                let isMirror = topic.flatMap { image.mirrors[$0.id] }?.phase.followsSource ?? false
                 losses[group] = Loss(restartsEmpty: lost.last(on: node).index == .zero, epoch: isMirror ? nil : term.leaderEpoch)
             }
             verdicts.append((group, verdict))
