@@ -30,6 +30,22 @@ public protocol Disk: Sendable {
     func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool
     /// The newest failure since the last call to open or create a file for lack of a descriptor, an inode or space. Does not block.
     func takeShortage() -> DiskError?
+    /// Zero for a disk that does not count. Does not block.
+    var traffic: DiskTraffic { get }
+}
+
+/// Bytes that have gone to a disk since it was opened.
+public struct DiskTraffic: Sendable, Equatable {
+    /// Written to any file.
+    public var written: Int64
+    /// Queued for the device or stored by it, in ``DiskFile/writeOut(from:count:)`` and ``DiskFile/syncAppended(from:)``. A byte may count
+    /// at both steps. The number grows while these calls block, so it tells a busy disk from one that hangs.
+    public var writtenOut: Int64
+
+    public init(written: Int64 = 0, writtenOut: Int64 = 0) {
+        self.written = written
+        self.writtenOut = writtenOut
+    }
 }
 
 public enum OpenMode: Sendable {
@@ -52,6 +68,8 @@ public protocol DiskFile: AnyObject, Sendable {
     func truncate(to size: Int64) throws(DiskError)
     /// Makes all writes durable (`fdatasync`). After an error the file's state is unknown: the node must stop and must not retry the sync.
     func sync() throws(DiskError)
+    /// Like ``sync()``, for a file that may have many unsynced bytes from `offset` on. Its progress shows in ``Disk/traffic``.
+    func syncAppended(from offset: Int64) throws(DiskError)
     /// Starts writeback of this range and waits for it. The bytes are durable only after ``sync()``, which then has little left to do.
     /// Flushing everything in one sync would delay the syncs of other files.
     func writeOut(from offset: Int64, count: Int) throws(DiskError)
@@ -69,6 +87,8 @@ extension DiskFile {
     public func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         try write(at: offset, pieces)
     }
+
+    public func syncAppended(from offset: Int64) throws(DiskError) { try sync() }
 
     /// For a file without a page cache.
     public func dropFromMemory(from offset: Int64, count: Int) {}
@@ -120,6 +140,8 @@ extension Disk {
 
     /// For a disk that does not record its failures.
     public func takeShortage() -> DiskError? { nil }
+
+    public var traffic: DiskTraffic { DiskTraffic() }
 
     /// Syncs a directory and all of its ancestors up to the data directory.
     public func syncPath(_ directory: String) throws(DiskError) {

@@ -7,6 +7,9 @@ import Replication
 ///
 /// The node suspects its disk when syncs stay above a limit. Its peers then probe their disks, so that the comparison uses only writes from
 /// the same moment: an idle peer's last sync says nothing about a stall that all nodes share.
+///
+/// A checkpoint can saturate a disk for seconds, and the journal's syncs then wait behind it. Every node has such moments, each at other
+/// times, so a transfer would help nobody. Time in which the disk stores such bytes at a fair rate therefore does not count as slow.
 struct SlowDiskDetector {
     /// What the host must do after an observation.
     struct Actions: Equatable {
@@ -24,6 +27,10 @@ struct SlowDiskDetector {
     static let interval: Duration = .milliseconds(100)
     /// One observation counts for no more than this, so a paused process or a late timer adds little.
     private static let creditMax: Duration = .milliseconds(150)
+    /// The fair rate of ``DiskTraffic/writtenOut``: 20 MB/s.
+    private static let nanosecondsPerByte: Int64 = 50
+    /// Disks complete their writes in bursts, so progress excuses up to this much later time. It delays the detection of a hang as much.
+    private static let excuseMax: Duration = .milliseconds(300)
     private static let suspectAfter: Duration = .milliseconds(200)
     /// How long syncs must stay slow: briefly if clients are close to stalling, longer if they are only delayed.
     private static let patience: (severe: Duration, mild: Duration) = (.milliseconds(800), .seconds(3))
@@ -48,6 +55,9 @@ struct SlowDiskDetector {
     private let limits: DiskLimits
     private var peers: [NodeID: Peer] = [:]
     private var observedAt: Instant?
+    private var writtenOut: Int64 = 0
+    /// What is left of the time that the disk's progress excuses.
+    private var excuse = Duration.zero
     /// For how long every observed write has been slow.
     private var slowFor = Duration.zero
     private var outlierFor: (severe: Duration, mild: Duration) = (.zero, .zero)
@@ -89,23 +99,32 @@ struct SlowDiskDetector {
 
     /// Called about every ``interval``.
     /// - Parameter living: the peers that are online.
-    mutating func observe(_ activity: DiskActivity, living: [NodeID], at now: Instant) -> Actions {
+    mutating func observe(_ activity: DiskActivity, _ traffic: DiskTraffic, living: [NodeID], at now: Instant) -> Actions {
         let elapsed = min(observedAt.map { now - $0 } ?? .zero, Self.creditMax)
         observedAt = now
         // A peer that is offline cannot repeat its report. It keeps its state until it is back.
         for node in peers.keys where !living.contains(node) { peers[node]?.heardAt = now }
         peers = peers.filter { now - $0.value.heardAt < Self.reportKept }
 
-        let latency = measure(activity, elapsed: elapsed, at: now)
+        let unexcused = elapsed - takeExcuse(upTo: elapsed, traffic)
+        let latency = measure(activity, elapsed: unexcused, at: now)
         let pending = min(activity.pending ?? .zero, slowFor)
         if finding == nil {
-            if let latency { detect(latency, elapsed: elapsed, living: living, at: now) }
+            if let latency { detect(latency, elapsed: unexcused, living: living, at: now) }
         } else {
             recover(latency, elapsed: elapsed, isHanging: pending >= Self.patience.severe, living: living, at: now)
         }
         isStalled = finding != nil && pending >= Self.patience.severe
         isHanging = pending >= Self.hangMax
         return actions(isIdle: activity.pending == nil && activity.completed == nil, living: living, at: now)
+    }
+
+    private mutating func takeExcuse(upTo elapsed: Duration, _ traffic: DiskTraffic) -> Duration {
+        excuse = min(excuse + .nanoseconds((traffic.writtenOut - writtenOut) * Self.nanosecondsPerByte), Self.excuseMax)
+        writtenOut = traffic.writtenOut
+        let taken = min(excuse, elapsed)
+        excuse -= taken
+        return taken
     }
 
     /// - Returns: the present sync time; nil if the disk has done nothing that shows it.

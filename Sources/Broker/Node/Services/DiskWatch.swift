@@ -38,7 +38,7 @@ final class DiskWatch: CoreService {
             // A little early, so that it never misses the turn of the next heartbeat.
             next = now + SlowDiskDetector.interval * 9 / 10
             let living = replication.featureLevel >= FeatureLevel.diskReports ? node.nodes.living : []
-            let actions = detector.observe(node.journal.takeActivity(), living: living, at: now)
+            let actions = detector.observe(node.journal.takeActivity(), node.environment.disk.traffic, living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {
                 for peer in living { node.peerClient.notify(peer, of: report) }

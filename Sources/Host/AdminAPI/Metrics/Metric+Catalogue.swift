@@ -19,6 +19,9 @@ extension Metric {
         .gauge, "martlet_metadata_age_seconds",
         help: "How stale this node's ACLs, quotas and settings may be: the time since its last contact with the controller.")
     static let diskFree = Metric(.gauge, "martlet_disk_free_bytes", help: "Free bytes on the disk that holds the data directory.")
+    static let diskWritten = Metric(
+        .counter, "martlet_disk_written_bytes_total",
+        help: "Bytes written to all files in the data directory. Each record is written twice: to the journal, and to its segment.")
     static let recordMemory = Metric(
         .gauge, "martlet_record_memory_bytes", "kind",
         help:
@@ -34,8 +37,8 @@ extension Metric {
         help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")
 
     static let node = [
-        info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, recordMemory, recordMemoryMax, auditEvents,
-        omitted,
+        info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, diskWritten, recordMemory, recordMemoryMax,
+        auditEvents, omitted,
     ]
 
     // MARK: Clients

@@ -62,6 +62,8 @@ extension MetricsText {
         begin(.diskFree)
         // Omit the sample if the free space cannot be read.
         do throws(DiskError) { add(try node.environment.disk.freeBytes()) } catch { node.environment.log(.debug, "metrics: \(error)") }
+        begin(.diskWritten)
+        add(node.environment.disk.traffic.written)
         let shares = node.gateway.health.memory.shares
         begin(.recordMemory)
         for share in shares { add(share.bytes, share.kind.rawValue) }

@@ -33,6 +33,7 @@ package final class EphemeralDisk: Disk {
 
     private let directory: String
     private let root: PosixDescriptor
+    private let counters = TrafficCounters()
     private let tree = Mutex(Tree())
 
     /// - Parameter directory: an existing directory. The files take space on its file system, but never appear in it.
@@ -76,8 +77,10 @@ package final class EphemeralDisk: Disk {
             tree.put(file, at: place)
             return file
         }
-        return PosixFile(file, path: path, lock: root, isDurable: false)
+        return PosixFile(file, path: path, lock: root, counters: counters, isDurable: false)
     }
+
+    package var traffic: DiskTraffic { counters.traffic }
 
     package func remove(_ path: String) throws(DiskError) {
         let place = Place(path)

@@ -16,6 +16,7 @@ package final class PosixDisk: Disk {
     private let reclaimer = SpaceReclaimer()
     let spares = SpareFiles()
     private let shortages = ShortageRecorder()
+    private let counters = TrafficCounters()
 
     /// The name of the lock file in the data directory.
     package static let lockName = "lock"
@@ -50,6 +51,8 @@ package final class PosixDisk: Disk {
 
     package func takeShortage() -> DiskError? { shortages.take() }
 
+    package var traffic: DiskTraffic { counters.traffic }
+
     package func exists(_ path: String) throws(DiskError) -> Bool {
         if path.isEmpty || faccessat(root.number, path, F_OK, 0) == 0 { return true }
         if errno == ENOENT { return false }
@@ -64,7 +67,7 @@ package final class PosixDisk: Disk {
             case .create: O_RDWR | O_CREAT
             }
         let file = try shortages.watching { () throws(DiskError) in try PosixDescriptor.open(path, below: root.number, flags) }
-        return PosixFile(file, path: path, lock: lock)
+        return PosixFile(file, path: path, lock: lock, counters: counters)
     }
 
     package func createPromptly(_ path: String) throws(DiskError) -> any DiskFile {

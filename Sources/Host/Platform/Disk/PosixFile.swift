@@ -10,16 +10,21 @@ package final class PosixFile: DiskFile {
     private let lock: PosixDescriptor
     /// False for a file that ends with the process, and so needs no sync.
     private let isDurable: Bool
+    private let counters: TrafficCounters
 
     /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
     /// Linux caches a large write in large folios. Each later write or sync of a part of a folio visits all of its blocks.
     private static let folioBytesMax = 16 << 10
+    /// The step in which a long sync reports its progress.
+    private static let progressBytes = 1 << 20
+    private static let startWriting: UInt32 = 2  // SYNC_FILE_RANGE_WRITE
 
-    init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor, isDurable: Bool = true) {
+    init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor, counters: TrafficCounters, isDurable: Bool = true) {
         self.file = file
         self.path = path
         self.lock = lock
+        self.counters = counters
         self.isDurable = isDurable
     }
 
@@ -49,6 +54,7 @@ package final class PosixFile: DiskFile {
     package func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         let failure = pieces.count == 1 ? writeOne(at: offset, pieces[0]) : writeGathered(at: offset, pieces)
         if failure != 0 { throw DiskError(errno: failure, operation: "write", path: path) }
+        counters.noteWritten(pieces.reduce(0) { $0 + $1.count })
     }
 
     package func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
@@ -75,16 +81,48 @@ package final class PosixFile: DiskFile {
         }
     }
 
-    package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
-        while isDurable, sync_file_range(file.number, offset, Int64(count), martlet_write_and_wait) != 0 {
-            switch errno {
-            case EINTR: continue
-            // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
-            case EIO, ENOSPC: throw DiskError(.syncFailed, operation: "write out", path: path)
-            // Not every file system and sandbox has this call.
-            default: return try sync()
+    package func syncAppended(from offset: Int64) throws(DiskError) {
+        let step = Int64(Self.progressBytes)
+        var done = offset
+        // The second round takes what was appended during the first.
+        for _ in 0..<2 where isDurable {
+            let end = try size()
+            // All pieces are queued before the first wait, as in a plain sync: one at a time, they would fall behind a busy journal.
+            // Queueing consumes no write-back error, so after a failure the final sync does the rest, or reports it.
+            var queued = done
+            while queued + step <= end, writeBack(from: queued, count: Self.progressBytes, Self.startWriting) == 0 { queued += step }
+            while done < queued {
+                // The kernel reports a write-back error only once, so the final sync would succeed.
+                guard writeBack(from: done, count: Self.progressBytes, martlet_write_and_wait) == 0 else {
+                    throw DiskError(.syncFailed, operation: "write out", path: path)
+                }
+                done += step
             }
         }
+        let rest = try max(0, size() - done)
+        try sync()
+        counters.noteWrittenOut(Int(rest))
+    }
+
+    package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
+        guard isDurable else { return }
+        switch writeBack(from: offset, count: count, martlet_write_and_wait) {
+        case 0: return
+        // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
+        case EIO, ENOSPC: throw DiskError(.syncFailed, operation: "write out", path: path)
+        // Not every file system and sandbox has this call.
+        default: try sync()
+        }
+    }
+
+    /// Counts the bytes also if it only queues them: a full queue accepts them as fast as the device stores others.
+    /// - Returns: 0, or the errno.
+    private func writeBack(from offset: Int64, count: Int, _ flags: UInt32) -> Int32 {
+        while sync_file_range(file.number, offset, Int64(count), flags) != 0 {
+            if errno != EINTR { return errno }
+        }
+        counters.noteWrittenOut(count)
+        return 0
     }
 
     package func isInMemory(from offset: Int64, count: Int) -> Bool {

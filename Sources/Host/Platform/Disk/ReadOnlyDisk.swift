@@ -24,7 +24,7 @@ package final class ReadOnlyDisk: Disk {
     /// - Throws: also for any mode but `.read`.
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         guard case .read = mode else { throw refused("open for writing", path) }
-        return PosixFile(try PosixDescriptor.open(path, below: root.number, O_RDONLY), path: path, lock: root)
+        return PosixFile(try PosixDescriptor.open(path, below: root.number, O_RDONLY), path: path, lock: root, counters: TrafficCounters())
     }
 
     package func freeBytes() throws(DiskError) -> Int64 { 0 }

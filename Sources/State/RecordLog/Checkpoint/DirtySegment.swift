@@ -9,15 +9,18 @@ struct DirtySegment: Sendable {
     private enum Source {
         /// The file has been open since the first unsynced write.
         case open(any DiskFile)
-        case evicted(SegmentReader, unsyncedFrom: Int64)
+        case evicted(SegmentReader)
     }
 
     private let source: Source
+    /// The position of the first unsynced byte.
+    private let position: Int64
 
     init(_ segment: Segment, of log: PartitionLog) throws(RecordLogError) {
+        position = segment.durableSize
         source =
             segment.unwatchedSize > segment.durableSize
-            ? .evicted(SegmentReader(segment, of: log).ignoringOutvoted, unsyncedFrom: segment.durableSize)
+            ? .evicted(SegmentReader(segment, of: log).ignoringOutvoted)
             : .open(try log.file(of: segment))
     }
 
@@ -25,11 +28,11 @@ struct DirtySegment: Sendable {
     /// - Throws: ``DiskError/Kind/syncFailed`` if unsynced bytes are lost. The node then stops, and replays them from the journal.
     func sync() throws(DiskError) {
         switch source {
-        case .open(let file): try file.sync()
-        case .evicted(var reader, let position):
+        case .open(let file): try file.syncAppended(from: position)
+        case .evicted(var reader):
             do throws(RecordLogError) {
                 let file = try reader.openCompleteFile()
-                try onDisk { () throws(DiskError) in try file.sync() }
+                try onDisk { () throws(DiskError) in try file.syncAppended(from: position) }
                 var verifier = BatchVerifier(file, of: reader, from: position, offset: reader.baseOffset, bytes: reader.size - position)
                 try verifier.verify(upTo: reader.size)
             } catch {

@@ -24,6 +24,17 @@ import Testing
         return Array(bytes[..<count])
     }
 
+    @Test func aLongSyncReportsItsProgress() throws {
+        let file = try disk.open("segment", .create)
+        let bytes = [UInt8](repeating: 7, count: (3 << 20) + 500)
+        try write(bytes, at: 0, to: file)
+        try file.sync()
+        #expect(disk.traffic == DiskTraffic(written: Int64(bytes.count)), "a plain sync, such as the journal's, reports none")
+        try file.syncAppended(from: 100)
+        // Three whole pieces count when they are queued and when they are stored.
+        #expect(disk.traffic.writtenOut == (6 << 20) + 400)
+    }
+
     @Test func aFileThatWasCreatedAheadIsEmptyAndReplacesNoOther() async throws {
         try write([1, 2], at: 0, to: try disk.createPromptly("first"))
         for (name, expected) in [("second", [UInt8]()), ("first", [1, 2])] {

@@ -1,0 +1,71 @@
+"""A saturated disk only slows producers down, and the metrics show what a node writes to it."""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from harness.admin import Metrics
+from harness.cluster import Cluster
+from harness.limited_disks import LimitedDisks, cgroup_parent
+from harness.members import Group
+from harness.node import Node
+from harness.waiting import until
+
+pytestmark = pytest.mark.measures
+
+
+@pytest.fixture
+def disks() -> Iterator[LimitedDisks]:
+    if cgroup_parent() is None:
+        pytest.skip("disks cannot be limited here")
+    with LimitedDisks() as made:
+        yield made
+
+
+def produce(node: Node, megabytes: int) -> None:
+    node.martlet("bench", "produce", "--topic", "load", "--partitions", "1", "--records", str(megabytes * 10), "--record-bytes", "100000")
+
+
+def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callable[..., Cluster], disks: LimitedDisks) -> None:
+    """The topic has one replica, so that the other disks are idle during the checkpoint. With more replicas they are so only by chance."""
+    cluster = new_cluster(config={"limits.journal.uncheckpointed-bytes-max": 60_000_000}, start=False)
+    for node in cluster.nodes:
+        disks.give_disk(node).limit(30_000_000, 3000)
+    cluster.start()
+    cluster.nodes[0].martlet("topics", "create", "load", "--partitions", "1", "--replication-factor", "1")
+    busy = cluster.leader("load", 0)
+
+    def elections() -> float:
+        return sum(Metrics(node).sum("martlet_raft_elections_won_total") for node in cluster.nodes)
+
+    def stalls_the_journal() -> bool:
+        produce(busy, 70)
+        return busy.says("[slow_sync]", timeout=0)
+
+    with Group(cluster, "confluent", 1, commit="count", every=0.1, session_ms=6000, heartbeat_ms=1000) as group:
+        group.name = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is busy)
+        [member] = group.working(1)
+        before = elections()
+        # The kernel may write a segment back before its checkpoint does.
+        until("a journal sync waits a second for a checkpoint", stalls_the_journal)
+        assert not busy.says("the disk is slow", timeout=0)
+        assert elections() == before
+        assert member.all("ack") and not member.all("lost", "refused")
+
+
+def test_the_written_bytes_are_those_that_reach_the_device(new_node: Callable[..., Node], disks: LimitedDisks) -> None:
+    node = new_node(start=False)
+    disk = disks.give_disk(node)
+    node.start()
+
+    def counts() -> list[float]:
+        disk.sync()
+        metrics = Metrics(node)
+        return [disk.writes().bytes, metrics.sum("martlet_disk_written_bytes_total"), metrics.sum("martlet_journal_written_bytes_total")]
+
+    before = counts()
+    produce(node, 40)
+    device, written, journal = (now - earlier for now, earlier in zip(counts(), before))
+    assert written == pytest.approx(device, rel=0.05)
+    assert journal == pytest.approx(40e6, rel=0.05)
+    assert written == pytest.approx(2 * journal, rel=0.1)
