@@ -216,6 +216,8 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
 package final class HeldLane: Lane {
     private let state = Mutex<(isHolding: Bool, jobs: [@Sendable () -> Void])>((false, []))
 
+    package init() {}
+
     package var jobCount: Int { state.withLock { $0.jobs.count } }
 
     package func run(_ job: @escaping @Sendable () -> Void) {

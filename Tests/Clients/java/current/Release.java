@@ -130,6 +130,8 @@ final class Release {
                     new UserScramCredentialUpsertion((String) with.get("user"), how, (String) with.get("password")))).all().get();
                 return null;
             }
+            case "every-change":
+                return AdminChanges.run(with, admin);
             case "fence":
                 admin.fenceProducers(List.of(id)).all().get();
                 return null;
