@@ -51,7 +51,8 @@ extension DeleteTopicsHandler {
 // MARK: - Settings
 
 extension ConfigResourceType {
-    /// `name=value`. Only a known setting shows its value, because a misspelt name may be that of a password. A URL with a user or a query is hidden too.
+    /// `name=value`. Only a known setting shows its value, because a misspelt name may be that of a password. A URL with a user or a
+    /// query is hidden too.
     fileprivate func audited(_ name: String, _ value: String?, _ scope: AuditScope) -> String {
         let definition: ConfigDefinition? =
             switch self {
