@@ -34,7 +34,7 @@ from measurements.speed import cpu_seconds
 
 RECORD_BYTES = 1000
 WARM_UP_RECORDS = 300_000
-"""Enough for the journal to reuse its files, as on a node that has run for a while."""
+"""Fills the journal to its usual size, so that checkpoints begin. The limits apply afterwards."""
 COMPARED = ["mb_per_second", "sustained_mb_per_second", "p99_ms", "written_per_byte", "cpu_seconds_per_gb", "commit_p99_ms"]
 FAULTS = ["elections", "expired_sessions", "health_problems", "failed_commits", "failed_records"]
 
