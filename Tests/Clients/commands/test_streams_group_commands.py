@@ -74,6 +74,14 @@ def test_tasks_owners_and_lag_are_shown_and_an_empty_group_is_reset_and_deleted(
     assert f"{group}-changelog" in martlet.martlet("groups", "delete", group)
     assert "no such group" in run(martlet, "groups", "describe", group, ok=False)
 
+    # This is how an application changes its topology and keeps its offsets.
+    run(martlet, "groups", "undo-reset", group, "--execute")
+    with StreamsMember(martlet.address, group, "anna", source) as anna:
+        anna.joining["Topology"] = {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [source]}]}
+        settle(anna, tasks=2)
+        assert described(martlet, group)["lag"] == 2
+        anna.leave()
+
 
 def test_a_group_that_is_not_ready_says_why(martlet: Node) -> None:
     group, source = fresh("counter"), fresh("lines")
@@ -89,6 +97,7 @@ def test_a_group_that_is_not_ready_says_why(martlet: Node) -> None:
         run(martlet, "topics", "create", source, "--partitions", "2")
         settle(anna, tasks=4)
         assert "notReady" not in described(martlet, group)
+        anna.leave()
 
 
 def test_acls_decide_who_creates_the_internal_topics_and_who_sees_the_group(new_node: Callable[..., Node]) -> None:

@@ -8,6 +8,7 @@ from harness.wire import COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE
 from replay.connection import Connection
 
 ROLES = ("ActiveTasks", "StandbyTasks", "WarmupTasks")
+RETRIED = (COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR)
 
 
 class StreamsMember:
@@ -71,7 +72,7 @@ class StreamsMember:
         def attempt() -> dict[str, Any] | None:
             self.connection = self.connection or self.find_coordinator()
             response = self.connection.call(api, version, request) if self.connection else {"closed": True}
-            if "closed" in response or response.get("ErrorCode") in (COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR):
+            if "closed" in response or "timeout" in response or response.get("ErrorCode") in RETRIED:
                 self.disconnect()
                 return None
             return response

@@ -23,6 +23,13 @@ struct RebalanceSummaryTests {
         }
     }
 
+    @Test func aStreamsGroupIsNotAdvisedToUseStaticMembers() {
+        let stories = RebalanceSummary.stories(of: [[15], [5], [5], [5]].map { rebalance($0) }, endingAs: "streams")
+        #expect(stories[0].words[0].hasPrefix("epoch 7") && stories[0].words[0].hasSuffix("the assignor's settings changed"))
+        let advice = RebalanceSummary.advice(for: stories)
+        #expect(advice.count == 1 && !advice.joined().contains("group.instance.id"))
+    }
+
     @Test func aRebalanceIsExplainedInWords() {
         #expect(
             RebalanceSummary(rebalance([4, 1])).words == [

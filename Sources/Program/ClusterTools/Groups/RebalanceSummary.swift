@@ -52,7 +52,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         for rebalance in rebalances.reversed() {
             let story = RebalanceSummary(rebalance, type: type, isLatest: stories.isEmpty)
             if let change = story.causes.first(where: { $0.kind == "protocolChanged" }) {
-                type = change.reason == "classic" ? "consumer" : "classic"
+                type = change.reason == "consumer" ? "classic" : "consumer"
             }
             stories.append(story)
         }
@@ -66,7 +66,7 @@ package struct RebalanceSummary: Encodable, Equatable {
         generation = rebalance.generation >= 0 ? rebalance.generation : nil
         begunAtMilliseconds = rebalance.begunAtMs
         begunAt = Self.time(rebalance.begunAtMs)
-        causes = rebalance.causes.map(Cause.init)
+        causes = rebalance.causes.map { Cause($0, isStreams: type == "streams") }
         joinMilliseconds = max(0, rebalance.joinMs)
         lastToJoin = rebalance.lastToJoin
         syncMilliseconds = rebalance.syncMs >= 0 ? rebalance.syncMs : nil
@@ -122,8 +122,9 @@ package struct RebalanceSummary: Encodable, Equatable {
         }
         // A group that starts, grows or shuts down has joins or leaves, but no churn.
         if replacements(in: stories) < 2 { counts["memberJoined"] = nil }
+        let own = stories.last?.type == "streams" ? Cause.streamsAdvice : [:]
         return counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.filter { $0.value >= 3 }.compactMap { kind, count in
-            Cause.advice[kind].map { "\(count) of the last \(stories.count) rebalances: \($0)" }
+            (own[kind] ?? Cause.advice[kind]).map { "\(count) of the last \(stories.count) rebalances: \($0)" }
         }
     }
 
@@ -153,7 +154,7 @@ package struct RebalanceSummary: Encodable, Equatable {
 }
 
 extension RebalanceSummary.Cause {
-    init(_ cause: DescribeGroupsResponse.Cause) {
+    init(_ cause: DescribeGroupsResponse.Cause, isStreams: Bool = false) {
         member = cause.memberId.isEmpty ? nil : cause.memberId
         instance = cause.instanceId
         client = cause.clientId.isEmpty ? nil : cause.clientId
@@ -178,6 +179,7 @@ extension RebalanceSummary.Cause {
             case 12: ("coordinatorMoved", "another node became the coordinator while the group was rebalancing")
             case 13: ("notRevoked", "\(who) did not revoke its partitions within \(span)")
             case 14: ("topicsChanged", "a subscribed topic was created, deleted or changed\(reason)")
+            case 15 where isStreams: ("assignorChanged", "the assignor's settings changed\(reason)")
             case 15: ("assignorChanged", "the members chose another assignor\(reason)")
             case 16: ("protocolChanged", "the group changed to the \(cause.detail) protocol")
             default: ("unknown\(cause.kind)", "of a cause that this version of martlet does not know (\(cause.kind))")
@@ -203,5 +205,13 @@ extension RebalanceSummary.Cause {
         "memberJoined":
             "members join and leave often. Check whether they exceed max.poll.interval.ms. For restarts, give each a group.instance.id",
         "leaderRejoined": "the leader rejoins of its own accord. Look for the reason in that client's log",
+    ]
+
+    /// A streams group rejects static members, and its session timeout is a setting of the group.
+    fileprivate static let streamsAdvice: [String: String] = [
+        "sessionExpired":
+            "members stop sending heartbeats. Look for long process pauses or network outages, or raise streams.session.timeout.ms",
+        "disconnected": "instances exit without leaving the group. Check whether they crash or are killed",
+        "memberJoined": "members join and leave often. Check whether stream threads fail or exceed max.poll.interval.ms",
     ]
 }
