@@ -18,7 +18,8 @@ from harness.node import Node
 from harness.wire import Wire
 
 FAMILIES = """
-acls admin apiversions compaction fetch groups_classic groups_consumer listoffsets metadata offsets produce quotas sasl share_groups transactions
+acls admin apiversions compaction fetch groups_classic groups_consumer groups_streams listoffsets metadata offsets produce quotas sasl share_groups
+transactions
 """.split()
 
 # What the recorded broker was set to.
@@ -57,6 +58,13 @@ FAMILY_CONFIG = {
         "group.consumer.max.size": 6,
         "group.consumer.min.session.timeout.ms": 1000,
         "group.consumer.min.heartbeat.interval.ms": 500,
+    },
+    "groups_streams": {
+        "group.streams.assignment.interval.ms": 0,
+        "group.streams.initial.rebalance.delay.ms": 0,
+        "group.streams.max.size": 6,
+        "group.streams.min.session.timeout.ms": 1000,
+        "group.streams.min.heartbeat.interval.ms": 500,
     },
     "quotas": {**WITH_LOGINS, "log.retention.hours": None, "log.segment.bytes": None},
     "sasl": WITH_LOGINS,

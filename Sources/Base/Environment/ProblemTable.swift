@@ -96,9 +96,10 @@ extension NodeProblem.Kind {
     /// A share group's dead letters were configured before feature level 15 or without authorization, so no ACLs apply to them. Remedy:
     /// Run `martlet groups configure GROUP --dead-letter-topic TOPIC` as the user whose ACLs should apply. Alert: MartletSecuritySettings.
     package static let deadLettersUnchecked = Self("dead_letters_unchecked", .warning, mayStop: .anyNode)
-    /// A group of the consumer protocol has been `Assigning` or `Reconciling` without a new target for 120 s
+    /// A group of the consumer or streams protocol has been `Assigning`, `Reconciling` or `NotReady` without a new target for 120 s
     /// (`limits.groups.rebalance-stall-max-ms`), or one of its members has not revoked for that long. Remedy: Restart the consumer that the
-    /// problem names. For a group in `Assigning`, read the coordinator's log. Alert: MartletRebalanceStuck.
+    /// problem names. For a group in `Assigning`, read the coordinator's log. For one in `NotReady`, correct the topics or ACLs that the
+    /// problem names. Alert: MartletRebalanceStuck.
     package static let rebalanceStuck = Self("rebalance_stuck", .warning, mayStop: .anyNode)
     /// A node's single-address listeners serve no client, because other nodes run an older release. Remedy: Upgrade the other nodes. Alert:
     /// MartletListenerWaiting.

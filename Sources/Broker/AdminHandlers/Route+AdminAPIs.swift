@@ -1,3 +1,4 @@
+import Environment
 package import Gateway
 
 extension Route {
@@ -23,6 +24,12 @@ extension Route {
         Route {
             DescribeTopicPartitionsHandler(
                 localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl)
+        },
+        Route(listedFrom: .streamsGroups) {
+            StreamsGroupHeartbeatHandler(
+                localNode: $0.shared.localNode, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
+                topicCreator: $0.topicCreator, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission
+            )
         },
 
         // Configs

@@ -21,6 +21,7 @@ extension ConsumerGroups {
             case .classic(let logged): add(classic.reporter.listEntry(of: name, logged))
             case .consumer(let logged): add(consumer.reporter.listEntry(of: name, logged))
             case .share(let logged): add(share.reporter.listEntry(of: name, logged))
+            case .streams(let logged): add(streams.reporter.listEntry(of: name, logged))
             }
         }
         for name in classic.reporter.unloggedGroups { add(classic.reporter.listEntry(of: name, nil)) }
@@ -33,7 +34,7 @@ extension ConsumerGroups {
     ) {
         switch state.membership(of: group) {
         case .classic, nil: decision.respond(reply, classic.reporter.describe(group, version: version))
-        case .consumer, .share: decision.respond(reply, .dead(group, version: version, "is not a classic group"))
+        case .consumer, .share, .streams: decision.respond(reply, .dead(group, version: version, "is not a classic group"))
         }
     }
 
@@ -48,15 +49,19 @@ extension ConsumerGroups {
         case .consumer(let logged):
             let description = consumer.reporter.describeExplained(group, logged, at: decision)
             decision.respond(reply, description)
+        case .streams(let logged):
+            let description = streams.reporter.describeExplained(group, logged, at: decision)
+            decision.respond(reply, description)
         case .share: describe(group, version: version, reply: reply, &decision)
         }
     }
 
-    /// The topics that the explanation of a consumer group reveals through its members; none for a classic group.
+    /// The topics that the explanation of a consumer or streams group can reveal; none for a classic group.
     package func assignedTopics(of group: String) -> [String] {
         switch state.membership(of: group) {
         case .classic, .share, nil: []
         case .consumer(let logged): consumer.reporter.assignedTopics(of: logged)
+        case .streams(let logged): logged.topology.topics
         }
     }
 
@@ -66,7 +71,7 @@ extension ConsumerGroups {
     ) {
         switch state.membership(of: group) {
         case .consumer(let logged): decision.respond(reply, consumer.reporter.describe(group, logged))
-        case .classic, .share, nil:
+        case .classic, .share, .streams, nil:
             let problem = state.membership(of: group) == nil ? "not found" : "is not a consumer group"
             let message = "Group \(group.prefix(bytesMax: 1024)) \(problem)."
             decision.respond(
@@ -92,6 +97,7 @@ extension ConsumerGroups {
             classic.table.forgetPendingMembers(of: live)
             isKnown = true
         case .consumer: guard consumer.table.live[group] == nil else { return decision.respond(reply, .nonEmptyGroup) }
+        case .streams: guard streams.table.live[group] == nil else { return decision.respond(reply, .nonEmptyGroup) }
         case .share: return share.keeper.deleteGroup(group, reply: reply, &decision)
         }
         if isLogged {
@@ -107,6 +113,7 @@ extension ConsumerGroups {
         case .classic, nil: classic.reporter.inspect(group, at: now)
         case .consumer(let logged): consumer.reporter.inspect(group, logged, at: now)
         case .share: share.reporter.inspect(group, at: now)
+        case .streams(let logged): streams.reporter.inspect(group, logged, at: now)
         }
     }
 
@@ -114,6 +121,6 @@ extension ConsumerGroups {
     /// - Parameter committed: the shard's committed image. Metrics do not show uncommitted offsets.
     package func report(_ committed: GroupsImage) -> GroupsReport {
         let living = classic.reporter.livingGroups + consumer.reporter.livingGroups + share.reporter.livingGroups
-        return GroupsReport(image: committed, living: living, tallies: state.tallies)
+        return GroupsReport(image: committed, living: living + streams.reporter.livingGroups, tallies: state.tallies)
     }
 }

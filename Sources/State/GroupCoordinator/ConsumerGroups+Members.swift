@@ -13,7 +13,7 @@ extension ConsumerGroups {
             let response = consumer.bridge.join(request, version: version, to: group, from: client, &decision)
             return decision.respond(reply, response)
         }
-        if state.membership(of: request.groupId)?.consumer != nil {
+        if state.membership(of: request.groupId)?.consumer != nil || state.membership(of: request.groupId)?.streams != nil {
             if let code = classic.admission.refusal(of: request) ?? (request.memberId.isEmpty ? nil : .unknownMemberId) {
                 return decision.respond(reply, .failed(code, member: request.memberId))
             }
@@ -62,6 +62,9 @@ extension ConsumerGroups {
     /// Notes that a member's connection has closed. This shortens no session: `disconnected` follows if it may.
     /// - Parameter isProxied: whether the connection is known to have come through a load balancer or a tunnel.
     package func connectionClosed(_ connection: ConnectionID, member id: String, of name: String, at closedAt: Instant, isProxied: Bool) {
+        if let group = streams.table.live[name] {
+            return streams.table.connectionClosed(connection, member: id, in: group, at: closedAt, isProxied: isProxied)
+        }
         guard let group = consumer.table.live[name] else {
             return classic.liveness.connectionClosed(connection, member: id, of: name, at: closedAt, isProxied: isProxied)
         }
@@ -81,6 +84,9 @@ extension ConsumerGroups {
     package func disconnected(
         _ connection: ConnectionID, member: String, of name: String, closedAt: Instant, isGone: Bool, _ decision: inout GroupDecision
     ) {
+        if let group = streams.table.live[name] {
+            return streams.table.disconnected(connection, member: member, in: group, closedAt: closedAt, isGone: isGone)
+        }
         if let group = share.table.live[name] {
             return share.table.disconnected(connection, member: member, in: group, closedAt: closedAt, isGone: isGone)
         }
@@ -88,6 +94,7 @@ extension ConsumerGroups {
             return classic.liveness.disconnected(connection, member: member, of: name, closedAt: closedAt, isGone: isGone, &decision)
         }
         guard let member = group.members[member], member.connection?.id == connection else { return }
-        consumer.roster.disconnected(member, in: group, closedAt: closedAt, isGone: isGone)
+        member.noteAbsence(since: closedAt, isGone: isGone, state.limits)
+        consumer.table.armExpiry(of: member, in: group)
     }
 }

@@ -23,6 +23,7 @@ package final class ConsumerGroups: CoordinatorLogic {
     package let classic: ClassicProtocol
     package let consumer: ServerAssignedGroups
     package let share: ShareGroups
+    package let streams: StreamsGroups
     let state: GroupShardState
 
     package var image: GroupsImage { state.image }
@@ -61,6 +62,7 @@ package final class ConsumerGroups: CoordinatorLogic {
         self.classic = classic
         consumer = ServerAssignedGroups(table: consumers, classic: classic, memberships: memberships)
         share = ShareGroups(table: ShareGroupTable(state: state, load: load, memberships: memberships))
+        streams = StreamsGroups(table: StreamsGroupTable(state: state, load: load), classic: classic.table)
         offsets = OffsetManager(state: state, memberships: memberships, exports: exportsOffsets)
     }
 
@@ -69,6 +71,7 @@ package final class ConsumerGroups: CoordinatorLogic {
         classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
         consumer.lead(at: now, afterSilence: cluster.hasSilentPeer)
         share.lead(at: now, afterSilence: cluster.hasSilentPeer)
+        streams.lead(at: now, afterSilence: cluster.hasSilentPeer)
         offsets.lead(at: now)
     }
 
@@ -76,19 +79,21 @@ package final class ConsumerGroups: CoordinatorLogic {
         classic.table.failParked(error)
         consumer.table.failHeld(error)
         share.table.resign(error)
+        streams.table.resign()
         offsets.resign(error)
         state.unload()
     }
 
     package var nextDeadline: Instant? {
         let members = Instant.earliest(classic.table.deadlines.next, Instant.earliest(consumer.table.timers.next, share.table.timers.next))
-        return Instant.earliest(members, offsets.nextDeadline)
+        return Instant.earliest(members, Instant.earliest(streams.table.timers.next, offsets.nextDeadline))
     }
 
     package func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         classic.liveness.timePassed(&decision)
         consumer.timePassed(&decision)
         share.timePassed(&decision)
+        streams.table.timePassed(&decision)
         offsets.timePassed(topics: topics, &decision)
     }
 }

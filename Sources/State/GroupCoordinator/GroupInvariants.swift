@@ -9,10 +9,11 @@ package enum GroupInvariants {
         let current = membership?.generation ?? 0
         switch record.change {
         case .generation(let generation):
-            audit.check(membership?.consumer == nil && membership?.share == nil, "only a classic group may form a generation")
+            let isClassic = membership?.consumer == nil && membership?.share == nil && membership?.streams == nil
+            audit.check(isClassic, "only a classic group may form a generation")
             audit.check(generation.number > current || current == .max, "a group's generation must increase until it wraps")
         case .assignment(let generation, _, _): audit.check(generation == current, "an assignment must be for the current generation")
-        case .consumer(.epoch(let epoch)), .share(.epoch(let epoch)):
+        case .consumer(.epoch(let epoch)), .share(.epoch(let epoch)), .streams(.epoch(let epoch)):
             audit.check(epoch == Rebalancer.next(current), "a group epoch must increase by one")
         case .consumer(.progress(let id, let progress, _)):
             let member = membership?.consumer?.members[id]
@@ -20,6 +21,12 @@ package enum GroupInvariants {
             audit.check(
                 progress.epoch == member?.progress.epoch || progress.epoch == membership?.consumer?.assignmentEpoch,
                 "a member epoch may only move to the epoch of the target assignment")
+        case .streams(.begun): audit.check(membership?.hasMembers != true, "a streams group may replace only a group without members")
+        case .streams(.progress(let id, let progress)):
+            let member = membership?.streams?.members[id]
+            audit.check(
+                member != nil && (progress.epoch == member?.progress.epoch || progress.epoch == membership?.streams?.assignmentEpoch),
+                "the epoch of a streams group's member may only move to that of the target assignment")
         case .share(.created): audit.check(membership == nil, "a share group must not replace another group")
         case .share(.stateEpoch(let epoch, _)): audit.check(epoch > membership?.share?.stateEpoch ?? .max, "a state epoch must increase")
         case .share(.assignment(let changes)):
@@ -43,12 +50,33 @@ package enum GroupInvariants {
             audit.check(
                 share?.members.inOrder.map(\.name) == group.membership.share?.members.inOrder.map(\.name),
                 "the leader must track exactly the logged members of a share group")
-            let serving = [classic[name] != nil, consumer[name] != nil, share != nil]
+            let serving = [classic[name] != nil, consumer[name] != nil, share != nil, logic.streams.table.live[name] != nil]
             audit.check(serving.count { $0 } == 1, "exactly one protocol must serve a group with members")
             audit.check(group.membership.emptySince == nil, "a group with members must not count as empty for offset expiry")
         }
         for group in classic.unordered { check(group, &audit) }
         for group in consumer.unordered { check(group, &audit) }
+        for group in logic.streams.table.live.unordered { check(group, &audit) }
+    }
+
+    private static func check(_ group: LiveStreamsGroup, _ audit: inout InvariantAudit) {
+        let logged = group.logged
+        audit.check(logged.members.names == group.members.names, "the leader must track exactly the logged members of a streams group")
+        let members = Array(logged.members.unordered)
+        let held = members.flatMap(\.held)
+        let active = held.filter { !$0.isStandby }
+        audit.check(Set(active).count == active.count, "no two members may hold the same active task")
+        for threads in Dictionary(grouping: members, by: { Name($0.info.processID) }).values {
+            let tasks = threads.flatMap(\.held).map(\.asActive)
+            audit.check(Set(tasks).count == tasks.count, "no process may hold a task twice")
+        }
+        audit.check(
+            group.holders.count == held.count
+                && members.allSatisfy { member in member.held.allSatisfy { group.holders.blocks($0, in: member.info.processID) } },
+            "the leader must know exactly which tasks are held")
+        audit.check(
+            logged.unsettled == members.count { !logged.isSettled($0) },
+            "a streams group must count exactly the members that have not reached their targets")
     }
 
     private static func check(_ group: LiveGroup, _ audit: inout InvariantAudit) {

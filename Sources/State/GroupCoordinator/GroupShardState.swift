@@ -87,7 +87,7 @@ final class GroupShardState {
         case .transactionEnded(let transaction, let commits, _):
             if commits { for group in image.transactional.groups(of: transaction.producerID) { uncopied?.note(group) } }
         case .generation, .assignment, .membersRemoved, .memberReplaced, .transactionalOffsets, .latestPendingOffsets: break
-        case .consumer, .share, .holdAbandoned: break
+        case .consumer, .share, .streams, .holdAbandoned: break
         }
     }
 }

@@ -77,6 +77,7 @@ import Testing
         Row(api: .heartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .consumerGroupHeartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .consumerGroupDescribe, met: coordinating, known: ofCoordinators),
+        Row(api: .streamsGroupHeartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .shareGroupHeartbeat, met: coordinating, known: ofCoordinators),
         Row(api: .offsetCommit, met: coordinating, known: ofCoordinators),
         Row(api: .offsetFetch, met: coordinating, known: [.notCoordinator, .coordinatorLoadInProgress]),
@@ -123,7 +124,7 @@ import Testing
             [.deleteRecords, .describeProducers, .writeTxnMarkers],
             [StorageError.notLeader(leader: nil), .outcomeUnknown, .overloaded, .noMajority, .diskFull].map { .storage($0) }
         ),
-        ([.leaveGroup, .describeTransactions, .listTransactions], coordinating),
+        ([.leaveGroup, .describeTransactions, .listTransactions, .streamsGroupDescribe], coordinating),
         ([.shareGroupDescribe, .describeShareGroupOffsets, .alterShareGroupOffsets, .deleteShareGroupOffsets], coordinating),
     ]
     /// Answered from what the node knows, whatever the rest of the cluster does.

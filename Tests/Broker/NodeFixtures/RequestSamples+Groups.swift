@@ -45,6 +45,19 @@ extension RequestSamples {
         ConsumerGroupDescribeRequest.with { $0.groupIds = (0..<count).map(name) }
     }
 
+    @Sendable static func streamsGroupHeartbeat(_ count: Int) -> any RequestMessage {
+        var topology = StreamsGroupHeartbeatRequest.Topology()
+        topology.subtopologies = [.with { ($0.subtopologyId, $0.sourceTopics) = ("0", (0..<count).map(name)) }]
+        return StreamsGroupHeartbeatRequest.with {
+            ($0.groupId, $0.memberId, $0.rebalanceTimeoutMs, $0.topology) = ("application-\(count)", "member", 10_000, topology)
+            ($0.instanceId, $0.rackId, $0.taskOffsets, $0.taskEndOffsets) = (nil, nil, nil, nil)
+        }
+    }
+
+    @Sendable static func streamsGroupDescribe(_ count: Int) -> any RequestMessage {
+        StreamsGroupDescribeRequest.with { $0.groups = (0..<count).map(name) }
+    }
+
     @Sendable static func shareGroupHeartbeat(_ count: Int) -> any RequestMessage {
         ShareGroupHeartbeatRequest.with {
             ($0.groupId, $0.memberId, $0.subscribedTopicNames) = ("workers-\(count)", "member", (0..<count).map(name))

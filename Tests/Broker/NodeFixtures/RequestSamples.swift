@@ -19,6 +19,7 @@ package enum RequestSamples {
         .offsetDelete: (0, offsetDelete), .listGroups: (5, listGroups), .describeGroups: (5, describeGroups),
         .deleteGroups: (2, deleteGroups), .electLeaders: (2, electLeaders),
         .consumerGroupHeartbeat: (1, consumerGroupHeartbeat), .consumerGroupDescribe: (1, consumerGroupDescribe),
+        .streamsGroupHeartbeat: (0, streamsGroupHeartbeat), .streamsGroupDescribe: (0, streamsGroupDescribe),
         .shareGroupHeartbeat: (1, shareGroupHeartbeat), .shareGroupDescribe: (1, shareGroupDescribe),
         .describeShareGroupOffsets: (1, describeShareOffsets), .alterShareGroupOffsets: (0, alterShareOffsets),
         .deleteShareGroupOffsets: (0, deleteShareOffsets), .shareFetch: (2, shareFetch), .shareAcknowledge: (2, shareAcknowledge),

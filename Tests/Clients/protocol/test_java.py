@@ -156,7 +156,7 @@ def test_apis_of_later_releases_are_served(martlet):
     assert f"TOPIC {topic}" in client.call("config-resources")
     assert client.call("all-groups")[group] == "Classic  Empty"
     assert client.call("describe-classic-group", group=group) == {"state": "Empty", "protocol": "", "data": "", "members": 0}
-    assert sorted(client.call("features")) == ["group.version", "martlet.version", "share.version", "transaction.version"]
+    assert sorted(client.call("features")) == ["group.version", "martlet.version", "share.version", "streams.version", "transaction.version"]
     specs = {"earliest": 0, "latest": 3, "max-timestamp": 1, "earliest-local": 0, "latest-tiered": -1}
     assert {which: client.list_offset(topic, 0, which) for which in specs} == specs
     client.call("delete-topic-by-id", topic_id=client.call("topic-id", topic=topic))

@@ -166,18 +166,24 @@ import Testing
         #expect(decision.value == "its settings are not copied: Martlet does not support share.future=1, so delete it on the source")
     }
 
-    @Test func aStreamsGroupIsNamedUntilItArrivesWithAnotherProtocol() throws {
+    @Test func aStreamsGroupBringsItsStandbysAndBlocksNothing() throws {
         try pair.link()
         let link = try #require(mirror.image.mirrors.link("old"))
         let group = SourceGroup(kind: .streams, hasProtocol: true, subscription: ["orders"])
         let facts = GroupFacts(
             name: "g", link: link, image: mirror.image, catalog: SourceCatalog([]), watch: CommitWatch(group, at: .origin), now: .origin,
             quiet: .seconds(3))
-        let status = GroupPlan(facts, progress: LinkProgress(), isArrival: false).status
-        let words = LinkFindings(link: "old", topics: LinkedTopic.all(of: "old", in: mirror.image))
-        let found = words.obstacles(groups: LinkGroups(groups: [status]), clients: .blocker, drainMax: .seconds(1))
-        #expect(found.contains { $0.severity == .blocker && $0.text.contains("group.protocol=streams") })
-        #expect(GroupPlan(facts, progress: LinkProgress(), isArrival: true).obstacle == nil)
+        #expect(!GroupPlan(facts, progress: LinkProgress(), isArrival: false).status.hasFailed)
+
+        let defaults = [
+            "streams.num.standby.replicas": "1", "streams.session.timeout.ms": "45000", "streams.assignment.interval.ms": "1000",
+        ]
+        var settings = defaults.mapValues { GroupSettingsPlan.Setting(value: $0, isOwn: false) }
+        settings["share.future"] = .init(value: "1", isOwn: true)
+        var image = mirror.image
+        let decision = GroupSettingsPlan(link: "old", group: "g", kind: .streams, settings: settings, node: NodeID(1)).decide(in: image)
+        for command in decision.commands { image.replay(command) }
+        #expect(image.groupConfigs["g"] == ["streams.num.standby.replicas": "1"] && decision.value == nil)
     }
 
     @Test func aDeletionReachesBothClustersOrNeither() throws {

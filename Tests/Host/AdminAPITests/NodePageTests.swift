@@ -47,7 +47,7 @@ import Testing
         let status = try JSONDecoder().decode(Status.self, from: Data(await node.ask("/status").text.utf8))
         #expect(status.ready && status.node == 1 && status.nodes.map(\.id) == [1] && status.nodes[0].lives)
         #expect(status.nodes[0].leads == ["metadata": 1, "coordinator": 96])
-        #expect(["Stable", "Assigning", "Reconciling"].allSatisfy { status.groups[$0] == 0 } && status.groups.count == 6)
+        #expect(["Stable", "Assigning", "Reconciling"].allSatisfy { status.groups[$0] == 0 } && status.groups.count == 7)
         #expect(await node.ask("/debug/groups/none") == (404, "there is no such group\n"))
         #expect(await node.ask("/debug/connections").status == 200)
         try await node.close()

@@ -46,6 +46,18 @@ final class MetadataCatalog: GroupCatalog {
             partitionMembersMin: ShareMemberConfigs.partitionMembersMin(in: own))
     }
 
+    func streamsSettings(of group: String) -> StreamsGroupSettings {
+        let own = image.groupConfigs[group]
+        let timing = ConsumerTiming(
+            sessionTimeout: StreamsConfigs.sessionTimeout.value(in: own, broker),
+            heartbeatInterval: StreamsConfigs.heartbeatInterval.value(in: own, broker),
+            assignmentInterval: StreamsConfigs.assignmentInterval.value(in: own, broker))
+        return StreamsGroupSettings(
+            timing: timing, membersMax: Int(broker[StreamsConfigs.maxSize]),
+            standbys: Int(StreamsConfigs.value(of: StreamsConfigs.standbyReplicas, in: own, broker)),
+            initialDelay: StreamsConfigs.value(of: StreamsConfigs.initialDelay, in: own, broker))
+    }
+
     func topic(named name: String) -> AssignedTopic? {
         image.topics[name].map { AssignedTopic(id: $0.id, name: $0.name, partitionCount: Int32(clamping: $0.partitions.count)) }
     }

@@ -178,6 +178,14 @@ package struct CoordinatorPlans {
             code: \.errorCode)
     }
 
+    func streamsGroupDescribe(
+        _ message: StreamsGroupDescribeRequest
+    ) -> RequestPlan<StreamsGroupDescribeRequest, StreamsGroupDescribeResponse.Group>? {
+        .byName(
+            message, items: \.groups, name: { $0 }, shards: metadata.shards, .always, results: \.groups, resultName: \.groupId,
+            code: \.errorCode)
+    }
+
     func deleteGroups(_ message: DeleteGroupsRequest) -> RequestPlan<DeleteGroupsRequest, DeleteGroupsResponse.DeletableGroupResult>? {
         .byName(
             message, items: \.groupsNames, name: { $0 }, shards: metadata.shards, .ifRejected, results: \.results, resultName: \.groupId,

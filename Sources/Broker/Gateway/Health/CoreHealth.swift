@@ -93,6 +93,7 @@ extension CoreHealth: ProblemSource {
                 case .noTarget: "has no target assignment"
                 case .notRevoked(let member): "waits for member \(member.prefix(bytesMax: 200)) to revoke partitions"
                 case .notReconciled(let member): "waits for member \(member.prefix(bytesMax: 200)) to reach its target"
+                case .notReady(let reason): "is not ready (\(reason.prefix(bytesMax: 600)))"
                 }
             return "group \(rebalance.group.prefix(bytesMax: 200)) \(cause)"
         }
@@ -102,7 +103,7 @@ extension CoreHealth: ProblemSource {
             .init(
                 .rebalanceStuck, "a rebalance has stalled for \(seconds) s: \(parts.joined(separator: "; "))",
                 remedy: "run `martlet groups describe GROUP`, and restart a consumer that has stopped polling. If the group has no target "
-                    + "assignment, look for the cause in this node's log")
+                    + "assignment, look for the cause in this node's log. If it is not ready, correct the topics or ACLs that it lacks")
         ]
     }
 }

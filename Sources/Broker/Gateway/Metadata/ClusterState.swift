@@ -15,6 +15,8 @@ package final class ClusterState {
     private var catalog: MetadataCatalog?
     /// Whether `group.coordinator.rebalance.protocols` includes the consumer protocol (KIP-848).
     let enablesConsumerProtocol: Bool
+    /// The same for streams groups (KIP-1071).
+    package let enablesStreamsProtocol: Bool
 
     init(localNode: LocalNode, liveCluster: LiveCluster, metadataCell: MetadataCell, meter: QuotaMeter, featureParts: [any SharedPart]) {
         self.localNode = localNode
@@ -23,7 +25,9 @@ package final class ClusterState {
         self.meter = meter
         policies = TopicPolicies(featureParts: featureParts)
         image = metadataCell.current
-        enablesConsumerProtocol = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: localNode.staticConfigs).contains("consumer")
+        let protocols = BrokerConfigs.groupCoordinatorRebalanceProtocols.value(in: localNode.staticConfigs)
+        enablesConsumerProtocol = protocols.contains("consumer")
+        enablesStreamsProtocol = protocols.contains("streams")
     }
 
     /// The newest published metadata.

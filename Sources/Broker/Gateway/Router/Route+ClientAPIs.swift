@@ -54,6 +54,9 @@ extension Route {
                 coordinatorClient: $0.coordinatorClient,
                 disconnects: $0.disconnects, gate: $0.groupAdmission)
         },
+        Route(listedFrom: .streamsGroups) {
+            StreamsGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
+        },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },
         Route { DescribeGroupsHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient) },
         Route {

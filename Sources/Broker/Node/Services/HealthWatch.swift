@@ -31,7 +31,9 @@ final class HealthWatch: CoreService {
         let findings = CoreHealth.Findings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: context.nodeID, at: now),
             fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
-            stalledRebalances: gateway.coordinators.all.flatMap { $0.logic.consumer.stalledRebalances(at: now) },
+            stalledRebalances: gateway.coordinators.all.flatMap {
+                $0.logic.consumer.stalledRebalances(at: now) + $0.logic.streams.reporter.stalledRebalances(at: now)
+            },
             groupsWithCostlyExpressions: gateway.coordinators.all.flatMap { $0.logic.consumer.groupsWithCostlyExpressions })
         health.note(findings, ofCore: gateway.runtime.index, at: now)
         return next + Self.idleMax

@@ -145,9 +145,8 @@ struct FindingCode {
     /// Some groups may lack their settings here: the source does not list those that have never run, or a node here is too old. Remedy:
     /// Allow the link's user DescribeConfigs on the source cluster and its groups, or finish the upgrade.
     static let groupSettingsHidden = Self("group-settings-hidden", .warning)
-    /// A group's offsets or settings are not copied, or it uses `group.protocol=streams`. It blocks a planned promotion, unless the group
-    /// has moved. Remedy: Remove the reported cause, accept it with `martlet mirror move-group`, or run `martlet mirror update
-    /// --exclude-groups`.
+    /// A group's offsets or settings are not copied. It blocks a planned promotion, unless the group has moved. Remedy: Remove the
+    /// reported cause, accept it with `martlet mirror move-group`, or run `martlet mirror update --exclude-groups`.
     static let groupNotCopied = Self("group-not-copied", .warning)
     /// A group has not gone back to the source yet. Remedy: Stop its consumers here, and start them on the source once the status shows the
     /// group as idle.

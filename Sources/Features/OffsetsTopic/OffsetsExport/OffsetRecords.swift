@@ -92,6 +92,14 @@ enum OffsetRecords {
             value.writeMembers(consumer.members.inOrder.map(\.value)) { value, member in
                 value.writeMember(classicForm(of: member, in: consumer), subscription: subscription(of: member))
             }
+        } else if let streams = membership.streams, streams.emptySince == nil {
+            value.writeGroupHeader(type: consumerProtocolType, membership.generation, StreamsReporter.assignor, leader: nil)
+            let subscription = consumerProtocolBytes(streams.inputTopics) { bytes, topic in bytes.writeKafkaString(topic) }
+            value.writeMembers(streams.partitionOwners) { value, owner in
+                var member = owner.member
+                member.assignment = assignment(of: owner.partitions.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
+                value.writeMember(member, subscription: subscription)
+            }
         } else {
             value.writeGroupHeader(type: consumerProtocolType, membership.generation, nil, leader: nil)
             value.writeInteger(Int32(0))
@@ -104,16 +112,19 @@ enum OffsetRecords {
         let topics: [(name: String, partitions: [Int32])] = member.progress.assigned.chunked(on: \.item.topic).compactMap { id, held in
             group.topics[id].map { ($0.name, held.map(\.item.partition)) }
         }
-        let assignment = consumerProtocolBytes(topics) { bytes, topic in
-            bytes.writeKafkaString(topic.name)
-            bytes.writeInteger(Int32(topic.partitions.count))
-            for partition in topic.partitions { bytes.writeInteger(partition) }
-        }
         let info = member.info
         return MemberImage(
             id: member.id, instanceID: info.instanceID, clientID: info.clientID, clientHost: info.clientHost,
             sessionTimeoutMilliseconds: info.classic?.sessionTimeoutMilliseconds ?? -1,
-            rebalanceTimeoutMilliseconds: info.rebalanceTimeoutMilliseconds, protocols: [], assignment: assignment)
+            rebalanceTimeoutMilliseconds: info.rebalanceTimeoutMilliseconds, protocols: [], assignment: assignment(of: topics))
+    }
+
+    private static func assignment(of topics: [(name: String, partitions: [Int32])]) -> Bytes {
+        consumerProtocolBytes(topics) { bytes, topic in
+            bytes.writeKafkaString(topic.name)
+            bytes.writeInteger(Int32(topic.partitions.count))
+            for partition in topic.partitions { bytes.writeInteger(partition) }
+        }
     }
 
     private static func subscription(of member: ConsumerMember) -> Bytes {

@@ -12,7 +12,7 @@ extension GroupImage {
     fileprivate var classic: ClassicMembership? {
         switch membership {
         case .classic(let classic): classic
-        case .consumer, .share: nil
+        case .consumer, .share, .streams: nil
         }
     }
 }

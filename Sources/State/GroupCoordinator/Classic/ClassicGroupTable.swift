@@ -15,7 +15,7 @@ final class ClassicGroupTable {
     func logged(_ name: String) -> ClassicMembership? {
         switch state.membership(of: name) {
         case .classic(let membership): membership
-        case .consumer, .share, nil: nil
+        case .consumer, .share, .streams, nil: nil
         }
     }
 
@@ -47,7 +47,7 @@ final class ClassicGroupTable {
     /// The error for a member's request to a group that is not in this table.
     func refusal(forAbsent name: String) -> ErrorCode {
         switch state.membership(of: name) {
-        case .classic, .consumer, .share, nil: .unknownMemberId
+        case .classic, .consumer, .share, .streams, nil: .unknownMemberId
         }
     }
 
@@ -84,7 +84,7 @@ final class ClassicGroupTable {
             switch group.membership {
             case .classic(let logged):
                 if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
-            case .consumer, .share: break
+            case .consumer, .share, .streams: break
             }
         }
     }

@@ -92,41 +92,12 @@ struct ConsumerRoster {
 
     /// Removes the member if one of its deadlines has passed.
     func expiryPassed(of member: LiveConsumer, in group: LiveConsumerGroup, _ decision: inout GroupDecision) {
-        let (deadline, kind) = member.expiry
-        guard deadline <= decision.now else { return table.armExpiry(of: member, in: group) }
-        if kind == .disconnected, !isProvenDead(member, in: group, at: decision.now) { return table.armExpiry(of: member, in: group) }
         let logged = group.logged(member)
-        let waited: Duration =
-            switch kind {
-            case .sessionExpired: decision.now - member.lastSeen
-            case .disconnected: decision.now - (member.absence?.since ?? member.lastSeen)
-            default: logged.info.rebalanceTimeout
-            }
-        remove([(member, RebalanceCause(kind, of: logged, milliseconds: waited.milliseconds))], from: group, &decision)
-    }
-
-    // MARK: - Closed connections
-
-    /// If not, it extends the member's absence, or ends it if no evidence can follow.
-    private func isProvenDead(_ member: LiveConsumer, in group: LiveConsumerGroup, at now: Instant) -> Bool {
-        guard let loss = member.loss, !loss.isInconclusive else {
-            member.absence = nil
-            return false
+        let timeout = logged.info.rebalanceTimeout
+        guard let (kind, waited) = member.checkExpiry(among: group.members, rebalanceTimeout: timeout, state.limits, at: decision.now)
+        else {
+            return table.armExpiry(of: member, in: group)
         }
-        if loss.provesDeath(given: group.members.unordered.lazy.compactMap(\.witness), state.limits, at: now) { return true }
-        member.absence?.until = now + ConnectionLoss.recheckInterval
-        return false
-    }
-
-    /// Shortens the wait for a member whose connection has closed. Any request from the member restores its full session.
-    /// - Parameter isGone: the client had several connections and has none left, so it is presumed dead. Any other client gets the time
-    ///   that the slowest library needs to reconnect.
-    func disconnected(_ member: LiveConsumer, in group: LiveConsumerGroup, closedAt: Instant, isGone: Bool) {
-        let limits = state.limits
-        let interval = member.pace.advertised ?? member.classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
-        let due = (isGone ? member.lastSeen : closedAt) + interval + limits.disconnectReturn
-        let until = max(due, closedAt + (isGone ? limits.disconnectGrace : max(limits.disconnectGrace, limits.reconnectWait)))
-        member.absence = (closedAt, min(until, member.absence?.until ?? until))
-        table.armExpiry(of: member, in: group)
+        remove([(member, RebalanceCause(kind, of: logged, milliseconds: waited.milliseconds))], from: group, &decision)
     }
 }

@@ -9,6 +9,7 @@ package protocol GroupCatalog: Sendable {
     /// The group's own settings, or else the broker's.
     func timing(of group: String) -> ConsumerTiming
     func shareSettings(of group: String) -> ShareMemberSettings
+    func streamsSettings(of group: String) -> StreamsGroupSettings
 
     var topicCount: Int { get }
     var partitionCount: Int { get }

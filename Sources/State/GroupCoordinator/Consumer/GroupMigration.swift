@@ -123,7 +123,7 @@ struct GroupMigration {
 
     // MARK: - From consumer to classic
 
-    /// Makes an empty consumer group a classic group.
+    /// Makes an empty consumer or streams group a classic group.
     func reopenAsClassic(_ name: String, _ decision: inout GroupDecision) {
         state.log(.consumer(.ended(at: decision.wallTime)), of: name, in: &decision)
     }

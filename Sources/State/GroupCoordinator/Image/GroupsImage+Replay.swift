@@ -21,6 +21,10 @@ extension GroupsImage {
             featureLevel = max(featureLevel, .shareGroups)
             if change == .created, groups[record.group] == nil { groups[record.group] = GroupImage(membership: .share(ShareMembership())) }
             groups[record.group]?.membership.replayShare(change)
+        case .streams(let change):
+            featureLevel = max(featureLevel, .streamsGroups)
+            if case .begun = change, groups[record.group] == nil { groups[record.group] = GroupImage() }
+            groups[record.group]?.membership.replayStreams(change)
         case .holdAbandoned(let member):
             featureLevel = max(featureLevel, .impatientMembers)
             if groups[record.group]?.membership.hasMember(member) == true { impatient.insert(member, of: record.group) }

@@ -18,14 +18,16 @@ extension GroupRecord {
         case offsetOrigin = 12
         case share = 13
         case holdAbandoned = 14
+        case streams = 15
         case history = 40
     }
 
     /// All record kinds and the image share one version, because they share encodings. Version 2 added transactional offsets to the image.
     /// Version 3 added their write order, groups of the consumer protocol, and the offset history. Version 4 added topic ids.
-    /// Version 5 added share groups, and version 6 the members that have given up on a held heartbeat.
+    /// Version 5 added share groups, and version 6 the members that have given up on a held heartbeat. Version 7 added streams groups.
     static let versions = FormatVersions(
-        since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups, .impatientMembers)
+        since: FeatureLevel.first, FeatureLevel.transactions, FeatureLevel.offsetOrder, .offsetTopicIDs, .shareGroups, .impatientMembers,
+        .streamsGroups)
 
     package func encode(into writer: inout EntryWriter) {
         var packed = PackedWriter(Self.versions.written(at: writer.featureLevel))
@@ -56,6 +58,9 @@ extension GroupRecord {
             packed.consumerChange(change)
         case .share(let change):
             packed.begin(.share, group)
+            change.write(to: &packed)
+        case .streams(let change):
+            packed.begin(.streams, group)
             change.write(to: &packed)
         case .holdAbandoned(let member):
             packed.begin(.holdAbandoned, group)
@@ -125,6 +130,7 @@ extension GroupRecord {
             change = .memberReplaced(old: old, with: try packed.member())
         case .consumer: change = .consumer(try packed.consumerChange())
         case .share: change = .share(try ShareChange(from: &packed))
+        case .streams: change = .streams(try StreamsChange(from: &packed))
         case .holdAbandoned: change = .holdAbandoned(member: try packed.text())
         case .offsets:
             let (changes, time) = try packed.offsets()

@@ -25,6 +25,8 @@ package struct GroupRecord: CoordinatorRecord, Equatable {
         case consumer(ConsumerChange)
         /// A change to a share group (KIP-932).
         case share(ShareChange)
+        /// A change to a streams group (KIP-1071).
+        case streams(StreamsChange)
         /// The member has given up on a held heartbeat. Since feature level 15.
         case holdAbandoned(member: String)
         /// Commits offsets. Creates the group if it is new, as empty since `at`.

@@ -46,6 +46,7 @@ extension GroupsImage {
 /// A classic group begins with its generation and its phase. A consumer group has 0 and this byte there.
 private let consumerGroupMark: UInt8 = 0x80
 private let shareGroupMark: UInt8 = 0x81
+private let streamsGroupMark: UInt8 = 0x82
 
 extension PackedWriter {
     fileprivate mutating func group(_ group: GroupImage) {
@@ -60,6 +61,11 @@ extension PackedWriter {
             signed(0)
             byte(shareGroupMark)
             membership.write(to: &self)
+        case .streams(let membership):
+            signed(0)
+            byte(streamsGroupMark)
+            membership.write(to: &self)
+            offsets(group.offsets)
         }
     }
 
@@ -179,6 +185,9 @@ extension PackedReader {
         }
         if number == shareGroupMark, group.generation == 0, version >= 5 {
             return GroupImage(membership: .share(try ShareMembership(from: &self)))
+        }
+        if number == streamsGroupMark, group.generation == 0, version >= 7 {
+            return GroupImage(membership: .streams(try StreamsMembership(from: &self)), offsets: try offsetTable())
         }
         guard let phase = GroupPhase(rawValue: number) else {
             throw EntryCodingError(description: "group state \(number), which this version of Martlet does not know")

@@ -3,8 +3,8 @@ import KafkaMessages
 
 /// The replicated membership of a group, with one case for each group protocol.
 ///
-/// Code that is not specific to one protocol switches over it without a `default`. A new case, such as streams groups, fails to compile
-/// at every place that has to handle it.
+/// Code that is not specific to one protocol switches over it without a `default`. A new case fails to compile at every place that has
+/// to handle it.
 package enum GroupMembership: Equatable, Sendable {
     /// JoinGroup, SyncGroup and Heartbeat. Also a group that has only ever had offsets.
     case classic(ClassicMembership)
@@ -12,10 +12,13 @@ package enum GroupMembership: Equatable, Sendable {
     indirect case consumer(ConsumerMembership)
     /// ShareGroupHeartbeat (KIP-932). Such a group has no committed offsets, and never changes its type.
     indirect case share(ShareMembership)
+    /// StreamsGroupHeartbeat (KIP-1071).
+    indirect case streams(StreamsMembership)
 
     /// Nil for a group of another protocol.
     package var consumer: ConsumerMembership? { if case .consumer(let consumer) = self { consumer } else { nil } }
     package var share: ShareMembership? { if case .share(let share) = self { share } else { nil } }
+    package var streams: StreamsMembership? { if case .streams(let streams) = self { streams } else { nil } }
 
     /// The number of the last generation, or the group epoch; 0 before the first.
     package var generation: Int32 {
@@ -23,6 +26,7 @@ package enum GroupMembership: Equatable, Sendable {
         case .classic(let classic): classic.generation
         case .consumer(let consumer): consumer.epoch
         case .share(let share): share.epoch
+        case .streams(let streams): streams.epoch
         }
     }
 
@@ -31,6 +35,7 @@ package enum GroupMembership: Equatable, Sendable {
         case .classic(let classic): !classic.members.isEmpty
         case .consumer(let consumer): !consumer.members.isEmpty
         case .share(let share): !share.members.isEmpty
+        case .streams(let streams): !streams.members.isEmpty
         }
     }
 
@@ -39,6 +44,7 @@ package enum GroupMembership: Equatable, Sendable {
         case .classic(let classic): classic.members[id] != nil
         case .consumer(let consumer): consumer.members[id] != nil
         case .share(let share): share.members[id] != nil
+        case .streams(let streams): streams.members[id] != nil
         }
     }
 
@@ -47,6 +53,7 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): classic.emptySince
         case .consumer(let consumer): consumer.emptySince
+        case .streams(let streams): streams.emptySince
         case .share: nil
         }
     }
@@ -56,7 +63,7 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): hasMembers ? classic.history : []
         case .consumer(let consumer): hasMembers ? consumer.history : []
-        case .share: []
+        case .share, .streams: []
         }
     }
 
@@ -65,6 +72,7 @@ package enum GroupMembership: Equatable, Sendable {
         switch self {
         case .classic(let classic): classic.subscription
         case .consumer(let consumer): consumer.subscription
+        case .streams(let streams): streams.members.isEmpty ? .none : .topics(Set(streams.topology.readers.keys))
         case .share: .opaque
         }
     }
@@ -86,6 +94,8 @@ package enum GroupMembership: Equatable, Sendable {
                     if let name = consumer.topics[item.topic]?.name { assigned[name, default: []].append(item.partition) }
                 }
             }
+        case .streams(let streams):
+            assigned = streams.partitions(of: streams.members.unordered.flatMap { $0.target + $0.held }.filter { !$0.isStandby })
         // The lag of a share group does not follow from committed offsets.
         case .share: break
         }
@@ -100,7 +110,7 @@ package enum GroupMembership: Equatable, Sendable {
             self = .classic(ClassicMembership())
             update(&classic)
             self = .classic(classic)
-        case .consumer, .share: break
+        case .consumer, .share, .streams: break
         }
     }
 
@@ -110,6 +120,15 @@ package enum GroupMembership: Equatable, Sendable {
         self = .classic(ClassicMembership())
         share.replay(change)
         self = .share(share)
+    }
+
+    mutating func replayStreams(_ change: StreamsChange) {
+        if case .begun(let topology, let time) = change { return self = .streams(StreamsMembership(topology, emptySince: time)) }
+        guard var streams else { return }
+        // Drop the enum's reference first, or the update would copy the member table.
+        self = .classic(ClassicMembership())
+        streams.replay(change)
+        self = .streams(streams)
     }
 
     /// Replays a record of the consumer protocol.

@@ -22,6 +22,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.isEmpty(group)
         case .consumer: consumer.live[group] == nil
+        case .streams(let streams): streams.members.isEmpty
         // It keeps its name until it is deleted.
         case .share: false
         }
@@ -36,6 +37,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateCommit(to: group, by: committer, version: version, at: now)
         case .consumer: consumer.validateCommit(to: group, by: committer, version: version, of: partitions)
+        case .streams(let streams): streams.validateCommit(by: committer, version: version, of: partitions)
         case .share: .groupIdNotFound
         }
     }
@@ -47,6 +49,7 @@ struct Memberships {
         switch state.membership(of: group) {
         case .classic, nil: classic.validateTransactionalCommit(to: group, by: committer, at: now)
         case .consumer: committer.isAnonymous ? nil : consumer.validateCommit(to: group, by: committer, version: nil, of: partitions)
+        case .streams(let streams): committer.isAnonymous ? nil : streams.validateCommit(by: committer, version: nil, of: partitions)
         case .share: .groupIdNotFound
         }
     }
@@ -58,6 +61,7 @@ struct Memberships {
         // As in Kafka, a classic group ignores the member id and the epoch.
         case .classic, .share, nil: nil
         case .consumer: consumer.validateFetch(from: group, member: member, epoch: epoch)
+        case .streams(let streams): streams.validateFetch(member: member, epoch: epoch)
         }
     }
 
@@ -66,7 +70,7 @@ struct Memberships {
     func validateOffsetDeletion(in group: String) -> ErrorCode? {
         switch state.membership(of: group) {
         case .classic: classic.validateOffsetDeletion(in: group)
-        case .consumer: nil
+        case .consumer, .streams: nil
         case .share, nil: .groupIdNotFound
         }
     }
@@ -75,7 +79,7 @@ struct Memberships {
     func offsetExpiry(of group: String, _ membership: GroupMembership) -> OffsetExpiry {
         switch membership {
         case .classic(let logged): classic.offsetExpiry(of: group, logged)
-        case .consumer(let logged): logged.emptySince.map { .sinceEmpty($0) } ?? .sinceCommit
+        case .consumer, .streams: membership.emptySince.map { .sinceEmpty($0) } ?? .sinceCommit
         case .share: .suspended
         }
     }

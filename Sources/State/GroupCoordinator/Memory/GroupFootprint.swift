@@ -80,6 +80,7 @@ extension GroupMembership {
         switch self {
         case .classic(let classic): classic.history.reduce(1 + (classic.protocolType?.utf8.count ?? 0)) { $0 + $1.detailBytes }
         case .consumer(let consumer): consumer.history.reduce(1) { $0 + $1.detailBytes }
+        case .streams(let streams): streams.history.reduce(1) { $0 + $1.detailBytes }
         case .share: 1
         }
     }
@@ -89,6 +90,7 @@ extension GroupMembership {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.footprint }
         case .consumer(let consumer): consumer.index.footprint + consumer.topics.count * AssignedTopic.bytes
         case .share(let share): share.footprint
+        case .streams(let streams): streams.footprint
         }
     }
 
@@ -96,7 +98,7 @@ extension GroupMembership {
         switch self {
         case .classic(let classic): classic.members.values.reduce(0) { $0 + $1.assignment.count }
         // Counted with the members.
-        case .consumer, .share: 0
+        case .consumer, .share, .streams: 0
         }
     }
 }

@@ -20,6 +20,7 @@ final class GroupMemory {
         case .consumer(.target(var target)):
             target.fact = target.fact.map { fitted($0) }
             return .consumer(.target(target))
+        case .streams(.target(let targets, let fact)): return .streams(.target(targets, fitted(fact)))
         default: return change
         }
     }
@@ -59,7 +60,7 @@ final class GroupMemory {
     /// Counts what a record has changed. The operations count commits, because they know whether the size has changed.
     func replayed(_ change: GroupRecord.Change, of group: String, in image: GroupsImage) {
         switch change {
-        case .generation, .memberReplaced, .share: countMembers(of: group, in: image)
+        case .generation, .memberReplaced, .share, .streams: countMembers(of: group, in: image)
         case .consumer(.begun), .consumer(.ended), .consumer(.target), .consumer(.settled): countMembers(of: group, in: image)
         case .consumer:
             let bytes = image.groups[group]?.membership.membersFootprint ?? 0

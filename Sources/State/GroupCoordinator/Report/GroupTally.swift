@@ -16,7 +16,8 @@ package struct GroupTally: Sendable {
             rebalances[generation.fact.causes.first?.kind ?? .coordinatorMoved, default: 0] += 1
         case .consumer(.target(let target)):
             if let fact = target.fact { rebalances[fact.causes.first?.kind ?? .coordinatorMoved, default: 0] += 1 }
-        case .consumer, .share, .holdAbandoned: break
+        case .streams(.target(_, let fact)): rebalances[fact.causes.first?.kind ?? .coordinatorMoved, default: 0] += 1
+        case .consumer, .share, .streams, .holdAbandoned: break
         case .assignment, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionEnded, .latestPendingOffsets: break
         }
     }

@@ -26,6 +26,8 @@ package enum GroupState: String, CaseIterable, Sendable {
     case assigning = "Assigning"
     /// A consumer group in which some member does not have its target yet.
     case reconciling = "Reconciling"
+    /// A streams group (KIP-1071) whose topics are missing or have the wrong number of partitions.
+    case notReady = "NotReady"
 }
 
 extension LivePhase {

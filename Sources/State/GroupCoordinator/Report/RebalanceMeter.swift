@@ -33,8 +33,12 @@ package final class RebalanceMeter {
             guard let fact = target.fact else { return }
             joins.note(nanoseconds: Self.nanoseconds(fact.joinMilliseconds))
             logRebalance(of: group, fact)
-        case .consumer(.settled(let milliseconds, _)): syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
-        case .consumer, .share, .holdAbandoned: break
+        case .streams(.target(_, let fact)):
+            joins.note(nanoseconds: Self.nanoseconds(fact.joinMilliseconds))
+            logRebalance(of: group, fact)
+        case .consumer(.settled(let milliseconds, _)), .streams(.settled(let milliseconds, _)):
+            syncs.note(nanoseconds: Self.nanoseconds(milliseconds))
+        case .consumer, .share, .streams, .holdAbandoned: break
         case .offsets, .membersRemoved, .memberReplaced, .offsetsRemoved, .deleted, .transactionalOffsets, .transactionEnded,
             .latestPendingOffsets:
             break

@@ -39,7 +39,7 @@ import Testing
         let instances = groups.flatMap { groups in groups.names.compactMap { groups[$0] } }.flatMap { group -> [String?] in
             switch group.membership {
             case .classic(let classic): classic.members.values.map(\.instanceID)
-            case .consumer, .share: []
+            case .consumer, .share, .streams: []
             }
         }
         #expect(instances == ["static-1"])

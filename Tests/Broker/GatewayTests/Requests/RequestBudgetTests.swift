@@ -106,7 +106,7 @@ import Testing
         let others: Set<ApiKey> = [
             .joinGroup, .syncGroup, .leaveGroup, .listGroups, .listConfigResources, .incrementalAlterConfigs, .listOffsets,
             .listTransactions, .describeTransactions, .consumerGroupHeartbeat, .consumerGroupDescribe, .shareGroupHeartbeat,
-            .shareGroupDescribe,
+            .shareGroupDescribe, .streamsGroupHeartbeat, .streamsGroupDescribe,
         ]
         let reported = fixture.cores[0].gateway.connections.meter.failures.keys.filter { $0.apiKey == api }.map(\.error)
         if !others.contains(api) { #expect(reported.contains(.policyViolation), "\(api): \(reported)") }

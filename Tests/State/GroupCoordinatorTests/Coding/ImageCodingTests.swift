@@ -80,8 +80,8 @@ struct ImageCodingTests {
     }
 
     @Test func anImageOfANewerVersionIsNamed() {
-        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [7, 0])) }
-        #expect(error?.description.contains("version 7") == true)
+        let error = #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: ByteBuffer(bytes: [8, 0])) }
+        #expect(error?.description.contains("version 8") == true)
     }
 
     @Test func namesThatStandTwiceAreDamage() {

@@ -11,6 +11,8 @@ struct TestCatalog: GroupCatalog {
     var settings = ConsumerGroupSettings(assignors: ["range", "uniform"], membersMax: .max, allowsUpgrade: true, allowsDowngrade: true)
     var timing = ConsumerTiming(sessionTimeout: .seconds(45), heartbeatInterval: .seconds(5), assignmentInterval: .zero)
     var topics: [String: AssignedTopic] = [:]
+    var standbys = 0
+    var initialDelay = Duration.zero
     var partitionMembersMin = 2
     var racks: [String] = []
     var placements: [String: [UInt64]] = [:]
@@ -28,6 +30,10 @@ struct TestCatalog: GroupCatalog {
 
     func shareSettings(of group: String) -> ShareMemberSettings {
         ShareMemberSettings(timing: timing, membersMax: settings.membersMax, partitionMembersMin: partitionMembersMin)
+    }
+
+    func streamsSettings(of group: String) -> StreamsGroupSettings {
+        StreamsGroupSettings(timing: timing, membersMax: settings.membersMax, standbys: standbys, initialDelay: initialDelay)
     }
 
     func mirrorsOffsets(of group: String, in topic: String) -> Bool { false }

@@ -130,7 +130,7 @@ extension GroupImage {
         get {
             switch membership {
             case .classic(let classic): classic
-            case .consumer, .share: ClassicMembership()
+            case .consumer, .share, .streams: ClassicMembership()
             }
         }
         set { membership = .classic(newValue) }

@@ -110,6 +110,11 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
                 $0.minVersion = 0
                 $0.maxVersion = FeatureLevel.shareVersion
             },
+            .with {
+                $0.name = FeatureLevel.streamsName
+                $0.minVersion = 0
+                $0.maxVersion = FeatureLevel.streamsVersion
+            },
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
@@ -129,6 +134,7 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
             })
         let ofGroups = [
             (FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature),
+            (FeatureLevel.streamsName, image.featureLevel.streamsFeature),
         ]
         for (name, value) in ofGroups where value > 0 {
             response.finalizedFeatures.append(

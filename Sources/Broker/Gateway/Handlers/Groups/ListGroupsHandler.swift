@@ -28,7 +28,7 @@ struct ListGroupsHandler: RequestHandler, Unaudited {
     func handle(_ message: ListGroupsRequest, _ request: Request) {
         // The filters go to every shard, and a client may send long ones, so reduce them to the values that can match.
         let states = Self.few(message.statesFilter, of: Set(GroupState.allCases.map { $0.rawValue.lowercased() }))
-        let types = Self.few(message.typesFilter, of: ["classic", "consumer", "share"])
+        let types = Self.few(message.typesFilter, of: ["classic", "consumer", "share", "streams"])
         let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.shards)
         let collector = Collector<Result<[Listed], CoordinatorError>>(count: shards.count) { parts in
             var response = ListGroupsResponse()

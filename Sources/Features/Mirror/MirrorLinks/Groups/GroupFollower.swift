@@ -84,9 +84,7 @@ final class GroupFollower {
         let findings = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
         if let failure { return context.now - failure.since >= context.limits.stallMax ? [findings.groupsUnknown(failure.reason)] : [] }
         let lasting = known.inOrder.filter { context.now - $0.value.since >= context.limits.stallMax }
-        // The offsets of a streams group are copied. Its protocol blocks only the promotion.
-        let stalled = lasting.filter { $0.value.watch?.last.kind != .streams || $0.value.outcome?.isCompared != true }
-        return stalled.compactMap { status($0.value) }.filter(\.hasFailed).compactMap(findings.finding(about:))
+        return lasting.compactMap { status($0.value) }.filter(\.hasFailed).compactMap(findings.finding(about:))
     }
 
     /// Nil for a group that has nothing to do with the link.

@@ -183,7 +183,7 @@ struct GroupPlan {
             status.state = .onSource
             status.detail = "it commits without members, and counts as stopped after \(patience) s without a commit"
         }
-        if facts.link.isReverting { planReturn(progress) } else if !hasMoved { judgeDifferences(isArrival: isArrival) }
+        if facts.link.isReverting { planReturn(progress) } else if !hasMoved { judgeSettings() }
         invariant(obstacle != nil || !source.isRunning, "a group that runs on the source must not start here")
         invariant(exports.keys.allSatisfy { imports[$0] == nil }, "an offset must be copied in one direction only")
     }
@@ -269,20 +269,14 @@ struct GroupPlan {
     }
 
     /// Names what the group's clients would find different here. Its offsets are copied all the same.
-    private mutating func judgeDifferences(isArrival: Bool) {
+    private mutating func judgeSettings() {
         // A promotion has accepted the difference.
         let isPromoted =
             status.topics.isEmpty ? !facts.link.addsTopics : status.topics.allSatisfy { facts.topic($0)?.state.phase.isPromoted == true }
-        guard !isPromoted else { return }
-        if let problem = facts.settingsProblem {
-            obstacle = obstacle.map { "\(problem), and \($0)" } ?? problem
-            status.detail = obstacle ?? problem
-            status.hasFailed = true
-        } else if facts.source.kind == .streams, !isArrival, status.topics.contains(where: facts.isHeld) {
-            // An instance that arrives here has changed its protocol, so nothing holds it.
-            status.detail = "it uses group.protocol=streams, which Martlet does not support. Start it here with group.protocol=classic"
-            status.hasFailed = true
-        }
+        guard !isPromoted, let problem = facts.settingsProblem else { return }
+        obstacle = obstacle.map { "\(problem), and \($0)" } ?? problem
+        status.detail = obstacle ?? problem
+        status.hasFailed = true
     }
 
     private mutating func judgeMoved() {

@@ -14,10 +14,11 @@ struct GroupSettingsPlan: Sendable {
         var isOwn: Bool
     }
 
-    /// These decide when a member or its records are given up, so they are copied even if they are only the source's defaults.
+    /// These decide when a member, its records or its state are given up, so they are copied even if they are only the source's defaults.
     private static let essential: Set<String> = [
         ShareDeliveryConfigs.lockMilliseconds.name, ShareDeliveryConfigs.deliveryCountLimit.name, ShareMemberConfigs.sessionTimeout.name,
-        BrokerConfigs.groupConsumerSessionTimeout.name,
+        BrokerConfigs.groupConsumerSessionTimeout.name, StreamsConfigs.sessionTimeout.name,
+        StreamsConfigs.groupName(of: StreamsConfigs.standbyReplicas),
     ]
 
     let link: String
@@ -40,7 +41,7 @@ struct GroupSettingsPlan: Sendable {
         // This one only chooses the coordinator's thread.
         guard !name.hasSuffix(".assignor.offload.enable") else { return false }
         if name.hasPrefix("consumer.") { return kind == .consumer || kind == nil }
-        return !name.hasPrefix("streams.") && (kind == .share || kind == nil)
+        return kind == (name.hasPrefix("streams.") ? .streams : .share) || kind == nil
     }
 
     /// - Returns: what is not copied, and why; nil if nothing that matters.
@@ -136,7 +137,7 @@ struct GroupSettingsCopier {
     ///   - done: gets the facts with the settings, once those are stored.
     func copy(_ facts: GroupFacts, isListed: Bool, isArrival: Bool, done: @escaping SourceGroups.Done<GroupFacts>) {
         let kind = facts.source.kind
-        let dependsOnSettings = kind == .share || kind == .consumer
+        let dependsOnSettings = kind != nil && kind != .classic
         // Kafka 3 logs an error for each of these requests, and has only classic groups.
         guard dependsOnSettings || isListed || isArrival && kind == nil, follows(facts, isArrival: isArrival) else {
             return done(.success(facts))

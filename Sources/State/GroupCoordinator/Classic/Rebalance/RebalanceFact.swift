@@ -29,6 +29,11 @@ package struct RebalanceFact: Equatable, Sendable {
         self.syncMilliseconds = syncMilliseconds
         self.members = members
     }
+
+    /// The time since the target assignment of a consumer or streams group was computed.
+    func millisecondsSinceTarget(at now: WallTime) -> Int64 {
+        max(0, now.milliseconds.saturatingAdd(-max(0, begunAt.milliseconds.saturatingAdd(joinMilliseconds))))
+    }
 }
 
 /// An event that triggered a rebalance or occurred during one.
@@ -62,7 +67,7 @@ package struct RebalanceCause: Equatable, Sendable {
         case notRevoked = 13
         /// The topics of a consumer group have changed. `detail` names one of them.
         case topicsChanged = 14
-        /// Most members of a consumer group now prefer the assignor in `detail`.
+        /// Most members of a consumer group now prefer the assignor in `detail`, or a streams group has another number of standbys.
         case assignorChanged = 15
         /// The group has migrated to the protocol in `detail`: `consumer` or `classic`.
         case protocolChanged = 16

@@ -20,6 +20,7 @@ final class JoinAdmission {
         if bytes > state.limits.memberMetadataBytesMax { return .invalidRequest }
         switch state.membership(of: request.groupId) {
         case .classic, .consumer: return nil
+        case .streams(let streams): return streams.members.isEmpty ? nil : .inconsistentGroupProtocol
         case .share: return .inconsistentGroupProtocol
         case nil: if table.live[request.groupId] != nil { return nil }
         }

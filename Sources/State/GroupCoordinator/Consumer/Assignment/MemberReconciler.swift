@@ -55,8 +55,7 @@ struct MemberReconciler {
         guard group.logged.isStable, let fact = group.logged.history.last, fact.syncMilliseconds == nil,
             fact.generation == group.logged.epoch, fact.members > 0
         else { return }
-        let computedAt = fact.begunAt.milliseconds.saturatingAdd(fact.joinMilliseconds)
-        let took = max(0, decision.wallTime.milliseconds.saturatingAdd(-max(0, computedAt)))
+        let took = fact.millisecondsSinceTarget(at: decision.wallTime)
         table.log(.settled(milliseconds: took, lastMember: member.id), of: group, &decision)
     }
 }

@@ -38,7 +38,7 @@ package final class TargetPlanner {
     private static let unpacedMembersMax = 64
     private static let pausePerMember: Duration = .microseconds(25)
     /// How long a new coordinator waits for its metadata to catch up. Only a recovery from a lost majority can keep it behind for good.
-    private static let catchUpMax: Duration = .seconds(30)
+    static let catchUpMax: Duration = .seconds(30)
     private static let growthRetryPause: Duration = .seconds(5)
 
     var matchingStepsMax = TopicExpression.maximumSteps

@@ -3,7 +3,7 @@ import Environment
 import KafkaMessages
 import KafkaProtocol
 
-/// The leader-only state of a member of a consumer group: its connection, its deadlines and its held heartbeat.
+/// The leader-only state of a member of a consumer or streams group: its connection, its deadlines and its held heartbeat.
 final class LiveConsumer {
     enum Held {
         case consumer(OpenHeartbeat)
@@ -27,6 +27,8 @@ final class LiveConsumer {
     var gainDelay: GainDelay
     /// Whether the member has named its current assignment as owned.
     var isAcknowledged = false
+    /// When the tasks of a member of a streams group last changed, or when this node became the leader.
+    var assignedAt: Instant
     var pace = HeartbeatPace()
     /// A classic member chooses its own interval. This is its last heartbeat, and the time since the one before.
     var classicHeartbeat: (arrival: Instant, interval: Duration?)?
@@ -40,6 +42,7 @@ final class LiveConsumer {
         self.id = id
         self.sessionDeadline = sessionDeadline
         lastSeen = now
+        assignedAt = now
         gainDelay = GainDelay(assignedAt: now)
     }
 
@@ -70,6 +73,41 @@ final class LiveConsumer {
         // A static member may be restarting, which its session timeout is meant to cover.
         if let absence, !isStatic, absence.until < first.at { first = (absence.until, .disconnected) }
         return first
+    }
+
+    /// Call when the member's timer fires. If the result is nil, the member stays, and its timer must be armed again.
+    /// - Returns: why the member must be removed, and how long its group has waited for it.
+    func checkExpiry(
+        among members: NameTable<LiveConsumer>, rebalanceTimeout: Duration, _ limits: GroupLimits, at now: Instant
+    ) -> (cause: RebalanceCause.Kind, waited: Duration)? {
+        let (deadline, cause) = expiry
+        guard deadline <= now else { return nil }
+        switch cause {
+        case .sessionExpired: return (cause, now - lastSeen)
+        case .disconnected: return isProvenDead(among: members, limits, at: now) ? (cause, now - (absence?.since ?? lastSeen)) : nil
+        default: return (cause, rebalanceTimeout)
+        }
+    }
+
+    /// If not, it extends the member's absence, or ends it if no evidence can follow.
+    private func isProvenDead(among members: NameTable<LiveConsumer>, _ limits: GroupLimits, at now: Instant) -> Bool {
+        guard let loss, !loss.isInconclusive else {
+            absence = nil
+            return false
+        }
+        if loss.provesDeath(given: members.unordered.lazy.compactMap(\.witness), limits, at: now) { return true }
+        absence?.until = now + ConnectionLoss.recheckInterval
+        return false
+    }
+
+    /// Shortens the wait for a member whose connection has closed. Any request from the member restores its full session.
+    /// - Parameter isGone: the client had several connections and has none left, so it is presumed dead. Any other client gets the time
+    ///   that the slowest library needs to reconnect.
+    func noteAbsence(since closedAt: Instant, isGone: Bool, _ limits: GroupLimits) {
+        let interval = pace.advertised ?? classicHeartbeat?.interval ?? limits.heartbeatIntervalAssumed
+        let due = (isGone ? lastSeen : closedAt) + interval + limits.disconnectReturn
+        let until = max(due, closedAt + (isGone ? limits.disconnectGrace : max(limits.disconnectGrace, limits.reconnectWait)))
+        absence = (closedAt, min(until, absence?.until ?? until))
     }
 }
 

@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// A consumer group (KIP-848) whose rebalance has stalled for `GroupLimits.rebalanceStallMax`.
+/// A consumer group (KIP-848) or a streams group whose rebalance has stalled for `GroupLimits.rebalanceStallMax`.
 package struct StalledRebalance: Equatable, Sendable {
     package enum Cause: Equatable, Sendable {
         /// The group is `Assigning`: the coordinator has not computed a target assignment.
@@ -10,6 +10,8 @@ package struct StalledRebalance: Equatable, Sendable {
         case notRevoked(member: String)
         /// The group is `Reconciling`, and this member does not have its target.
         case notReconciled(member: String)
+        /// A streams group is `NotReady`, for this reason.
+        case notReady(String)
     }
 
     package var group: String

@@ -60,8 +60,11 @@ package final class ConsumerHeartbeats {
         if state.membership(of: name) == nil, state.image.groups.count >= state.limits.groupsMax {
             throw MemberRefusal(.coordinatorNotAvailable, "The coordinator has too many groups (limits.groups.groups-max).")
         }
-        guard state.membership(of: name)?.share == nil else {
-            throw MemberRefusal(.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) is a share group, not a consumer group.")
+        switch state.membership(of: name) {
+        case .classic, .consumer, nil: break
+        case .share: throw MemberRefusal(.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) is a share group, not a consumer group.")
+        case .streams:
+            throw MemberRefusal(.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) is a streams group, not a consumer group.")
         }
         let live = table.live[name]
         let isUpgrade = live == nil && !memberships.isEmpty(name)

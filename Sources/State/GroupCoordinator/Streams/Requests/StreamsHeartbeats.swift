@@ -1,0 +1,202 @@
+package import Coordination
+import Environment
+package import KafkaMessages
+package import KafkaProtocol
+
+/// What the coordinator has decided on a StreamsGroupHeartbeat.
+package struct StreamsHeartbeatResult: Sendable {
+    package var response: StreamsGroupHeartbeatResponse
+    /// The missing internal topics, if it is this member's turn to create them. The host does so with the client's permissions, and
+    /// reports to ``StreamsHeartbeats/creationEnded(in:failure:)``.
+    package var topicsToCreate: [CreateTopicsRequest.CreatableTopic] = []
+}
+
+/// Serves StreamsGroupHeartbeat for one shard. With that one request a member joins, stays alive, learns its tasks and leaves.
+package final class StreamsHeartbeats {
+    private let state: GroupShardState
+    private let table: StreamsGroupTable
+    private let classic: ClassicGroupTable
+    private let planner: TaskPlanner
+    /// Until then this node's metadata may be older than that of the previous coordinator.
+    private var catchUpEnd = Instant.origin
+
+    init(table: StreamsGroupTable, classic: ClassicGroupTable) {
+        state = table.state
+        self.table = table
+        self.classic = classic
+        planner = TaskPlanner(state: table.state)
+    }
+
+    func lead(at now: Instant) { catchUpEnd = now + TargetPlanner.catchUpMax }
+
+    package func heartbeat(
+        _ request: StreamsGroupHeartbeatRequest, from client: GroupClient, reply: @escaping Reply<StreamsHeartbeatResult>,
+        _ decision: inout GroupDecision
+    ) {
+        do throws(MemberRefusal) {
+            guard decision.featureLevel >= .streamsGroups else {
+                throw MemberRefusal(.coordinatorLoadInProgress, "The cluster has not reached the feature level of streams groups yet.")
+            }
+            let contents = try StreamsHeartbeatContents(request, state.limits)
+            guard request.memberEpoch >= 0 else {
+                try leave(request, &decision)
+                return decision.respond(
+                    reply, StreamsHeartbeatResult(response: .bare(member: request.memberId, epoch: request.memberEpoch)))
+            }
+            let result = try serve(contents, from: client, &decision)
+            // A response that changes nothing does no harm when it comes from a deposed coordinator.
+            let isHarmless = result.response.activeTasks == nil && result.response.memberEpoch == request.memberEpoch
+            if isHarmless, result.topicsToCreate.isEmpty {
+                decision.answerUnconfirmed(reply, result)
+            } else {
+                decision.respond(reply, result)
+            }
+        } catch {
+            decision.respond(reply, StreamsHeartbeatResult(response: .failed(error.code, error.message)))
+        }
+    }
+
+    /// Takes the outcome of ``StreamsHeartbeatResult/topicsToCreate``. The members' status and the node's health show a failure.
+    package func creationEnded(in group: String, failure: String?) { table.live[group]?.creationFailure = failure?.prefix(bytesMax: 1024) }
+
+    private func serve(
+        _ contents: StreamsHeartbeatContents, from client: GroupClient, _ decision: inout GroupDecision
+    ) throws(MemberRefusal) -> StreamsHeartbeatResult {
+        let request = contents.request
+        let settings = state.catalog.streamsSettings(of: request.groupId)
+        let former = table.live[request.groupId]?.logged.members[request.memberId]?.info
+        let info = contents.applied(to: former, from: client)
+        let growth = info.footprint(id: request.memberId) - (former?.footprint(id: request.memberId) ?? 0)
+        let group: LiveStreamsGroup
+        var owned: Set<StreamsTask>? = []
+        if let topology = contents.topology {
+            group = try admit(request, with: topology, growth: growth, from: client, settings, &decision)
+        } else {
+            let member: LiveConsumer
+            (group, member) = try find(request)
+            owned = contents.owned(in: group.logged.topology)
+            try check(request.memberEpoch, owned, of: group.logged(member), in: group.logged)
+            try checkMemory(for: growth, in: group.name, from: client)
+        }
+
+        if info != former { group.log(.member(request.memberId, info), of: request.memberId, &decision) }
+        let session = settings.timing.sessionTimeout
+        let member = group.members[request.memberId] ?? table.track(request.memberId, in: group, session: session, at: decision.now)
+        var causes: [RebalanceCause] = []
+        // Unlike in Kafka, a new address alone makes no new epoch. It can differ on every connection.
+        var kept = former
+        kept?.clientHost = info.clientHost
+        if kept != info { causes.append(group.cause(former == nil ? .memberJoined : .metadataChanged, of: member)) }
+        let isNew = group.logged.epoch == 1 && former == nil
+        if let cause = planner.refreshInputs(of: group, mayLag: decision.now < catchUpEnd, &decision), !isNew { causes.append(cause) }
+        if !causes.isEmpty { group.raiseEpoch(causes, &decision) }
+        planner.refreshTarget(of: group, interval: settings.timing.assignmentInterval, &decision)
+        if request.shutdownApplication { requestShutdown(of: group, by: member.id, &decision) }
+        return StreamsExchange(table: table, group: group, member: member, request: request, client: client, timing: settings.timing)
+            .respond(owned: owned, &decision)
+    }
+
+    // MARK: - Joining
+
+    /// Checks a join, and opens the group if it has no members. Epoch 0 with a known member id adds no member. It says that the member has
+    /// no tasks.
+    private func admit(
+        _ request: StreamsGroupHeartbeatRequest, with topology: StreamsTopology, growth: Int, from client: GroupClient,
+        _ settings: StreamsGroupSettings, _ decision: inout GroupDecision
+    ) throws(MemberRefusal) -> LiveStreamsGroup {
+        let name = request.groupId
+        var growth = growth
+        switch state.membership(of: name) {
+        case .streams(let logged):
+            guard topology.epoch < logged.topology.epoch || topology == logged.topology else {
+                throw MemberRefusal(
+                    .invalidRequest,
+                    "Topology updates are not supported, and the group has another topology. Use another application.id, or stop the "
+                        + "application and delete its group, which also deletes its offsets.")
+            }
+            let limit = min(settings.membersMax, state.limits.parkedMax)
+            guard logged.members.count < limit || logged.members[request.memberId] != nil else {
+                throw MemberRefusal(.groupMaxSizeReached, "The group has reached its maximum size of \(limit) members.")
+            }
+        case .classic, nil:
+            guard classic.live[name]?.members.isEmpty ?? true else {
+                throw MemberRefusal(.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) has classic members. Stop all of them first.")
+            }
+            guard state.membership(of: name) != nil || state.image.groups.count < state.limits.groupsMax else {
+                throw MemberRefusal(.coordinatorNotAvailable, "The coordinator has too many groups (limits.groups.groups-max).")
+            }
+            growth += topology.footprint + TaskLayout(topology, planner.inputs(of: topology, in: name)).footprint
+        case .consumer, .share: throw MemberRefusal(.groupIdNotFound, "Group \(name.prefix(bytesMax: 1024)) is not a streams group.")
+        }
+        try checkMemory(for: growth, in: name, from: client)
+        if let former = classic.live[name] { classic.forgetPendingMembers(of: former) }
+        return table.open(name, with: topology, &decision)
+    }
+
+    private func checkMemory(for growth: Int, in name: String, from client: GroupClient) throws(MemberRefusal) {
+        // Other groups may have used the memory up. That can pass, so the code must not be fatal to the client.
+        guard state.memory.admits(growth, for: name, by: client) else {
+            throw MemberRefusal(.coordinatorLoadInProgress, "The coordinator has no memory left for this group.")
+        }
+    }
+
+    // MARK: - Members
+
+    /// The group may have been deleted. Kafka's GROUP_ID_NOT_FOUND is fatal; after UNKNOWN_MEMBER_ID the client joins again.
+    private func find(_ request: StreamsGroupHeartbeatRequest) throws(MemberRefusal) -> (LiveStreamsGroup, LiveConsumer) {
+        guard let group = table.live[request.groupId], let member = group.members[request.memberId] else {
+            throw MemberRefusal(.unknownMemberId, "The group has no such member.")
+        }
+        return (group, member)
+    }
+
+    private func check(_ epoch: Int32, _ owned: Set<StreamsTask>?, of member: StreamsMember, in group: StreamsMembership)
+        throws(MemberRefusal)
+    {
+        let foreign = owned?.subtracting(member.held)
+        // The response with the current epoch may have been lost. The member then runs nothing that it was not given.
+        guard epoch == member.progress.epoch || (epoch == member.progress.previousEpoch && foreign?.isEmpty == true) else {
+            throw MemberRefusal(.fencedMemberEpoch, "The member epoch is not the current one. Give up all tasks and join again.")
+        }
+        guard group.layout.obstacle == nil, foreign?.allSatisfy(group.layout.has) == false else { return }
+        throw MemberRefusal(.invalidRequest, "The member names a task that does not exist in the topology.")
+    }
+
+    private func leave(_ request: StreamsGroupHeartbeatRequest, _ decision: inout GroupDecision) throws(MemberRefusal) {
+        guard state.membership(of: request.groupId)?.streams != nil else {
+            throw MemberRefusal(.groupIdNotFound, "Streams group \(request.groupId.prefix(bytesMax: 1024)) not found.")
+        }
+        // The thread that asks may have been removed while it was failing.
+        if request.shutdownApplication, let group = table.live[request.groupId] {
+            requestShutdown(of: group, by: request.memberId.prefix(bytesMax: 256), &decision)
+        }
+        let (group, member) = try find(request)
+        table.remove(member, from: group, after: group.cause(.memberLeft, of: member), &decision)
+    }
+
+    private func requestShutdown(of group: LiveStreamsGroup, by member: String, _ decision: inout GroupDecision) {
+        if group.logged.shutdownRequester == nil { group.log(.shutdown(member: member), &decision) }
+    }
+}
+
+extension StreamsGroupHeartbeatResponse {
+    /// A response without tasks, statuses or endpoints.
+    static func bare(member: String, epoch: Int32) -> Self {
+        .with {
+            $0.errorMessage = nil
+            $0.memberId = member
+            $0.memberEpoch = epoch
+            $0.activeTasks = nil
+            $0.standbyTasks = nil
+            $0.warmupTasks = nil
+            $0.partitionsByUserEndpoint = nil
+        }
+    }
+
+    package static func failed(_ code: ErrorCode, _ message: String? = nil) -> Self {
+        var response = bare(member: "", epoch: 0)
+        response.errorCode = code
+        response.errorMessage = message
+        return response
+    }
+}
