@@ -164,6 +164,13 @@ struct ConfigTests {
 
     private func set(_ name: String, _ value: String?) -> ConfigOperation { ConfigOperation(name: name, verb: .set, value: value) }
 
+    @Test func theBalanceModeCannotDependOnWhichNodeIsTheController() {
+        var image = MetadataImage()
+        image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [])))
+        #expect(alter(&image, of: .node(NodeID(1)), set("auto.balance.mode", "off")) == .invalidRequest)
+        #expect(alter(&image, of: .clusterDefaults, set("auto.balance.mode", "off")) == nil)
+    }
+
     @Test("incremental changes leave the rest; full ones do not")
     func replacing() {
         var image = Self.imageWithTopic(["retention.ms": "5"])

@@ -37,7 +37,13 @@ extension MetadataImage {
         ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
-        if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
+        if case .node(let target) = alteration.resource {
+            try checkRemoval(of: target, &configs)
+            let mode = BrokerConfigs.autoBalanceMode.name
+            guard configs[mode] == nil else {
+                throw OperationError(.invalidRequest, "\(mode) is a setting of the whole cluster: do not specify a node")
+            }
+        }
         try AdvertisedAddresses.check(configs, of: alteration.resource, in: self)
         if case .clusterDefaults = alteration.resource {
             try checkDowngrade(in: configs)
