@@ -145,6 +145,8 @@ def test_a_refused_removal_of_several_nodes_changes_none_of_them(new_cluster: Ne
     assert not problem(cluster.nodes[0], "node_leaving") and len(report(cluster.nodes[0])["nodes"]) == 4
     run_cluster(cluster, "remove-node", "4", "3", "--allow-lower-fault-tolerance")
     assert len(report(cluster.nodes[0])["nodes"]) == 2
+    cluster.nodes[3].kill()
+    assert "was decommissioned, and may join again" in cluster.nodes[0].martlet("cluster", "activate", "4")
 
 
 def test_a_small_disk_is_not_filled_and_a_filling_one_is_named_and_relieved(new_cluster: NewCluster, small_disk: pathlib.Path) -> None:

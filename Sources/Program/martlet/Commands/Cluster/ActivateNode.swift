@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterMetadata
+import ClusterTools
 import KafkaClient
 
 struct ActivateNode: AsyncParsableCommand {
@@ -22,8 +23,11 @@ struct ActivateNode: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             try await client.alterNodeConfigs(node, [ConfigChange(key: BrokerConfigs.nodeState.name, value: nil)])
-            try NodeChange(node: node, state: "active").report(
-                output, "node \(node) is active again: it can lead partitions")
+            guard try await client.layout().nodes[node] != nil else {
+                return try NodeChange(node: node, state: "admitted").report(
+                    output, "node \(node) was decommissioned, and may join again: run `martlet cluster add-node \(node)`")
+            }
+            try NodeChange(node: node, state: "active").report(output, "node \(node) is active again: it can lead partitions")
         }
     }
 }
