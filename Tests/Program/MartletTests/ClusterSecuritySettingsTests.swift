@@ -112,6 +112,15 @@ struct ClusterSecuritySettingsTests {
         #expect(allPlain == [false, false, false])
     }
 
+    @Test func aNewNodeAdvertisesTheSameSingleAddress() throws {
+        let settings = [
+            "listeners": "INSIDE://one:9092,OUTSIDE://one:9096", "advertised.listeners": "OUTSIDE://kafka.example.com:9096",
+            "single.address.listeners": "outside",
+        ]
+        let command = try NewNodeCommand(node: 2, peers: "1@one:9094", like: 1, settings: settings)
+        #expect(command.text.contains("--listen INSIDE://HOST:9092,OUTSIDE://HOST:9096 --advertised OUTSIDE://kafka.example.com:9096"))
+    }
+
     @Test func theAddressPlaceholderDiffersFromListenerNames() throws {
         let command = try NewNodeCommand(node: 2, peers: "1@one:9094", like: 1, settings: ["listeners": "HOST://one:9092"])
         #expect(command.text.contains("--peer-listen NEW_ADDRESS:9094 --listen HOST://NEW_ADDRESS:9092"))

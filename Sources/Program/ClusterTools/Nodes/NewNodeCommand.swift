@@ -89,6 +89,7 @@ package struct NewNodeCommand {
         let bound = try addresses(BrokerConfigs.listeners.name, portNeeded: true).filter { !ofControllers.contains($0.name ?? "") }
         guard !bound.isEmpty else { return ["--listen \(host):9092"] }
         let given = try addresses(BrokerConfigs.advertisedListeners.name, portNeeded: false)
+        let shared = ConfigKind.list(settings[BrokerConfigs.singleAddressListeners.name] ?? "").map { $0.uppercased() }
         var listen: [String] = []
         var advertised: [String] = []
         for listener in bound {
@@ -101,6 +102,11 @@ package struct NewNodeCommand {
             let staysLocal = spansMachines && address.host.isLoopbackHost
             let keepsHost = staysLocal || address.isOnAllAddresses
             listen.append(prefix + (keepsHost ? "\(address)" : "\(host):\(address.port)"))
+            if let advertisedAddress, shared.contains(name) {
+                // All nodes advertise the load balancer.
+                advertised.append("\(name)://\(HostPort(host: advertisedAddress.host, port: port))")
+                continue
+            }
             if staysLocal, advertisedAddress?.host.isLoopbackHost ?? true { continue }
             if keepsHost || port != address.port { advertised.append("\(name)://\(host):\(port)") }
         }
