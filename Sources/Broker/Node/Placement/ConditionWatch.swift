@@ -21,7 +21,6 @@ final class ConditionWatch: CoreService {
     private var nextSum = Instant.origin
     private var storedBytes: Int64 = 0
     private var downSince: [NodeID: Instant] = [:]
-    private var isCordoned = false
 
     init(_ context: CoreContext) { self.context = context }
 
@@ -31,7 +30,6 @@ final class ConditionWatch: CoreService {
         next = now + Self.interval
         let image = context.gateway.metadata
         noteOutages(in: image, at: now)
-        isCordoned = !context.configuration.brokerSettings(in: image)[BrokerConfigs.cordonedLogDirs].isEmpty
         guard now >= nextSum else {
             reportDisk()
             return nil
@@ -60,6 +58,7 @@ final class ConditionWatch: CoreService {
 
     private func reportDisk() {
         guard let disk = measureDisk() else { return }
+        let isCordoned = !context.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.cordonedLogDirs].isEmpty
         context.liveCluster.conditionTable.note(disk, isCordoned: isCordoned, of: context.nodeID)
         context.problems.set(Self.problemKey, disk.isFilling && disk.roomBytes >= NodeHealth.diskRoomMin ? Self.problem(disk) : nil)
         guard context.replication.featureLevel >= .balancing else { return }
