@@ -182,7 +182,7 @@ def check_hung_broker(node: Node, queue: SeaweedQueue) -> None:
 
 def check(node: Node, topic: str, group: str, *accepted: str, status: int = 0) -> set[str]:
     """The kinds of difference."""
-    flags = [word for kind in accepted for word in ("--accept", kind)]
+    flags = ["--accept", ",".join(accepted)] if accepted else []
     said = node.martlet("topics", "check-move", topic, "--group", group, "--gateway", GATEWAY, "--output", "json", *flags, status=status)
     shown, _ = json.JSONDecoder().raw_decode(said[said.index("{") :])
     return {difference["kind"] for difference in shown["differences"]}

@@ -29,6 +29,8 @@ struct CheckMove: AsyncParsableCommand {
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
+    private var accepted: [String] { NamePatterns.split(accept) }
+
     private struct Line: Encodable {
         var kind: String
         var accepted: Bool
@@ -37,7 +39,7 @@ struct CheckMove: AsyncParsableCommand {
 
     func validate() throws {
         let kinds = GatewayMove.Kind.allCases.filter(\.isAcceptable).map(\.rawValue)
-        if let other = accept.first(where: { !kinds.contains($0) }) {
+        if let other = accepted.first(where: { !kinds.contains($0) }) {
             throw ValidationError("--accept \(other): expected one of \(kinds.joined(separator: ", "))")
         }
         if BrokerAddress(gateway) == nil { throw ValidationError("--gateway \(gateway): expected HOST:PORT") }
@@ -56,10 +58,11 @@ struct CheckMove: AsyncParsableCommand {
                 return found
             } catch {
                 await other.close()
-                throw error
+                guard case KafkaClientError.cannotConnect(gateway, let reason) = error else { throw error }
+                throw CommandRefusal("cannot connect to the gateway at \(gateway): \(reason)")
             }
         }
-        let lines = differences.map { Line(kind: $0.kind.rawValue, accepted: accept.contains($0.kind.rawValue), text: $0.text) }
+        let lines = differences.map { Line(kind: $0.kind.rawValue, accepted: accepted.contains($0.kind.rawValue), text: $0.text) }
         switch output {
         case .json: try Console.json(["differences": lines])
         case .table: Console.table(["KIND", "ACCEPTED", "DIFFERENCE"], lines.map { [$0.kind, $0.accepted ? "yes" : "no", $0.text] })
