@@ -14,13 +14,13 @@ import Testing
 @testable import MirrorLinks
 
 @Suite struct ImportTests {
-    private let pair: LinkedPair
-    private var queue: SimulatedQueue { pair.queue }
-    private var node: NodeFixture { pair.mirror }
+    let pair: LinkedPair
+    var queue: SimulatedQueue { pair.queue }
+    var node: NodeFixture { pair.mirror }
 
     init() throws { pair = try LinkedPair() }
 
-    private static var settings: LinkSettings {
+    static var settings: LinkSettings {
         var settings = LinkSettings()
         (settings.bootstrap, settings.topics, settings.forwardsWrites) = (
             [SourceAddress(host: "seaweedmq://kafka", port: 0)], [".*"], false
@@ -29,14 +29,14 @@ import Testing
     }
 
     /// `{"a": 5}`
-    private static let row = "\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}"
+    static let row = "\u{0A}\u{07}\u{0A}\u{01}a\u{12}\u{02}\u{18}\u{05}"
 
-    private static func schemas() throws -> GatewaySchemas {
+    static func schemas() throws -> GatewaySchemas {
         let schema = try ParsedSchema(type: .avro, text: #"{"type":"record","name":"R","fields":[{"name":"a","type":"long"}]}"#)
         return GatewaySchemas(values: [GatewaySchemas.Version(id: 7, schema: schema)])
     }
 
-    private func promoteOnlyDespite(_ code: FindingCode, naming text: String) throws {
+    func promoteOnlyDespite(_ code: FindingCode, naming text: String) throws {
         try pair.run(for: .seconds(4))
         let blockers = try pair.perform(.promotion()).findings.filter { $0.severity == .blocker && $0.code == code.text }
         #expect(blockers.count == 1 && blockers.allSatisfy { $0.text.contains(text) && $0.remedy.contains("--accept-differences") })
@@ -48,14 +48,14 @@ import Testing
     }
 
     /// Imports ten records.
-    private func link() throws {
+    func link() throws {
         queue.publish(10)
         queue.flush()
         try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
         try pair.run { node.end == 10 }
     }
 
-    private func records() throws -> [Record] {
+    func records() throws -> [Record] {
         var (request, found) = (NodeFixture.fetch(from: 0), [Record]())
         request.topics[0].topic = "orders"
         while request.topics[0].partitions[0].fetchOffset < node.end ?? 0 {
@@ -68,7 +68,7 @@ import Testing
         return found
     }
 
-    private func values() throws -> [String] { try records().map { String(buffer: $0.value ?? ByteBuffer()) } }
+    func values() throws -> [String] { try records().map { String(buffer: $0.value ?? ByteBuffer()) } }
 
     private func publish(_ topic: String, to destination: String) throws -> ErrorCode {
         var request = IncrementalAlterConfigsRequest()
@@ -77,7 +77,7 @@ import Testing
         return try pair.ask(request, version: 1, on: node).responses[0].errorCode
     }
 
-    private func deleteTopic() throws {
+    func deleteTopic() throws {
         let request = DeleteTopicsRequest.with { ($0.topicNames, $0.timeoutMs) = (["orders"], 1000) }
         try #require(pair.ask(request, version: 5, on: node).responses[0].errorCode == .none)
     }
@@ -169,122 +169,6 @@ import Testing
         }
         try pair.run { node.end == 25 }
         #expect(try values() == queue.stored)
-    }
-
-    @Test func theAgentsRowsBecomeJSONWhichBlocksThePromotionUntilItIsAccepted() throws {
-        queue.layout?.columns = ["a"]
-        queue.append(Self.row)
-        queue.append("text")
-        queue.flush()
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 2 }
-        #expect(try values() == [#"{"a":5}"#, "text"])
-        queue.schemas = try Self.schemas()
-        try promoteOnlyDespite(.importDiffers, naming: "imported as JSON")
-    }
-
-    @Test func rowsThatBecameJSONGetTheirSchemaWhenTheTopicIsImportedAgain() throws {
-        queue.layout?.columns = ["a"]
-        queue.append(Self.row)
-        queue.flush()
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 1 }
-        queue.schemas = try Self.schemas()
-        try deleteTopic()
-        try pair.succeed(.recopy(link: "old", topics: ["orders"], isDryRun: false))
-        try pair.run { node.end == 1 }
-        #expect(try values() == ["\0\0\0\0\u{07}\u{0A}"])
-    }
-
-    @Test(arguments: [false, true])
-    func theGatewaysRowsWaitForTheirSchema(isTyped: Bool) throws {
-        if isTyped { queue.layout?.columns = ["a"] }
-        queue.layout?.isTypedByGateway = isTyped
-        queue.append(Self.row)
-        queue.flush()
-        let reply = try pair.perform(.create(link: "old", settings: Self.settings, isDryRun: false))
-        #expect(reply.findings.map(\.code) == (isTyped ? [FindingCode.rowSchemaMissing.text] : []))
-        try pair.run { node.problems.contains(.mirrorStalled) && queue.warnings.contains { $0.contains("has no schema") } }
-        #expect(node.end == 0 && node.node.problems.all.map(\.remedy) == [ImportRemedies.forRows])
-
-        queue.schemas = try Self.schemas()
-        try pair.run { node.end == 1 && node.problems.isEmpty }
-        #expect(try values() == ["\0\0\0\0\u{07}\u{0A}"])
-    }
-
-    @Test func aLinkOfTheFirstFormatKeepsItAndNamesWhatItLeavesOut() throws {
-        queue.publish(3)
-        queue.flush()
-        queue.repartition(at: 2, into: 1)
-        (queue.layout!.columns, queue.layout!.isTypedByGateway, queue.schemas) = (["a"], true, try Self.schemas())
-        queue.append(Self.row)
-        queue.flush()
-        let link = MirrorLink(name: "old", sourceClusterID: "seaweedmq://kafka", isSourceMartlet: false, settings: Self.settings)
-        node.cores[0].gateway.controllerClient.perform({ _ in MetadataDecision([.mirror(.setLink(link))], ()) }) { _ in }
-        try pair.run { node.end == 1 }
-        var update = LinkUpdate()
-        update.bootstrap = Self.settings.bootstrap
-        try pair.succeed(.update(link: "old", changes: update))
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        #expect(node.image.mirrors.link("old")?.settings.bootstrap.map(\.importFormat) == [.first])
-        #expect(try values() == [#"{"a":5}"#])
-        #expect(try pair.status.findings.map(\.code) == [FindingCode.historyUnread.text, FindingCode.importDiffers.text])
-        #expect(try pair.perform(.promotion()).findings.contains { $0.severity == .blocker && $0.text.contains("earlier generations") })
-
-        try pair.succeed(.delete(link: "old", deletesTopics: true, isDryRun: false))
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 4 }
-        #expect(try values().last == "\0\0\0\0\u{07}\u{0A}")
-    }
-
-    /// The generations begin at 1, 2 and 3 s, and have 10, 4 and 5 records. The second one's are those of a partition that is gone.
-    @Test(arguments: [[1500, 3, 3], [2500, 3, 3], [3500, 3, 17], [3500, 10, 10]] as [[Int64]])
-    func earlierGenerationsComeFirstAndAGroupContinuesInTheOneOfItsCommit(numbers: [Int64]) throws {
-        let (committedAt, committed, expected) = (numbers[0], numbers[1], numbers[2])
-        for (second, count, number) in [(2, 10, 0), (3, 4, 2)] as [(Int64, Int, Int)] {
-            queue.publish(count)
-            queue.flush()
-            queue.repartition(at: second, into: 2, keepingAs: number)
-        }
-        queue.publish(5)
-        queue.flush()
-        queue.committed = ImportCommit(offset: committed, committedAt: committedAt, metadata: "")
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 19 }
-        try pair.restart(node)
-        queue.publish(1)
-        try pair.run { try pair.join(on: node).errorCode == .none }
-        #expect(try pair.offset(on: node) == expected)
-        queue.flush()
-        try pair.run { node.end == 20 }
-        #expect(try values() == queue.stored)
-        try promoteOnlyDespite(.importDiffers, naming: "other offsets, in partition 0")
-    }
-
-    @Test(arguments: [false, true])
-    func theDeletionOfAnEarlierGenerationStopsThePartitionInsteadOfSkippingRecords(restarts: Bool) throws {
-        queue.publish(3)
-        queue.flush()
-        queue.repartition(at: 2, into: 1)
-        queue.publish(7)
-        queue.flush()
-        try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false))
-        try pair.run { node.end == 10 }
-        queue.deleteOldestGeneration()
-        if restarts { try pair.restart(node) }
-        try pair.run { node.problems.contains(.mirrorStalled) }
-        #expect(node.end == 10)
-    }
-
-    @Test func aParquetFileBlocksThePromotionOnlyIfItsLogFilesAreGone() throws {
-        queue.publish(10)
-        queue.flush()
-        queue.parquetFiles = [ImportFile(name: "1.parquet")]
-        queue.parquetFiles[0].sources = Array(queue.logs.keys)
-        #expect(try pair.succeed(.create(link: "old", settings: Self.settings, isDryRun: false)).findings.isEmpty)
-        queue.parquetFiles.append(ImportFile(name: "0.parquet"))
-        try pair.run { try !pair.status.findings.isEmpty }
-        try promoteOnlyDespite(.historyUnread, naming: "0000-2520/0.parquet")
     }
 
     @Test func aRestartReadsFewChunksAndNumbersTheRecordsAsBefore() throws {
@@ -399,83 +283,6 @@ import Testing
         creation.topics = [.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("u", 1, 1) }]
         creation.topics[0].configs = [.with { ($0.name, $0.value) = ("seaweedmq.topic", "kafka/orders") }]
         #expect(try pair.ask(creation, version: 7, on: node).topics[0].errorCode == .invalidConfig)
-    }
-
-    @Test func partitionsThatAreAddedToTheGenerationAreImportedToo() throws {
-        try link()
-        queue.layout?.directories.append("v1/2520-2521")
-        queue.publish(1)
-        queue.flush()
-        try pair.run { node.end == 11 && node.image.topics["orders"]?.partitions.count == 2 }
-        #expect(try values() == queue.stored)
-    }
-
-    @Test func aNewGenerationStallsUntilTheLocalTopicIsDeleted() throws {
-        try link()
-        queue.layout = ImportLayout(generation: 2_000_000_000, directories: ["v2/0000-1260", "v2/1260-2520"])
-        queue.committed = ImportCommit(offset: 5, committedAt: 1000, metadata: "")
-        queue.logs = [:]
-        queue.killBroker(resumingAt: 0)
-        queue.publish(15)
-        queue.flush()
-        try pair.run { node.problems.contains(.mirrorStalled) }
-        #expect(node.end == 10)
-
-        try deleteTopic()
-        try pair.run { node.end == 15 && !node.problems.contains(.mirrorStalled) }
-        #expect(node.image.topics["orders"]?.partitions.count == 2)
-        #expect(try values() == Array(queue.stored.suffix(15)))
-        #expect(try pair.join(on: node).errorCode == .none)
-        #expect(try pair.offset(on: node) == nil)
-    }
-
-    @Test func filesThatChangeTheNumberingStopThePartitionUntilItIsCopiedAfresh() throws {
-        try link()
-        queue.killBroker(resumingAt: 0)
-        queue.publish(30)
-        queue.flush()
-        try pair.run { node.end == 40 }
-        let oldest = try #require(queue.logs.keys.min())
-        queue.logs[oldest] = nil
-        queue.publish(30)
-        queue.flush()
-        try pair.restart(node)
-        try pair.run { node.problems.contains(.mirrorStalled) }
-        #expect(node.end == 40)
-
-        try pair.run { try pair.perform(.recopy(link: "old", topics: [], isDryRun: false)).code == .none }
-        try pair.run { node.end == 60 }
-        #expect(try values() == Array(queue.stored.suffix(60)))
-    }
-
-    @Test(arguments: [false, true])
-    func aTruncatedTopicThatHasOutgrownItsCopyStopsInsteadOfSkippingRecords(restarts: Bool) throws {
-        try link()
-        queue.logs = [:]
-        queue.killBroker(resumingAt: 0)
-        queue.publish(15)
-        queue.flush()
-        if restarts { try pair.restart(node) }
-        try pair.run { node.problems.contains(.mirrorStalled) }
-        #expect(node.end == 10)
-
-        try pair.run { try pair.perform(.recopy(link: "old", topics: [], isDryRun: false)).code == .none }
-        try pair.run { node.end == 15 }
-        #expect(try values() == Array(queue.stored.suffix(15)))
-    }
-
-    @Test(arguments: [false, true])
-    func anImportContinuesAfterACloseMessageWhetherOrNotItsFilesAreDeleted(deletes: Bool) throws {
-        try link()
-        queue.append("")
-        queue.flush()
-        try pair.run { node.end == 11 }
-        if deletes { queue.logs = [:] }
-        queue.publish(4)
-        queue.flush()
-        try pair.restart(node)
-        try pair.run { node.end == 15 }
-        #expect(try values() == queue.stored)
     }
 
     @Test func aPartitionReadsTheRecordTypeWithEachNewChunk() throws {
