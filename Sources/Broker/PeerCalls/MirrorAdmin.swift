@@ -12,7 +12,7 @@ package enum MirrorOperation: Sendable {
     case create(link: String, settings: LinkSettings, isDryRun: Bool)
     case update(link: String, changes: LinkUpdate)
     case promote(link: String, topics: [String], options: PromotionOptions)
-    /// Like `promote`, although an import lacks records of SeaweedMQ or differs from it.
+    /// Like `promote`, although an import lacks records of SeaweedMQ or differs from it, or ACLs or quotas stay behind.
     case promoteDespiteDifferences(link: String, topics: [String], options: PromotionOptions)
     /// Goes back to the source: returns the groups' offsets, and copies the new records of promoted topics. `cancels` ends that.
     case revert(link: String, cancels: Bool, isDryRun: Bool)

@@ -27,7 +27,7 @@ def test_a_client_observes_the_same_on_both_sides(new_node: Callable[..., Node])
     Java(new.address).delete_records(TOPIC, 0, 3)
     assert [Java(node.address).watermarks(TOPIC, 0)[0] for node in (new, old)] == [3, 3]
 
-    assert "martlet mirror update" in " ".join(link.run("promote", status=None).split())
+    assert "martlet mirror update" in " ".join(link.run("promote", status=1).split())
     link.run("update", "--quotas")
     link.promote()
     assert new.martlet("quotas", "list") == old.martlet("quotas", "list")

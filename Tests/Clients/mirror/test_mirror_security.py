@@ -203,7 +203,8 @@ def test_a_promotion_waits_until_the_source_shows_its_transactional_ids(link: Li
     link.wait_until_copied(link.name)
     assert "Describe on all transactional ids" in " ".join(link.run("promote", status=1).split())
     acls.acls(source, "add", "narrow", "--transactional-id", "*", "--allow", "Describe")
-    link.promote()
+    assert "the source has ACLs" in " ".join(link.run("promote", status=1).split())
+    link.promote("--accept-differences")
     assert link.name in link.target.run("transactions", "list").stdout
 
 
@@ -224,7 +225,7 @@ def test_the_acls_for_purges_and_group_settings_are_named(link: Link, source: No
     acls.acls(source, "add", "modest", "--topic", topic, "--allow", "Delete")
     acls.acls(source, "add", "modest", "--group", "*", "--cluster", "--allow", "DescribeConfigs")
     link.target.run(*purge)
-    assert "does not list the groups" not in " ".join(link.promote().split())
+    assert "does not list the groups" not in " ".join(link.promote("--accept-differences").split())
 
 
 def test_a_moved_queue_needs_a_user_for_its_dead_letters(link: Link) -> None:
@@ -234,7 +235,7 @@ def test_a_moved_queue_needs_a_user_for_its_dead_letters(link: Link) -> None:
     link.target.describe(f"dlq.{link.name}")
     [command] = re.findall("`martlet (groups configure [^`]*)`", link.finding("group-not-copied"))
     link.target.run(*shlex.split(command))
-    link.promote()
+    link.promote("--accept-differences")
 
 
 def test_only_an_administrator_creates_a_link_which_copies_acls_and_quotas(link: Link, source: Node, target: Node) -> None:

@@ -104,11 +104,13 @@ struct FindingCode {
 
     // MARK: - ACLs, quotas and users
 
-    /// ACLs are not copied. It is a blocker if the source rejects the request, and a note if it has no authorizer. Remedy: Run `martlet
-    /// mirror update --acls`, allow the link's user Describe on the source cluster, or fix the reported cause.
+    /// ACLs are not copied. It blocks a planned promotion if only the source has any, or it rejects the request. It is a note if the source
+    /// has no authorizer. Remedy: Run `martlet mirror update --acls`, allow the link's user Describe on the source cluster, or promote with
+    /// `--accept-differences`.
     static let aclsNotCopied = Self("acls-not-copied", .warning)
-    /// Quotas are not copied. It is a blocker if the source rejects the request, and a note if its security is disabled. Remedy: Run
-    /// `martlet mirror update --quotas`, allow the link's user DescribeConfigs on the source cluster, or fix the reported cause.
+    /// Quotas are not copied. It blocks a planned promotion if only the source has any, or it rejects the request. It is a note if the
+    /// source's security is disabled. Remedy: Run `martlet mirror update --quotas`, allow the link's user DescribeConfigs on the source
+    /// cluster, or promote with `--accept-differences`.
     static let quotasNotCopied = Self("quotas-not-copied", .warning)
     /// This cluster does not enforce the copied ACLs. Remedy: Enable the authorizer on all nodes.
     static let aclsNotEnforced = Self("acls-not-enforced", .warning)

@@ -7,7 +7,7 @@ import PeerCalls
 struct LinkPromotion {
     let admin: LinkAdmin
     let target: LinkTarget
-    /// Whether an import may differ from SeaweedMQ.
+    /// Whether an import may differ from SeaweedMQ, and the source's ACLs and quotas may stay behind.
     var acceptsDifferences = false
 
     private var context: LinkContext { admin.context }
@@ -87,7 +87,9 @@ struct LinkPromotion {
                         }
                         findings += session.access.findings
                         checkPermissions(topics, progress, clients: clients) { [findings] denials in
-                            let access = OmittedAccess(client: target.source.client, link: target.link, image: context.image)
+                            let access = OmittedAccess(
+                                client: target.source.client, link: target.link, image: context.image,
+                                severity: clients == .blocker && !acceptsDifferences ? .blocker : .warning)
                             access.check { done(topics, findings + denials + $0) }
                         }
                     }

@@ -12,6 +12,7 @@ struct OmittedAccess {
     let client: SourceClient
     let link: MirrorLink
     let image: MetadataImage
+    let severity: MirrorFinding.Severity
 
     func check(done: @escaping SourcePermissions.Done) {
         let settings = link.settings
@@ -41,7 +42,8 @@ struct OmittedAccess {
                 done(failure.kind == .unsupported ? [] : [MirrorFinding(code, "the source's \(subject) cannot be checked: \(failure)")])
             case .success(let response):
                 let text = "the source has \(subject), and this cluster has none"
-                done(hasAny(response) ? [MirrorFinding(code, text, remedy: "Run `martlet mirror update \(link.name) \(option)`")] : [])
+                let remedy = "Run `martlet mirror update \(link.name) \(option)`, or promote with --accept-differences"
+                done(hasAny(response) ? [MirrorFinding(code, text, remedy: remedy, as: severity)] : [])
             }
         }
     }
