@@ -94,7 +94,8 @@ def test_a_large_batch_is_delivered_in_portions_and_a_busy_key_delays_no_other(m
     until("the other keys are delivered", lambda: len(worker.values) > len(others), pause=0.2)
     worker.close()
     assert sorted(worker.values) == sorted(["retry-0", *others])
-    assert worker.deliveries[0]["polled"] <= 32, "a worker whose speed is unknown gets only a part of the batch"
+    # One poll of the Java client may return two fetches.
+    assert worker.deliveries[0]["polled"] <= 2 * 32, "a worker whose speed is unknown gets only a part of the batch"
 
 
 def test_a_worker_that_releases_whole_polls_from_three_leaders_loses_only_the_bad_records(new_cluster: Callable[..., Cluster], start: Start) -> None:
