@@ -62,6 +62,7 @@ package struct Simulation: Sendable {
             if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
             if seed > 100, seed.isMultiple(of: 3), mutant == nil { NetworkDrill.adjust(&profile) }
             if seed > 2000, seed % 29 < 4, mutant == nil, profile.traffic.carrying == .never { profile.hasOffsetsTopic = true }
+            if seed > 2000, seed % 23 == 1, mutant == nil { StreamsGroupWorkload.adjust(&profile) }
             if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
         }
         trace.note("\(world.profile)")

@@ -24,6 +24,7 @@ from harness.logins import PLAIN, SCRAM_256, Login
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node, NodeDied, free_ports
 from harness.records import fresh
+from harness.streams_member import StreamsMember
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire, string
 
@@ -303,6 +304,15 @@ def test_names_stay_text_and_automatic_topics_have_their_creator(new_node: NewNo
     assert (deletion["clientId"], *summary(deletion)) == (name, "DeleteTopics", "User:ANONYMOUS", "failed", name)
     assert summary(creation) == ("AutoCreateTopics", "User:ANONYMOUS", "succeeded", "automatic")
     assert not set("\x1b\u2028\u202e") & set(node.log.read_text())
+
+
+def test_the_internal_topics_of_a_streams_group_have_their_creator(new_node: NewNode) -> None:
+    node = new_node(LOGINS)
+    node.martlet("topics", "create", "lines")
+    with StreamsMember(login_address(node), "counter", "anna", "lines", MALLORY) as anna:
+        anna.beat()
+    [creation] = [summary(event) for event in events(node) if event["action"] == "AutoCreateTopics"]
+    assert creation[1:3] == ("User:mallory", "succeeded") and "counter-changelog" in creation
 
 
 @pytest.mark.parametrize("rate", [None, "1GiB"], ids=["default", "raised"])

@@ -89,6 +89,19 @@ struct OffsetRecordsTests {
         #expect(value.hasSuffix(["0000000d", subscription, "00000019", assignment].joined()))
     }
 
+    @Test func aMemberOfAStreamsGroupOwnsThePartitionsOfItsActiveTasks() throws {
+        let part = StreamsTopology.Subtopology(
+            id: "0", sources: ["t"], repartitionSources: [], repartitionSinks: [], changelogs: [], copartitionGroups: [])
+        let tasks = [StreamsTask(subtopology: 0, partition: 2), StreamsTask(subtopology: 0, partition: 1, isStandby: true)]
+        let progress = Reconciliation(epoch: 1, previousEpoch: 0, assigned: tasks.map { .init(item: $0, since: 1) }, revoking: [])
+        let group = image(
+            .streams(.begun(StreamsTopology(epoch: 0, subtopologies: [part]), at: Self.time)),
+            .streams(.inputs(StreamsInputs(partitionCounts: [3]), metadataVersion: 1)),
+            .streams(.member("a", StreamsMemberInfo(processID: "p"))), .streams(.progress(member: "a", progress)))
+        let assignment: String = ["0000", "00000001", "000174", "00000001", "00000002", "ffffffff"].joined()
+        #expect(try #require(records(to: group).first).hasSuffix("00000015" + assignment))
+    }
+
     @Test func shareGroupsAndTheOffsetsOfOpenTransactionsHaveNoRecords() {
         #expect(records(to: image(.share(.created))).isEmpty)
         let transaction = GroupTransaction(producerID: 1, number: 1)

@@ -43,6 +43,8 @@ import Testing
             .networkDrilled,
             // Only seeds above 2,000 have the topic. `OffsetsTopicSimulationTests` reaches it.
             .offsetsTopicCompared,
+            // The same holds for streams groups and `StreamsSimulationTests`.
+            .streamsTaskMoved,
             .journalStoppedByFullDisk, .sequenceOutOfOrder, .deposedCoordinatorAsked, .transactionOutlivedCoordinator, .replicaReturned,
         ]
         // Only five run the consumer protocol. `ConsumerProtocolSimulationTests` reaches its marks.

@@ -171,6 +171,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case redeliveredByNewLeader
     /// A worker acknowledged a record whose lock it had lost.
     case lateAcknowledgementRejected
+    /// Two members of a streams group committed for the same task, one after the other.
+    case streamsTaskMoved
     /// Quiet clients went through a lasting fault of the network (``NetworkDrill``).
     case networkDrilled
 }

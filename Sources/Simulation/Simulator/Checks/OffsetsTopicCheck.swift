@@ -63,7 +63,7 @@ enum OffsetsTopicCheck {
 
     private static func members(of membership: GroupMembership) -> [String] {
         if case .classic(let classic) = membership { return Array(classic.members.keys) }
-        return membership.consumer?.members.names ?? []
+        return membership.consumer?.members.names ?? membership.streams?.partitionOwners.map(\.member.id) ?? []
     }
 
     private static func decode(key: ByteBuffer?, value: ByteBuffer?) throws -> Entry {

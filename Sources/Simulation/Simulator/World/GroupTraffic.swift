@@ -31,6 +31,8 @@ struct GroupTraffic: Sendable {
     var consumerGroups: [ProtocolMix] = []
     /// See ``ShareGroupWorkload``.
     var hasShareGroups = false
+    /// See ``StreamsGroupWorkload``.
+    var hasStreamsGroup = false
 
     /// Broker settings for every node, with intervals short enough for a simulated run.
     static let settings = [
@@ -84,6 +86,7 @@ struct GroupTraffic: Sendable {
         GroupAdmin.add(to: world)
         if world.profile.hasOffsetsTopic { world.add { OffsetsTopicOperator(index: $0, random: $1) } }
         if !consumerGroups.isEmpty { world.add { index, _ in ConsumerGroupWorkload(index: index, world: world) } }
+        if hasStreamsGroup { world.add { index, _ in StreamsGroupWorkload(index: index, world: world) } }
     }
 
     private static func history(of name: String, in world: SimulatedWorld) -> GroupHistory {

@@ -72,7 +72,7 @@ struct Profile: Sendable {
     var driftMax = 0
 
     /// Whether its faults or clients need a recent release from the first start.
-    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 || hasOffsetsTopic }
+    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 || hasOffsetsTopic || traffic.groups.hasStreamsGroup }
 
     /// No random faults and the default limits: for scripted tests.
     init() {}

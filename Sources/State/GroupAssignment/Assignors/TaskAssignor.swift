@@ -112,9 +112,10 @@ package struct TaskAssignor {
             for task in warm[member] + members[member].target.active { offer(task, to: processes[processOf[member]]) }
         }
         for (process, tasks) in input.stored { for task in tasks { offer(task, to: processes[process]) } }
-        // Members give up their highest partitions, so that a newcomer gets tasks of all subtopologies.
-        let partitions = input.subtopologies.flatMap { 0..<$0.tasks }
-        for task in owners.indices.sorted(by: { (partitions[$0], $0) > (partitions[$1], $1) }) {
+        // Members give up their highest partitions, and begin with different subtopologies, so that a newcomer gets tasks of several.
+        let places = input.subtopologies.enumerated().flatMap { index, part in (0..<part.tasks).map { (index, $0) } }
+        let ranks = zip(places, owners).map { place, owner in (place.1, (place.0 + (owner ?? 0)) % input.subtopologies.count) }
+        for task in owners.indices.sorted(by: { ranks[$0] > ranks[$1] }) {
             guard let owner = owners[task], surplus[owner] > 0 else { continue }
             surplus[owner] -= 1
             owners[task] = nil

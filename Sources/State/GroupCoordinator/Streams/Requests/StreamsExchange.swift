@@ -31,8 +31,10 @@ struct StreamsExchange {
         if namesAssignment { member.isAcknowledged = true }
         let hasMissedEpoch = !isJoin && request.memberEpoch != before.epoch
         let lacksTasks = owned.map { owned in before.assigned.contains { !owned.contains($0.item) } } ?? false
-        // The client names its tasks only when they change, so it would never acknowledge a step that undoes one that it has missed.
-        let mayHaveMissedTasks = !isJoin && !namesAssignment && (isOnOtherConnection || hasMissedEpoch || lacksTasks)
+        // Kafka Streams names its tasks only after a change or an error. It would never acknowledge a step that it has missed, nor one
+        // that undoes such a step.
+        let mayFollowError = owned != nil && client.holding != .untested
+        let mayHaveMissedTasks = !isJoin && !namesAssignment && (isOnOtherConnection || hasMissedEpoch || lacksTasks || mayFollowError)
         if !mayHaveMissedTasks, !hasMissedEpoch, !isFromOlderConnection { advance(owned: owned, &decision) }
 
         let logged = group.logged(member)

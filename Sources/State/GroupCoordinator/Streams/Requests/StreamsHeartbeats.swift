@@ -45,12 +45,10 @@ package final class StreamsHeartbeats {
             }
             let result = try serve(contents, from: client, &decision)
             // A response that changes nothing does no harm when it comes from a deposed coordinator.
-            let isHarmless = result.response.activeTasks == nil && result.response.memberEpoch == request.memberEpoch
-            if isHarmless, result.topicsToCreate.isEmpty {
-                decision.answerUnconfirmed(reply, result)
-            } else {
-                decision.respond(reply, result)
-            }
+            let response = result.response
+            let hasNews = response.activeTasks != nil || response.partitionsByUserEndpoint != nil || !result.topicsToCreate.isEmpty
+            guard !hasNews, response.memberEpoch == request.memberEpoch else { return decision.respond(reply, result) }
+            decision.answerUnconfirmed(reply, result)
         } catch {
             decision.respond(reply, StreamsHeartbeatResult(response: .failed(error.code, error.message)))
         }
@@ -111,8 +109,8 @@ package final class StreamsHeartbeats {
             guard topology.epoch < logged.topology.epoch || topology == logged.topology else {
                 throw MemberRefusal(
                     .invalidRequest,
-                    "Topology updates are not supported, and the group has another topology. Use another application.id, or stop the "
-                        + "application and delete its group, which also deletes its offsets.")
+                    "Topology updates are not supported, and the group has another topology. Stop the application, and run `martlet groups "
+                        + "delete GROUP`. `martlet groups undo-reset GROUP --execute` then restores its offsets.")
             }
             let limit = min(settings.membersMax, state.limits.parkedMax)
             guard logged.members.count < limit || logged.members[request.memberId] != nil else {

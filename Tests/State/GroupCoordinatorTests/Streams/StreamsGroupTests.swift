@@ -1,0 +1,142 @@
+import Environment
+import KafkaMessages
+import KafkaProtocol
+import Testing
+
+@testable import GroupCoordinator
+
+/// What Kafka's recorded responses (`groups_streams`) do not show.
+struct StreamsGroupTests {
+    private let coordinator = TestCoordinator.forStreams()
+
+    @Test func nothingIsLoggedBelowTheFeatureLevel() {
+        coordinator.featureLevel = .consumerProtocol
+        #expect(TestStreamsMember(coordinator, "a").beat() == .coordinatorLoadInProgress && coordinator.log.isEmpty)
+    }
+
+    @Test func membersTakeTurnsToCreateInternalTopicsAndLearnWhyThatFails() throws {
+        coordinator.metadata.change { ($0.topics["changes"], $0.topics["regrouped"]) = (nil, nil) }
+        let (a, b) = (TestStreamsMember(coordinator, "a"), TestStreamsMember(coordinator, "b"))
+        (a.topology, b.topology) = (.regrouping, .regrouping)
+        a.beat()
+        b.beat()
+        #expect(a.last.topicsToCreate.map { "\($0.name) \($0.numPartitions)" } == ["regrouped 4", "changes 4"])
+        #expect(b.last.topicsToCreate.isEmpty && b.statuses == [.missingInternalTopics] && coordinator.streamsGroup?.state == .notReady)
+        coordinator.logic.streams.heartbeats.creationEnded(in: "g", failure: "no room")
+        for _ in 0..<5 {
+            coordinator.advance(.seconds(30))
+            b.beat()
+            a.beat()
+        }
+        #expect(b.last.topicsToCreate.count == 2 && a.last.response.status?.first?.statusDetail.hasSuffix("no room") == true)
+        let stalled = coordinator.logic.streams.reporter.stalledRebalances(at: coordinator.now)
+        #expect(stalled.map(\.cause) == [.notReady("Internal topics are missing: regrouped, changes; no room")])
+
+        for topic in ["regrouped", "changes"] { coordinator.metadata.create(topic, partitions: 4) }
+        coordinator.settle([a, b])
+        #expect(a.running.count == 4 && b.running.count == 4 && a.statuses.isEmpty)
+    }
+
+    @Test func aTopicWithTwoReadersIsRejected() {
+        let member = TestStreamsMember(coordinator, "a")
+        member.topology.subtopologies.append(.with { ($0.subtopologyId, $0.sourceTopics) = ("1", ["t"]) })
+        #expect(member.beat() == .streamsInvalidTopology && coordinator.log.isEmpty)
+    }
+
+    @Test func aGroupThatDoesNotFitTheMemoryIsNotBegun() {
+        let small = TestCoordinator.forStreams(partitions: 10_000, bytesMax: 1 << 20)
+        #expect(TestStreamsMember(small, "a").beat() == .coordinatorLoadInProgress && small.log.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func aLostRevocationIsRepeated(reconnects: Bool) {
+        let a = coordinator.stableStreamsMembers("a")[0]
+        TestStreamsMember(coordinator, "b").beat()
+        a.beat(isLost: true)
+        if reconnects { a.reconnect() }
+        #expect(a.told.count == 4 && a.beat() == .none && a.told.count == 2)
+    }
+
+    @Test func aMemberThatDoesNotRevokeIsRemoved() {
+        let a = coordinator.stableStreamsMembers("a")[0]
+        let b = TestStreamsMember(coordinator, "b")
+        for _ in 0..<10 {
+            #expect(b.beat() == .none && a.beat() == .none && b.told.isEmpty)
+            coordinator.advance(.seconds(30))
+        }
+        #expect(a.beat() == .unknownMemberId && b.beat() == .none && b.told.count == 4)
+    }
+
+    @Test func aNewCoordinatorWithOlderMetadataTakesNoTaskAway() {
+        let a = coordinator.stableStreamsMembers("a")[0]
+        let records = coordinator.log.count
+        coordinator.metadata.catalog = TestCatalog()
+        coordinator.changeLeader()
+        a.reconnect()
+        coordinator.settle([a])
+        #expect(a.active == [0, 1, 2, 3] && coordinator.log.count == records)
+    }
+
+    @Test func aProcessThatDiesLosesItsTasksAtOnceAndGetsThemBack() {
+        let other = TestStreamsMember(coordinator, "a")
+        let threads = ["b1", "b2", "b3"].map { TestStreamsMember(coordinator, $0, process: "b") }
+        coordinator.settle(threads + [other])
+        let before = threads.flatMap(\.active).sorted()
+        let now = coordinator.now
+        for thread in threads {
+            coordinator.logic.connectionClosed(thread.client.connection, member: thread.id, of: "g", at: now, isProxied: false)
+        }
+        for thread in threads {
+            coordinator.perform { $0.disconnected(thread.client.connection, member: thread.id, of: "g", closedAt: now, isGone: true, &$1) }
+        }
+        for _ in 0..<10 {
+            coordinator.advance(.milliseconds(300))
+            other.beat()
+        }
+        coordinator.settle([other])
+        #expect(other.active == [0, 1, 2, 3])
+
+        let restarted = ["b4", "b5", "b6"].map { TestStreamsMember(coordinator, $0, process: "b") }
+        coordinator.settle(restarted + [other])
+        #expect(restarted.flatMap(\.active).sorted() == before)
+    }
+
+    @Test func aShutdownSurvivesAFailoverAndEndsWithTheLastMember() {
+        let members = coordinator.stableStreamsMembers("a", "b")
+        members[0].leave(shutsDown: true)
+        coordinator.changeLeader()
+        #expect(members[1].beat() == .none && members[1].statuses == [.shutdownApplication])
+        members[1].leave()
+        #expect(coordinator.stableStreamsMembers("c")[0].statuses.isEmpty)
+    }
+
+    @Test func endpointsListWhatEachProcessServesAndAreSentOnlyAfterAChange() throws {
+        coordinator.metadata.change { $0.standbys = 1 }
+        let members = [("a1", 1), ("a2", 1), ("b", 2)].map { (id: String, port: UInt16) in
+            let member = TestStreamsMember(coordinator, id, process: "p\(port)")
+            member.port = port
+            return member
+        }
+        coordinator.settle(members)
+        #expect(members[0].last.response.partitionsByUserEndpoint == nil)
+        members[0].beat { $0.endpointInformationEpoch = -1 }
+        let entries = try #require(members[0].last.response.partitionsByUserEndpoint)
+        try #require(entries.map(\.userEndpoint.port) == [1, 2])
+        #expect(entries[1].activePartitions.flatMap(\.partitions) == members[2].active)
+        #expect(entries[0].standbyPartitions.flatMap(\.partitions) == members[2].active)
+        members[2].leave()
+        members[0].beat()
+        #expect(members[0].last.response.partitionsByUserEndpoint?.map(\.userEndpoint.port) == [1] && coordinator.confirmedLeadership)
+    }
+
+    @Test func anOlderEpochCommitsOnlyTheTasksThatTheMemberHasHadSince() throws {
+        let members = coordinator.stableStreamsMembers("a", "b")
+        let (epoch, kept, gained) = (members[0].epoch, members[0].active, members[1].active)
+        members[1].leave()
+        coordinator.settle([members[0]])
+        #expect(coordinator.commit(kept, member: "a", epoch: epoch) == ErrorCode.none)
+        #expect(coordinator.commit(gained, member: "a", epoch: epoch) == .staleMemberEpoch)
+        #expect(coordinator.commit(gained, member: "a", epoch: members[0].epoch) == ErrorCode.none)
+        #expect(coordinator.commit(gained, member: "b", epoch: epoch) == .unknownMemberId)
+    }
+}
