@@ -6,8 +6,16 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 
 // The audit events of this module's handlers. They are in one file, so that a reviewer can see that none has a secret.
+
+extension Array {
+    /// No resource has more than 200 settings, so only a faulty request is shortened.
+    fileprivate func auditedDetails(_ describe: (Element) -> String) -> [String] {
+        prefix(200).map(describe) + (count > 200 ? ["... (\(count) in all)"] : [])
+    }
+}
 
 // MARK: - Topics
 
@@ -20,7 +28,7 @@ extension CreateTopicsHandler {
                 event.add(
                     "topic", topic.name, codes[topic.name],
                     ["partitions=\(topic.numPartitions)", "replicas=\(topic.replicationFactor)"]
-                        + topic.configs.prefix(AuditEvent.detailsMax).map { ConfigResourceType.topic.audited($0.name, $0.value, scope) })
+                        + topic.configs.auditedDetails { ConfigResourceType.topic.audited($0.name, $0.value, scope) })
             }
         }
     }
@@ -81,7 +89,7 @@ extension AlterConfigsHandler {
             let codes = ResultCodes(response?.responses) { [($0.resourceName, Int32($0.resourceType), $0.errorCode)] }
             for resource in message.resources {
                 event.add(config: resource.resourceType, resource.resourceName, codes) { type in
-                    resource.configs.prefix(AuditEvent.detailsMax).map { type.audited($0.name, $0.value, scope) }
+                    resource.configs.auditedDetails { type.audited($0.name, $0.value, scope) }
                 }
             }
         }
@@ -95,7 +103,7 @@ extension IncrementalAlterConfigsHandler {
             let codes = ResultCodes(response?.responses) { [($0.resourceName, Int32($0.resourceType), $0.errorCode)] }
             for resource in message.resources {
                 event.add(config: resource.resourceType, resource.resourceName, codes) { type in
-                    resource.configs.prefix(AuditEvent.detailsMax).map { config in
+                    resource.configs.auditedDetails { config in
                         let verb = ConfigOperation.Verb(rawValue: config.configOperation)
                         let setting = verb == .delete ? config.name : type.audited(config.name, config.value, scope)
                         return "\(verb.map { "\($0)" } ?? "\(config.configOperation)") \(setting)"
@@ -118,7 +126,7 @@ extension AlterClientQuotasHandler {
                 let name = name(entry.entity.map { ($0.entityType, $0.entityName) })
                 event.add(
                     "quota", name, codes[name],
-                    entry.ops.prefix(AuditEvent.detailsMax).map { $0.remove ? "delete \($0.key)" : "set \($0.key)=\($0.value)" })
+                    entry.ops.auditedDetails { $0.remove ? "delete \($0.key)" : "set \($0.key)=\($0.value)" })
             }
         }
     }
@@ -194,15 +202,16 @@ extension CreateDelegationTokenHandler {
             let owner = response.map { ["owner=\($0.principalType):\($0.principalName)"] } ?? []
             event.add(
                 "delegation token", response?.tokenId ?? "", response?.errorCode,
-                owner + message.renewers.prefix(AuditEvent.detailsMax).map { "renewer=\($0.principalType):\($0.principalName)" })
+                owner + message.renewers.auditedDetails { "renewer=\($0.principalType):\($0.principalName)" })
         }
     }
 }
 
 extension AuditScope {
     /// The id of the token that has this password; empty if there is none.
-    fileprivate func tokenID(_ password: [UInt8]) -> String {
-        let fingerprint = TokenSecret.fingerprint(of: password)
+    fileprivate func tokenID(_ password: ByteBuffer) -> String {
+        guard password.readableBytes <= 1024 else { return "" }
+        let fingerprint = TokenSecret.fingerprint(of: Array(password.readableBytesView))
         return metadata.tokens.unordered.first { $0.fingerprint == fingerprint }?.id ?? ""
     }
 }
@@ -210,7 +219,7 @@ extension AuditScope {
 extension RenewDelegationTokenHandler {
     static func change(in message: RenewDelegationTokenRequest, _ scope: AuditScope) -> AuditedChange<RenewDelegationTokenResponse>? {
         AuditedChange { response, event in
-            let id = scope.tokenID(Array(message.hmac.readableBytesView))
+            let id = scope.tokenID(message.hmac)
             event.add("delegation token", id, response?.errorCode, ["period-ms=\(message.renewPeriodMs)"])
         }
     }
@@ -219,7 +228,7 @@ extension RenewDelegationTokenHandler {
 extension ExpireDelegationTokenHandler {
     static func change(in message: ExpireDelegationTokenRequest, _ scope: AuditScope) -> AuditedChange<ExpireDelegationTokenResponse>? {
         AuditedChange { response, event in
-            let id = scope.tokenID(Array(message.hmac.readableBytesView))
+            let id = scope.tokenID(message.hmac)
             event.add("delegation token", id, response?.errorCode, ["period-ms=\(message.expiryTimePeriodMs)"])
         }
     }

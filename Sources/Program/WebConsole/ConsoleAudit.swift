@@ -2,18 +2,23 @@ import AdminAPI
 import Environment
 import Foundation
 import Gateway
+import RecordFormats
 
 // The console's events in the audit log. They have the browser's address, whereas the console's requests to the cluster have the node's.
 
 extension AuditEvent {
-    /// What the JSON of an action names. Its other fields may hold passwords and records.
-    private struct Target: Decodable {
-        var topic: String?
-        var group: String?
-        var user: String?
-        var subject: String?
-        var id: String?
-        var query: [String: String]?
+    /// The type of an action's resource, and the path to its name in the JSON. The other fields may hold passwords and records.
+    private static func target(of action: String) -> (type: String, path: [String])? {
+        switch action {
+        case "create-topic", "delete-topic", "add-partitions", "configure-topic", "produce", "resend", "delete-records":
+            ("topic", ["topic"])
+        case "reset-offsets", "redrive", "delete-group", "delete-offsets": ("group", ["group"])
+        case "rewind-offsets": ("group", ["query", "name"])
+        case "register-schema": ("subject", ["subject"])
+        case "abort-transaction": ("transactional id", ["id"])
+        case "set-password", "delete-user": ("user", ["user"])
+        default: nil
+        }
     }
 
     /// - Parameter error: nil after a success. The user is otherwise only claimed.
@@ -27,12 +32,10 @@ extension AuditEvent {
     init(action request: ConsoleRequest, _ body: Data, by user: String?, _ result: Result<String, any Error>) {
         self.init(.change, "Console \(request.name.prefix(bytesMax: 32))", by: Client(user, request))
         var resource = (type: "cluster", name: "")
-        if case .success(let target) = Result(catching: { try JSONDecoder().decode(Target.self, from: body) }) {
-            let names = [
-                ("group", target.group ?? target.query?["name"]), ("topic", target.topic), ("user", target.user),
-                ("subject", target.subject), ("transactional id", target.id),
-            ]
-            if case (let type, let name?)? = names.first(where: { $0.1 != nil }) { resource = (type, name) }
+        if let (type, path) = Self.target(of: request.name),
+            case .success(let json) = Result(catching: { try JSONValue(parsing: ArraySlice(body)) })
+        {
+            resource = (type, path.reduce(Optional(json)) { $0?[$1] }?.string ?? "")
         }
         switch result {
         case .success(let done): add(resource.type, resource.name, .succeeded, [done])

@@ -97,7 +97,7 @@ extension WebConsole: ConsoleBackend {
             let guest = try await admit(request)
             let result: Result<String, any Error>
             do { result = .success(try await perform(request.name, body, as: guest)) } catch { result = .failure(error) }
-            audit?.record(AuditEvent(action: request, body, by: guest.viewer.login?.user, result))
+            audit?.record(AuditEvent(action: request, body, by: guest.user, result))
             return try Self.json(result.get())
         }
     }

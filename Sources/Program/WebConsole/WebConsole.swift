@@ -19,6 +19,8 @@ package actor WebConsole {
     /// A user who has been admitted.
     struct Guest: Sendable {
         var viewer: Viewer
+        /// The name of the user's principal; nil without a login as a user.
+        var user: String?
         /// Why the user may make no changes; nil if only the cluster's ACLs apply.
         var readOnly: String?
         /// Why the user may not read records; nil if only the cluster's ACLs apply.
@@ -56,6 +58,7 @@ package actor WebConsole {
 
     private struct Session {
         var viewer: Viewer
+        var user: String?
         /// The admin token with which the session began. The session ends when that token is replaced.
         var authorization: String?
         var validity: LoginValidity
@@ -74,6 +77,8 @@ package actor WebConsole {
     private let target: Viewer.ConnectionTarget?
     /// Empty if the console's listener does not use SASL.
     private let mechanisms: [LoginMechanism]
+    /// Nil if the console's listener accepts no OAuth tokens.
+    private let tokens: ProviderTokens?
     private let anonymous: Viewer?
     /// Whether everybody may do what a Kafka client without credentials may (`admin.security=open-console`).
     let isOpen: Bool
@@ -108,6 +113,7 @@ package actor WebConsole {
         self.target = target
         registry = console.registry.map(SchemaCache.init)
         mechanisms = console.listener?.login?.mechanisms ?? []
+        tokens = console.listener?.login?.tokens
         anonymous = console.listener?.login == nil ? target.map { Viewer($0, login: nil) } : nil
         let needsSetting = console.listener?.login == nil && !console.tokenAllowsChanges
         listenerSetting = needsSetting ? "console.listener=\(console.listener?.name ?? "")" : nil
@@ -194,7 +200,7 @@ package actor WebConsole {
         if let session = session(of: request) {
             let bound = Self.addressBinding(of: session.viewer.login, node)
             let advice = listenerSetting.map { "to allow changes with the admin token, set \($0) and restart the node" }
-            return Guest(viewer: session.viewer, readOnly: bound ?? advice, noRecords: bound)
+            return Guest(viewer: session.viewer, user: session.user, readOnly: bound ?? advice, noRecords: bound)
         }
         guard let anonymous, access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) else { return nil }
         let bound = Self.addressBinding(of: nil, node)
@@ -242,15 +248,21 @@ package actor WebConsole {
             validity = LoginValidity(viewer.login, node.gateway.metadata.current)
             _ = try await viewer.change { try await $0.cluster() }
         }
+        var user = viewer.login?.user
+        if let login = viewer.login, login.mechanism == .oauthBearer, let tokens,
+            case .success(let bearer) = Result(catching: { try tokens.bearer(of: login.password, at: node.environment.clock.wallTime) })
+        {
+            user = bearer.name
+        }
         sessions = sessions.filter { $0.value.end > .now }
         if sessions.count >= Self.sessionsMax, let oldest = sessions.min(by: { $0.value.end < $1.value.end }) { sessions[oldest.key] = nil }
         let id = Data((0..<32).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
-        sessions[id] = Session(viewer: viewer, authorization: token, validity: validity, end: .now + Self.sessionAgeMax)
+        sessions[id] = Session(viewer: viewer, user: user, authorization: token, validity: validity, end: .now + Self.sessionAgeMax)
         return id
     }
 
     /// Nil if the session has only the admin token.
-    func user(ofSession id: String) -> String? { sessions[id]?.viewer.login?.user }
+    func user(ofSession id: String) -> String? { sessions[id]?.user }
 
     func logOut(_ request: ConsoleRequest) { if let id = request.session { sessions[id] = nil } }
 

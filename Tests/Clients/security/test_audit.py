@@ -23,10 +23,11 @@ from harness.health import problems
 from harness.logins import PLAIN, SCRAM_256, Login
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node, NodeDied, free_ports
+from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.records import fresh
 from harness.streams_member import StreamsMember
 from harness.waiting import DEADLINE, until
-from harness.wire import Wire, string
+from harness.wire import Wire, blob, string
 
 pytestmark = pytest.mark.computes(seconds=20)
 
@@ -239,22 +240,22 @@ def test_the_registry_the_console_and_the_admin_port(new_node: NewNode) -> None:
         ("DeleteSubject", "User:mallory", "denied", "orders-value"),
         ("DeleteSubject", "User:ANONYMOUS", "succeeded", "orders-value"),
     ]
-    assert [event["resources"][0]["details"][0] for event in found if event["kind"] == "change"][:2] == ["id=1", "compatibility=NONE"]
+    assert [event["resources"][0]["details"][0] for event in found if "details" in event["resources"][0]][:2] == ["id=1", "compatibility=NONE"]
     assert of_kind("denial", found) == [("Delete", "User:mallory", "denied", "/subjects/orders-value")]
     assert {line[:3] for line in of_kind("authentication", found)} == {
         ("Basic", f"User:{user}", outcome) for user, outcome in [("root", "succeeded"), ("mallory", "succeeded"), ("root", "denied")]
     }
 
-    assert ask(node, "/status", token=f"wrong-{SECRET}")[0] == 401
+    assert [ask(node, page, token=f"wrong-{SECRET}")[0] for page in ("/status", "/console/api/topics")] == [401, 401]
     assert ask(node, "/log-level", "PUT", "warning", token=TOKEN)[0] == 200
     login = {"token": TOKEN, "user": "root", "password": SECRET, "mechanism": PLAIN}
     api = Api(node, **login)
     api.post("set-password", user="bob", password=SECRET, isNew=True)
     api.call("login", login | {"password": f"wrong-{SECRET}"}, status=401)
-    Api(node, **login | {"user": "mallory"}).call("delete-user", {"user": "bob"}, status=403)
+    Api(node, **login | {"user": "mallory"}).call("delete-user", {"user": "bob", "group": "decoy"}, status=403)
     found = events(node)
     assert [summary(event) for event in found if event["listener"] in ("admin", "console")] == [
-        ("Bearer", "User:ANONYMOUS", "denied", "admin"),
+        *[("Bearer", "User:ANONYMOUS", "denied", "admin")] * 2,
         ("SetLogLevel", "User:ANONYMOUS", "succeeded", ""),
         ("Console", "User:root", "succeeded", "console"),
         ("Console set-password", "User:root", "succeeded", "bob"),
@@ -264,6 +265,26 @@ def test_the_registry_the_console_and_the_admin_port(new_node: NewNode) -> None:
     ]
     assert ("AlterUserScramCredentials", "User:root", "succeeded", "bob") in of_kind("change", found)
     assert SECRET not in node.log.read_text() and TOKEN not in node.log.read_text()
+
+
+def test_oauth_tokens_are_logged_by_their_subject(new_node: NewNode, tmp_path: pathlib.Path) -> None:
+    provider = Provider()
+    (tmp_path / "keys.json").write_text(provider.public)
+    token = provider.token("alice")
+    provider.stop()
+    oauth = {"jwks.endpoint.url": f"file:{tmp_path}/keys.json", "expected.audience": AUDIENCE, "expected.issuer": ISSUER}
+    node = new_node(EVERYTHING | {"sasl.enabled.mechanisms": "OAUTHBEARER"} | {f"sasl.oauthbearer.{key}": value for key, value in oauth.items()})
+    # This client reads the rejection, and leaves without acknowledging it.
+    with Wire(node.host, node.login_port) as wire:
+        wire.call(17, 1, string("OAUTHBEARER"))
+        wire.call(36, 0, blob(f"n,,\x01auth=Bearer {SECRET}\x01\x01".encode()))
+    assert of_kind("authentication", events(node)) == [("SASL", "User:ANONYMOUS", "denied", "LOGIN")]
+    Api(node, password=token).post("create-topic", topic="t")
+    assert [summary(event)[:2] for event in events(node) if event["listener"] == "console"] == [
+        ("Console", "User:alice"),
+        ("Console create-topic", "User:alice"),
+    ]
+    assert SECRET not in node.log.read_text() and token not in node.log.read_text()
 
 
 def test_a_migration_is_logged_without_its_dry_runs_and_its_password(new_node: NewNode, tmp_path: pathlib.Path) -> None:
@@ -319,11 +340,11 @@ def test_the_internal_topics_of_a_streams_group_have_their_creator(new_node: New
 def test_a_flood_of_denials_is_limited_and_reported_and_displaces_no_change(new_node: NewNode, rate: str | None) -> None:
     limit = {"limits.audit.bytes-per-second": rate} if rate else {}
     node = new_node(ACLS | EVERYTHING | limit | {"super.users": "User:root", "allow.everyone.if.no.acl.found": True})
-    node.martlet("acls", "add", "root", "--allow", "all", "--topic", "secret")
+    node.martlet("acls", "add", "root", "--allow", "all", "--group", "secret")
     with Wire(node.host, node.port) as wire:
         for number in range(4):
             for _ in range(200):
-                wire.send(20, 0, struct.pack(">i", 1) + string("secret") + struct.pack(">i", 1000))
+                wire.send(42, 0, struct.pack(">i", 1) + string("secret"))
             for _ in range(200):
                 wire.receive()
             assert wire.create_topic(f"t{number}") == 0

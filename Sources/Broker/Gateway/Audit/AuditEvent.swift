@@ -49,19 +49,22 @@ package struct AuditEvent: Sendable {
 
     /// Longer texts are shortened. A topic name has at most 249 bytes.
     private static let textBytesMax = 512
-    /// Further details of a resource are left out. No resource has so many settings.
-    package static let detailsMax = 200
+    /// Further details continue in another entry for the same resource.
+    private static let entryBytesMax = 2 << 10
     /// Once so many bytes list resources that have not changed, further ones are only counted. Changed ones are always listed.
-    private static let unchangedBytesMax = 8 << 10
+    private static let limitedBytesMax = 8 << 10
     /// Further resources continue in another line, because Docker and the journal split long lines.
     private static let lineBytesMax = 12 << 10
 
     package let kind: Kind
     package var action: String
+    /// Whether applications send such a change in their ordinary work. It then has a rate limit, and a limited list of resources.
+    var isRoutine = false
     let client: Client
     private var resources: [Resource] = []
     private var omitted = 0
-    private var unchangedBytes = 0
+    private var outcomes: Set<Outcome> = []
+    private var limitedBytes = 0
     /// About the size of its lines.
     private(set) var bytes: Int
 
@@ -84,21 +87,28 @@ package struct AuditEvent: Sendable {
     package mutating func add(
         _ type: String, _ name: String, _ outcome: Outcome, error: String? = nil, _ details: @autoclosure () -> [String] = []
     ) {
-        guard outcome.mayHaveEffect || unchangedBytes < Self.unchangedBytesMax else { return omitted += 1 }
-        var shown = details().prefix(Self.detailsMax).map(Self.shortened)
-        if shown.count == Self.detailsMax { shown.append("...") }
-        let resource = Resource(type: type, name: Self.shortened(name), outcome: outcome, error: error.map(Self.shortened), details: shown)
-        let size = shown.reduce(64 + Self.size(of: resource.name) + Self.size(of: resource.error ?? "")) { $0 + Self.size(of: $1) }
-        resources.append(resource)
-        bytes += size
-        if !outcome.mayHaveEffect { unchangedBytes += size }
+        let isLimited = isRoutine || !outcome.mayHaveEffect
+        outcomes.insert(outcome)
+        guard !isLimited || limitedBytes < Self.limitedBytesMax else { return omitted += 1 }
+        var rest = details()[...]
+        repeat {
+            var entry = Resource(type: type, name: Self.shortened(name), outcome: outcome, error: error.map(Self.shortened), details: [])
+            var size = 64 + Self.size(of: entry.name) + Self.size(of: entry.error ?? "")
+            while entry.details.isEmpty || size < Self.entryBytesMax, let detail = rest.popFirst().map(Self.shortened) {
+                entry.details.append(detail)
+                size += Self.size(of: detail)
+            }
+            resources.append(entry)
+            bytes += size
+            if isLimited { limitedBytes += size }
+        } while !rest.isEmpty && (!isLimited || limitedBytes < Self.limitedBytesMax)
     }
 
     /// Nil for an event without resources, which is not logged.
     var outcome: Outcome? {
-        let all = Set(resources.lazy.map(\.outcome))
-        if all.count <= 1 && omitted == 0 { return all.first }
-        return all.contains(.succeeded) ? .partial : all.contains(.unknown) ? .unknown : all.contains(.denied) ? .denied : .failed
+        if outcomes.count <= 1 { return outcomes.first }
+        if !outcomes.isDisjoint(with: [.succeeded, .partial]) { return .partial }
+        return outcomes.contains(.unknown) ? .unknown : .denied
     }
 
     /// One JSON object for each line, with the fields that all lines of a node's log have in `log-format=json`.

@@ -11,6 +11,8 @@ package final class AuditLog: Sendable {
         case omitted
         /// The output has failed, or its queue was full.
         case lost
+        /// A routine change that repeats earlier ones, or is over the rate limit. That is no fault.
+        case skipped
     }
 
     /// Each of these has its own rate, and each of its clients a share of that.
@@ -51,7 +53,7 @@ package final class AuditLog: Sendable {
     private let lane: any Lane
     private let write: @Sendable (String) throws -> Void
     private let state = Mutex(State())
-    /// The commits of non-members, by connection and group. See ``AuditScope/isRoutineCommit(for:)``.
+    /// The commits of non-members, by connection and group. See ``AuditScope/reset(of:_:)``.
     let commits = LogLimiter<AuditScope.Committer>(lines: 3, per: .seconds(3600), keysMax: 65_536)
 
     /// - Parameters:
@@ -73,11 +75,15 @@ package final class AuditLog: Sendable {
 
     package func record(_ event: AuditEvent) {
         guard records(event.kind), let outcome = event.outcome else { return }
-        let isChange = event.kind == .change && outcome.mayHaveEffect
+        let isChange = event.kind == .change && outcome.mayHaveEffect && !event.isRoutine
         let now = clock.now
         let missed = state.withLock { state -> Int? in
             guard isChange || charge(event, outcome, at: now, in: &state) else {
-                Self.noteOmission(of: event.kind, at: now, in: &state)
+                if event.isRoutine && outcome.mayHaveEffect {
+                    state.counts[.skipped, default: [:]][.change, default: 0] += 1
+                } else {
+                    Self.noteOmission(of: event.kind, at: now, in: &state)
+                }
                 return nil
             }
             guard isChange ? state.changeBytes < limits.queuedChangeBytesMax : state.otherBytes < limits.queuedOtherBytesMax else {
@@ -109,6 +115,8 @@ package final class AuditLog: Sendable {
         state.withLock { Self.noteOmission(of: kind, at: now, in: &$0) }
     }
 
+    func skipRepetition() { state.withLock { $0.counts[.skipped, default: [:]][.change, default: 0] += 1 } }
+
     /// Since the node started.
     package func count(of kind: AuditEvent.Kind, _ fate: Fate) -> Int { state.withLock { $0.counts[fate]?[kind] ?? 0 } }
 
@@ -117,7 +125,7 @@ package final class AuditLog: Sendable {
 
     /// - Returns: false if the event is over its rate, or over its client's share of that.
     private func charge(_ event: AuditEvent, _ outcome: AuditEvent.Outcome, at now: Instant, in state: inout State) -> Bool {
-        let shared = Budget(kind: event.kind, hasSucceeded: outcome == .succeeded)
+        let shared = Budget(kind: event.kind, hasSucceeded: outcome.mayHaveEffect)
         var own = shared
         // A client that has failed to authenticate can claim any name.
         let isProven = event.kind != .authentication || outcome == .succeeded
@@ -157,7 +165,8 @@ extension AuditLog: ProblemSource {
         guard let omission, inputs.now - omission < Self.reported else { return [] }
         return [
             NodeProblem(
-                .auditIncomplete, "the audit log has omitted events over its rate limit in the last 10 minutes, but no change",
+                .auditIncomplete,
+                "the audit log has omitted events over its rate limit in the last 10 minutes, but no administrative change",
                 remedy: "stop the client that floods the audit log, or raise limits.audit.bytes-per-second")
         ]
     }

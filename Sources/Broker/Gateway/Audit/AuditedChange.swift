@@ -8,10 +8,19 @@ package protocol Unaudited {}
 /// How a request appears in the audit log.
 package struct AuditedChange<Reply> {
     fileprivate let describe: (Reply?, inout ChangeEvent) -> Void
+    /// Whether applications send the same request in their ordinary work.
+    fileprivate var isOfApplicationsToo = false
 
     /// - Parameter describe: adds the request's resources, with their results in the reply. It gets nil if the request has ended without
     ///   one. It must not capture the ``Request``, which owns it.
     package init(_ describe: @escaping (Reply?, inout ChangeEvent) -> Void) { self.describe = describe }
+
+    /// The same, with a rate limit unless it comes from an administrator's tool.
+    var ofApplicationsToo: Self {
+        var change = self
+        change.isOfApplicationsToo = true
+        return change
+    }
 }
 
 /// What a handler may know when it describes a request.
@@ -26,19 +35,27 @@ package struct AuditScope {
     /// From before the change.
     package let metadata: MetadataImage
     let connection: Connection
-    fileprivate let client: AuditEvent.Client
+    fileprivate let clientID: String
     fileprivate let log: AuditLog
 
-    /// Whether a commit by a non-member seems to come from a consumer that assigns its own partitions. The protocol does not tell it from
-    /// an administrator's reset, but such a consumer commits again and again on one connection.
-    func isRoutineCommit(for group: String) -> Bool {
-        guard client.id?.hasPrefix("adminclient-") != true else { return false }
+    /// Java's `Admin` has this in its default id, and Kafka Connect in the ids of its own.
+    fileprivate var isAdminClient: Bool { clientID.contains("adminclient") }
+
+    /// A commit by a non-member. The protocol does not tell a reset from the commit of a consumer that assigns its own partitions, but such
+    /// a consumer commits again and again on one connection.
+    /// - Returns: nil for such a repetition.
+    func reset<Reply>(of group: String, _ describe: @escaping (Reply?, inout ChangeEvent) -> Void) -> AuditedChange<Reply>? {
         let committer = Committer(connection: connection.id, group: Name(group).hashValue)
         let now = connection.coreConnections.environment.clock.now
-        // With a full table, the limiter would reject a first commit too.
-        if log.commits.isExhausted(committer, at: now) { return true }
-        _ = log.commits.admit(committer, at: now)
-        return false
+        // With a full table, `admit` would reject a first commit too.
+        if log.commits.isExhausted(committer, at: now), !isAdminClient {
+            log.skipRepetition()
+            return nil
+        }
+        return AuditedChange { [log] reply, change in
+            describe(reply, &change)
+            if change.event.outcome?.mayHaveEffect == true { _ = log.commits.admit(committer, at: now) }
+        }.ofApplicationsToo
     }
 }
 
@@ -54,14 +71,9 @@ package struct ChangeEvent {
         .delegationTokenAuthorizationFailed, .delegationTokenOwnerMismatch, .delegationTokenRequestNotAllowed,
     ]
 
-    fileprivate var event: AuditEvent
+    /// For an outcome that no error code expresses, and for a more precise action than the name of the API.
+    package var event: AuditEvent
     fileprivate let isInDoubt: Bool
-
-    /// The name of the API or the operation, unless the handler has a more precise one.
-    package var action: String {
-        get { event.action }
-        set { event.action = newValue }
-    }
 
     /// - Parameter code: nil if the result is not known.
     package mutating func add(_ type: String, _ name: String, _ code: ErrorCode?, _ details: @autoclosure () -> [String] = []) {
@@ -114,9 +126,14 @@ final class PendingChange<Reply>: ResponseAddition {
     /// What is recorded if no reply comes; nil for nothing.
     var unanswered: AuditedChange<Reply>?
 
-    init(_ change: AuditedChange<Reply>, action: String, of request: Request, _ scope: AuditScope) {
+    init(_ change: AuditedChange<Reply>, action: String, of request: Request, _ scope: AuditScope, accessControl: AccessControl) {
         log = scope.log
-        event = AuditEvent(.change, action, by: scope.client)
+        var event = AuditEvent(.change, action, by: .init(of: request))
+        if change.isOfApplicationsToo {
+            let isTool = scope.isAdminClient || scope.clientID.hasPrefix("martlet")
+            event.isRoutine = !isTool || !accessControl.access(of: request).hasOnCluster(.alter)
+        }
+        self.event = event
         self.change = change
         context = request.context
         unanswered = change
@@ -156,7 +173,8 @@ extension AccessControl {
     func auditScope(of request: Request) -> AuditScope? {
         guard let log = localNode.audit, log.records(.change), !request.connection.isForwarded else { return nil }
         return AuditScope(
-            version: request.version, metadata: cluster.metadata, connection: request.connection, client: .init(of: request), log: log)
+            version: request.version, metadata: cluster.metadata, connection: request.connection, clientID: request.clientID ?? "", log: log
+        )
     }
 }
 
@@ -164,7 +182,7 @@ extension RequestHandler {
     /// Nil if the request has no event.
     static func beginAudit(of message: Message, _ request: Request, accessControl: AccessControl) -> PendingChange<Answer>? {
         guard let scope = accessControl.auditScope(of: request), let change = change(in: message, scope) else { return nil }
-        return PendingChange(change, action: "\(request.apiKey)", of: request, scope)
+        return PendingChange(change, action: "\(request.apiKey)", of: request, scope, accessControl: accessControl)
     }
 
     /// If the client hangs up, the entry node never learns the result. It then logs only what the ACLs allow, so that a client cannot pass
@@ -180,5 +198,7 @@ extension RequestHandler {
         case .refused: pending.unanswered = nil
         case .partly: pending.unanswered = accessControl.auditScope(of: request).flatMap { change(in: message, $0) }
         }
+        // A list above the work limit has not been authorized, and will be rejected.
+        if !request.context.take(work: 0) { pending.unanswered = nil }
     }
 }

@@ -16,9 +16,29 @@ extension DeleteGroupsHandler {
 extension OffsetCommitHandler {
     /// A commit by a non-member resets the group's offsets.
     static func change(in message: OffsetCommitRequest, _ scope: AuditScope) -> AuditedChange<OffsetCommitResponse>? {
-        guard message.generationIdOrMemberEpoch < 0, !scope.isRoutineCommit(for: message.groupId) else { return nil }
+        guard message.generationIdOrMemberEpoch < 0 else { return nil }
         func name(_ name: String, _ id: KafkaUUID) -> String { scope.version >= 10 ? scope.metadata.topicNames[id] ?? "\(id)" : name }
-        return AuditedChange { response, event in
+        return scope.reset(of: message.groupId) { response, event in
+            let codes = ResultCodes(response?.topics) { topic in
+                topic.partitions.map { (name(topic.name, topic.topicId), $0.partitionIndex, $0.errorCode) }
+            }
+            for topic in message.topics {
+                let name = name(topic.name, topic.topicId)
+                for partition in topic.partitions {
+                    event.add(
+                        "group", message.groupId, codes[name, partition.partitionIndex],
+                        ["topic=\(name)", "partition=\(partition.partitionIndex)", "offset=\(partition.committedOffset)"])
+                }
+            }
+        }
+    }
+}
+
+extension TxnOffsetCommitHandler {
+    static func change(in message: TxnOffsetCommitRequest, _ scope: AuditScope) -> AuditedChange<TxnOffsetCommitResponse>? {
+        guard message.generationId < 0 else { return nil }
+        func name(_ name: String, _ id: KafkaUUID) -> String { scope.version >= 6 ? scope.metadata.topicNames[id] ?? "\(id)" : name }
+        return scope.reset(of: message.groupId) { response, event in
             let codes = ResultCodes(response?.topics) { topic in
                 topic.partitions.map { (name(topic.name, topic.topicId), $0.partitionIndex, $0.errorCode) }
             }
@@ -65,7 +85,7 @@ extension LeaveGroupHandler {
                 let code = scope.version >= 3 ? codes[member.groupInstanceId ?? member.memberId] : response?.errorCode
                 event.add("group", message.groupId, code, [member.groupInstanceId.map { "instance=\($0)" } ?? "member=\(member.memberId)"])
             }
-        }
+        }.ofApplicationsToo
     }
 }
 
@@ -89,7 +109,7 @@ extension InitProducerIdHandler {
     /// producer that starts.
     static func change(in message: InitProducerIdRequest, _ scope: AuditScope) -> AuditedChange<InitProducerIdResponse>? {
         guard let name = message.transactionalId, message.producerId == -1 else { return nil }
-        return AuditedChange { response, event in event.add("transactional id", name, response?.errorCode) }
+        return AuditedChange { response, event in event.add("transactional id", name, response?.errorCode) }.ofApplicationsToo
     }
 }
 

@@ -49,7 +49,9 @@ final class Authenticator {
     /// - Parameter audited: replaces a cause that may quote the client's token in the audit log.
     /// - Returns: the reason with which to close the connection.
     func noteFailedLogin(of connection: Connection, _ cause: String, audited: String? = nil) -> CloseReason {
-        audit(connection, as: connection.authentication.login?.claimed.map { Principal(name: $0) }, refusal: audited ?? cause)
+        if let login = connection.authentication.login, !login.hasRejectedToken {
+            audit(connection, as: login.claimed.map { Principal(name: $0) }, refusal: audited ?? cause)
+        }
         let (line, opensWindow) = failedLogins.note(cause, from: connection.address, at: runtime.now)
         if let line { runtime.environment.log(.info, "client \(connection.remote) (connection \(connection.id)): \(line)") }
         if opensWindow {
@@ -90,7 +92,9 @@ final class Authenticator {
             connection.authentication.login = checked.login
             switch checked.step {
             case .success(nil): done(nil)
-            case .success(.answer(let response)?): done(.success(response))
+            case .success(.answer(let response)?):
+                if checked.login.hasRejectedToken { audit(connection, refusal: "the token is rejected") }
+                done(.success(response))
             case .success(.loggedIn(let principal, let response)?):
                 connection.principal = principal
                 audit(connection)

@@ -45,6 +45,8 @@ struct Login: Sendable {
     private var principal: Principal?
     /// The mechanism of the latest handshake that has succeeded.
     private(set) var mechanism: LoginMechanism?
+    /// Whether an OAuth token was rejected. The authentication fails when the client acknowledges that, which it need not do.
+    private(set) var hasRejectedToken = false
     /// The name that the client has claimed, which may be unverified; nil if it has sent none.
     private(set) var claimed: String?
     /// The delegation token that the client authenticates with; nil if it uses other credentials.
@@ -153,7 +155,9 @@ struct Login: Sendable {
             let step = try server.take(token, tokens, at: wallTime)
             phase = .proving(.bearer(server, tokens), isBare: isBare)
             switch step {
-            case .refused(let response): return .answer(response)
+            case .refused(let response):
+                hasRejectedToken = true
+                return .answer(response)
             case .loggedIn(let bearer):
                 return .loggedIn(try end(as: Principal(name: bearer.name), within: bearer.until - wallTime, at: now), [])
             }

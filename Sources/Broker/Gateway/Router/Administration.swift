@@ -57,7 +57,7 @@ package struct AdminEndpoint<Operation: AdminOperation>: EncodedAdminEndpoint {
 
     package func perform(_ operation: Operation, _ request: Request, done: @escaping (Result<Operation.Reply, AdminRefusal>) -> Void) {
         let audit = accessControl.auditScope(of: request).flatMap { scope in
-            change(operation).map { PendingChange($0, action: Operation.name, of: request, scope) }
+            change(operation).map { PendingChange($0, action: Operation.name, of: request, scope, accessControl: accessControl) }
         }
         if case .onCluster(let needed) = access, !accessControl.access(of: request).allowsOnCluster(needed) {
             audit?.deny()

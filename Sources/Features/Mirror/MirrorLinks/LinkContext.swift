@@ -42,6 +42,9 @@ struct LinkContext {
         gateway.controllerClient.perform(decision) { result in
             done(
                 result.mapError { error in
+                    if case .outcomeUnknown = error {
+                        return MirrorReply(.requestTimedOut, "the controller has changed; the operation may have taken effect")
+                    }
                     guard case .refused(.diskFull) = error else { return MirrorReply(.notController, "the controller is unavailable") }
                     return MirrorReply(ErrorCode(error), "the controller's disk is full")
                 })

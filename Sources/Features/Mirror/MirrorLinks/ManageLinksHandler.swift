@@ -29,15 +29,15 @@ struct ManageLinksHandler: AdminHandler {
             case .success(let operation) = Result(catching: { try MirrorOperation.decodeValue(message.mirrorOperation) }),
             let (action, link, details) = operation.audited
         else { return nil }
-        return AuditedChange { encoded, event in
+        return AuditedChange { encoded, change in
             var reply: MirrorReply?
             if let encoded, case .success(let decoded) = Result(catching: { try MirrorReply.decodeValue(encoded.mirrorReply) }) {
                 reply = decoded
             }
-            event.action = action
-            event.add("link", link, reply?.code, details)
-            guard let reply, reply.code.isNone else { return }
-            for topic in reply.topics { event.add("topic", topic, reply.code) }
+            change.event.action = action
+            guard let reply, reply.hasTakenEffect else { return change.add("link", link, reply?.code, details) }
+            change.event.add("link", link, reply.code.isNone ? .succeeded : .partial, details)
+            for topic in reply.topics { change.event.add("topic", topic, .succeeded) }
         }
     }
 
@@ -99,7 +99,9 @@ extension MirrorOperation {
     fileprivate var audited: (action: String, link: String, details: [String])? {
         func each(_ name: String, _ values: [some Any]?) -> [String] { (values ?? []).map { "\(name)=\($0)" } }
         func details(_ settings: LinkSettings) -> [String] {
-            each("source", settings.bootstrap) + each("topics", settings.topics) + ["acls=\(settings.copiesAcls)"]
+            each("source", settings.bootstrap) + each("topics", settings.topics) + each("excluded-topics", settings.excludedTopics)
+                + each("groups", settings.groups) + each("excluded-groups", settings.excludedGroups)
+                + ["acls=\(settings.copiesAcls)", "quotas=\(settings.copiesQuotas)", "forward-writes=\(settings.forwardsWrites)"]
         }
         switch self {
         case .status: return nil
@@ -116,7 +118,9 @@ extension MirrorOperation {
             ]
             return ("UpdateLink", link, lists.flatMap(\.self) + values.compactMap(\.self))
         case .promote(let link, let topics, let options), .promoteDespiteDifferences(let link, let topics, let options):
-            return options.isDryRun ? nil : ("PromoteLink", link, ["force=\(options.isForced)"] + each("topics", topics))
+            let accepts = if case .promote = self { false } else { true }
+            let flags = ["force=\(options.isForced)", "ignore-clients=\(options.ignoresClients)", "accept-differences=\(accepts)"]
+            return options.isDryRun ? nil : ("PromoteLink", link, flags + each("topics", topics))
         case .revert(let link, let cancels, let isDryRun): return isDryRun ? nil : ("RevertLink", link, ["cancel=\(cancels)"])
         case .reverse(let link, let topics, _, _, let isDryRun): return isDryRun ? nil : ("ReverseLink", link, each("topics", topics))
         case .moveGroups(let link, let groups): return ("MoveGroups", link, each("group", groups))

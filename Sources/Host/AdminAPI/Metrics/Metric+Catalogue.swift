@@ -31,7 +31,7 @@ extension Metric {
         .gauge, "martlet_record_memory_limit_bytes", "kind", help: "Each kind's share of limits.memory.bytes-max, in bytes.")
     static let auditEvents = Metric(
         .counter, "martlet_audit_events_total", "kind", "result",
-        help: "Events of the audit log, by result: written, omitted by the rate limit, or lost because the output failed or was too slow.")
+        help: "Events of the audit log, by result: written, omitted by the rate limit, lost by the output, or skipped as routine.")
     static let omitted = Metric(
         .gauge, "martlet_metrics_omitted_series",
         help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")

@@ -16,6 +16,9 @@ extension AdminRouter {
         let patience = loop.scheduleTask(in: TimeAmount(limits.answerMax + (page?.delayMax ?? .zero))) {
             answered.succeed(.text(.serviceUnavailable, "the node's cores have not responded for \(self.limits.answerMax)"))
         }
+        if request.authorization != nil, !access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate) {
+            audit?.record(AuditEvent(authentication: "Bearer", of: request.auditedClient, refusal: "the admin token is wrong"))
+        }
         if request.isForConsole { serveConsole(request, answered) } else { respond(to: request, page) { answered.succeed($0) } }
         return answered.futureResult.map { response in
             patience.cancel()
@@ -39,9 +42,6 @@ extension AdminRouter {
         }
         guard access.exempts(page) || access.admits(authorization: request.authorization, hasCertificate: request.hasCertificate)
         else {
-            if request.authorization != nil {
-                audit?.record(AuditEvent(authentication: "Bearer", of: request.auditedClient, refusal: "the admin token is wrong"))
-            }
             var refusal = AdminResponse.text(
                 .unauthorized, "authentication required: send the token from admin.token (Authorization: Bearer TOKEN)")
             refusal.headers.add(name: "WWW-Authenticate", value: "Bearer")

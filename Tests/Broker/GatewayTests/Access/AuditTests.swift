@@ -115,6 +115,14 @@ import Testing
         #expect(parts[0]["omittedResources"]?.integer == 1501 - resources.count && resources.count < 510)
     }
 
+    @Test func aResourceWithManyDetailsContinuesInFurtherLines() {
+        var event = AuditEvent(.change, "Act", by: .init("User:a", at: "192.0.2.1", on: nil))
+        event.add("link", "l", .succeeded, (0..<3000).map { "group=\($0)" })
+        output.makeLog().record(event)
+        let lines = output.take()
+        #expect(lines.allSatisfy { $0.utf8.count < 16 << 10 } && lines.joined().ranges(of: "group=").count == 3000)
+    }
+
     // MARK: - Requests
 
     @Test func aClientThatHangsUpIsLoggedWithTheTrueOutcome() throws {
@@ -134,9 +142,26 @@ import Testing
         var commit = OffsetCommitRequest.wide(at: 1)
         commit.topics[0].name = NodeFixture.topic
         for client in [fixture.connect(), fixture.connect()] {
+            // Commits without an effect do not count.
+            for _ in 0..<3 {
+                let _: OffsetCommitResponse = try fixture.ask(OffsetCommitRequest.with { $0.groupId = "g" }, version: 8, on: client)
+            }
             for _ in 0..<10 { let _: OffsetCommitResponse = try fixture.ask(commit, version: 8, on: client) }
             #expect(try output.takeSummaries() == Array(repeating: "OffsetCommit succeeded", count: 3))
         }
+    }
+
+    @Test func anApplicationsCommitsAreLimitedInSizeAndRateWithoutAWarning() throws {
+        var limits = AuditLimits()
+        limits.bytesPerSecond = 200
+        let log = output.makeLog(limits)
+        let fixture = try node { $0.audit = log }
+        var commit = OffsetCommitRequest.wide(at: 1)
+        commit.topics[0].name = NodeFixture.topic
+        commit.topics[0].partitions = Array(repeating: commit.topics[0].partitions[0], count: 500)
+        for _ in 0..<10 { let _: OffsetCommitResponse = try fixture.ask(commit, version: 8, on: fixture.connect()) }
+        #expect(output.take().reduce(0) { $0 + $1.utf8.count } < 24 << 10 && log.count(of: .change, .skipped) == 8)
+        #expect(output.problems(of: log).isEmpty)
     }
 
     @Test func bothFormsOfAnOperationAreLoggedAndItsPollsAreNot() throws {

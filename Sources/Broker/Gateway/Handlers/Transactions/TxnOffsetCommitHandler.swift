@@ -10,7 +10,7 @@ import TransactionCoordinator
 ///
 /// - v1: throttle time. v2: leader epochs. v3: flexible; members and generations (KIP-447).
 /// - v5: the group is added to the transaction implicitly (KIP-890). v6: topics by id (KIP-1319).
-struct TxnOffsetCommitHandler: RequestHandler, Unaudited {
+struct TxnOffsetCommitHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...6
     static let forwarding = ForwardingRule { $0.start($0.coordinators.txnOffsetCommit) }
 

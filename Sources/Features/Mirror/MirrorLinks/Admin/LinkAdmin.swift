@@ -163,3 +163,10 @@ extension [LinkedTopic] {
     /// The same topics in another image, without the deleted ones.
     func current(in image: MetadataImage) -> [LinkedTopic] { compactMap { LinkedTopic($0.record.id, in: image) } }
 }
+
+extension MirrorReply {
+    /// POLICY_VIOLATION also reports a change that was made with problems. `mayProceed` words the reply that blocks one.
+    var hasTakenEffect: Bool {
+        code.isNone || code == .policyViolation && !message.hasPrefix("cannot ") && !(topics.isEmpty && findings.isEmpty)
+    }
+}

@@ -207,7 +207,7 @@ final class TopicFollower {
                     switch result {
                     case .success(let findings): decided.merge(findings.merging(withheld, uniquingKeysWith: +)) { $1 }
                     case .failure(let error):
-                        guard error.code != .notController else { return done(nil) }
+                        guard error.code != .notController, error.code != .requestTimedOut else { return done(nil) }
                         for name in new {
                             let text = "topic \(name) is not copied: \(error.message)"
                             decided[name] = [MirrorFinding(.topicRejected, text, remedy: "Free some disk space")]
