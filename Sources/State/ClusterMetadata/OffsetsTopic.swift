@@ -9,6 +9,11 @@ package enum OffsetsTopic {
     /// The command that deletes the topic.
     package static let disableCommand = "martlet cluster configure \(BrokerConfigs.offsetsTopicEnable.name)=false"
 
+    /// What a message about a missing or reserved topic adds if it is this one.
+    package static func hint(for topic: String) -> String {
+        topic == name ? ". The cluster creates it if \(BrokerConfigs.offsetsTopicEnable.name) is true" : ""
+    }
+
     /// Other values would delete offsets that have not changed for long, or let a reader miss a tombstone.
     private static let fixedConfigs = [
         ConfigUpdate(name: TopicConfigs.cleanupPolicy.name, value: "compact"),

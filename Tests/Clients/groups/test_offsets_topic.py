@@ -200,6 +200,7 @@ def test_readers_need_an_acl_and_see_only_committed_transactions_and_nobody_writ
     [remedy] = re.findall(r"`martlet (cluster configure [^`]*)`", node.martlet("topics", "delete", TOPIC, "--yes", status=1))
     node.martlet(*shlex.split(remedy))
     until("the topic is deleted", lambda: not has_topic(node))
+    assert "offsets.topic.enable" in node.martlet("topics", "create", TOPIC, status=1)
 
 
 def test_the_topic_is_recovered_after_a_lost_majority_and_read_through_a_single_address(new_cluster: Callable[..., Cluster]) -> None:
@@ -213,14 +214,16 @@ def test_the_topic_is_recovered_after_a_lost_majority_and_read_through_a_single_
     restore.write(cluster, "orders", [b"order"] * 10)
     wait_for_topic(*cluster.nodes)
     until("the topic has three replicas", lambda: len(cluster.partitions(TOPIC)[0]["isr"]) == 3)
+    # No replica of the topic survives, which needs no --accept-loss.
+    kept.martlet("topics", "reassign", TOPIC, "--replicas", "1,3", "--allow-lower-fault-tolerance")
     assert kept.stop() == 0
     for node in (first, third):
         lose_disk(node)
     for node in cluster.nodes:
         node.launch()
     assert all(node.says("martlet cluster recover --execute") for node in cluster.nodes)
-    # Once as shard 0, and once as the topic's partition.
-    assert kept.martlet("cluster", "recover", "--execute").count(f"{TOPIC}-0: recovered") == 2
+    recovered = kept.martlet("cluster", "recover", "--execute")
+    assert f"{TOPIC}-0: recovered" in recovered and f"{TOPIC}-0 (the read-only copy): recovered" in recovered
     cluster.start()
     restore.commit(kept, "app", "orders", 4)
     leader = cluster.leader(TOPIC, 0)

@@ -1,11 +1,10 @@
 """What `__consumer_offsets` costs a commit: `python -m measurements.offsets_topic [ROUNDS [COMMITS]]`. Prints one JSON line for each load.
 
-Two clusters of three nodes differ only in `offsets.topic.enable`. They take turns with bursts of `martlet bench commit`, so that a change in the machine's
-speed affects both alike. The CPU is that of all three nodes, until the burst's last commits have been copied. Exits with status 1 if the median ratio of the
-first load is above 1.15.
+Two clusters of three nodes differ only in `offsets.topic.enable`. They take turns, so that a change in the machine's speed affects both alike. The CPU is
+that of all three nodes, until the last commits have been copied. Exits with status 1 if the median ratio of a load is above 1.15.
 
-- busy: 32 groups commit as fast as they can, so most commits are coalesced.
-- distinct: each of 500 groups commits 6 partitions once, so none is. The figure includes their connections and the idle nodes.
+- busy: with `martlet bench commit`, 32 groups commit as fast as they can, so most commits are coalesced.
+- paced: on open connections, each of 1,000 groups commits 6 partitions once in 2 s, so none is. That is how consumers commit.
 """
 
 import contextlib
@@ -15,7 +14,7 @@ import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from harness.cluster import Cluster
 from harness.figures import cpu
@@ -26,6 +25,8 @@ TOPIC = "__consumer_offsets"
 RATIO_MAX = 1.15
 COPY_SECONDS = 1.2
 """A round begins every second."""
+PACED_GROUPS = 1000
+PACED_SECONDS = 2
 
 
 @contextlib.contextmanager
@@ -48,17 +49,37 @@ def copied_records(cluster: Cluster) -> int:
         return wire.fetch(TOPIC, 0, 0, max_bytes=1)[1]
 
 
-def burst(cluster: Cluster, options: list[str]) -> float:
+def busy(cluster: Cluster, commits: int) -> int:
+    report = json.JSONDecoder().raw_decode(cluster.nodes[0].martlet("bench", "commit", "--commits", str(commits)))[0]
+    assert report["failed"] == 0, report
+    return report["commits"]
+
+
+def connect(cluster: Cluster, stack: contextlib.ExitStack) -> dict[str, Wire]:
+    """For each group of the paced load, a connection to its coordinator."""
+    wires = {node.port: stack.enter_context(Wire(node.host, node.port)) for node in cluster.nodes}
+    groups = [f"paced-{number}" for number in range(PACED_GROUPS)]
+    return {group: wires[wires[cluster.port].coordinator(group)[1]] for group in groups}
+
+
+def paced(wires: dict[str, Wire]) -> int:
+    began = time.monotonic()
+    offsets = dict.fromkeys(range(6), int(began * 1000))
+    for number, (group, wire) in enumerate(wires.items()):
+        time.sleep(max(0, began + number * PACED_SECONDS / len(wires) - time.monotonic()))
+        assert not any(wire.commit(group, "bench", offsets)), f"{group} cannot commit"
+    return len(wires)
+
+
+def cost(cluster: Cluster, load: Callable[[Cluster], int]) -> float:
     """Microseconds of CPU for each commit."""
     before = sum(map(cpu, cluster.nodes))
-    output = cluster.nodes[0].martlet("bench", "commit", *options)
-    report = json.JSONDecoder().raw_decode(output)[0]
-    assert report["failed"] == 0, report
+    commits = load(cluster)
     time.sleep(COPY_SECONDS)
-    return (sum(map(cpu, cluster.nodes)) - before) / report["commits"] * 1e6
+    return (sum(map(cpu, cluster.nodes)) - before) / commits * 1e6
 
 
-def compare(name: str, options: list[str], rounds: int, enabled: Cluster, plain: Cluster) -> float:
+def compare(name: str, load: Callable[[Cluster], int], rounds: int, enabled: Cluster, plain: Cluster) -> float:
     on: list[float] = []
     off: list[float] = []
     # The first round creates the groups, and is left out.
@@ -66,7 +87,7 @@ def compare(name: str, options: list[str], rounds: int, enabled: Cluster, plain:
         if number == 1:
             copied = copied_records(enabled)
         for cluster, costs in [(enabled, on), (plain, off)][:: 1 if number % 2 else -1]:
-            costs.append(burst(cluster, options))
+            costs.append(cost(cluster, load))
     copied = copied_records(enabled) - copied
     assert copied > 0, "nothing was copied"
     ratios = sorted(round(one / other, 3) for one, other in zip(on[1:], off[1:], strict=True))
@@ -77,13 +98,13 @@ def compare(name: str, options: list[str], rounds: int, enabled: Cluster, plain:
 
 
 def main() -> int:
-    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 7
+    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
     commits = int(sys.argv[2]) if len(sys.argv) > 2 else 30_000
-    with running(True) as enabled, running(False) as plain:
-        ratio = compare("busy", ["--commits", str(commits)], rounds, enabled, plain)
-        once = ["--group-prefix", "distinct", "--committers", "500", "--commits", "500", "--offsets", "6"]
-        compare("distinct", once, rounds, enabled, plain)
-    return int(ratio > RATIO_MAX)
+    with running(True) as enabled, running(False) as plain, contextlib.ExitStack() as stack:
+        ratios = [compare("busy", lambda cluster: busy(cluster, commits), rounds, enabled, plain)]
+        wires = {cluster: connect(cluster, stack) for cluster in (enabled, plain)}
+        ratios.append(compare("paced", lambda cluster: paced(wires[cluster]), rounds, enabled, plain))
+    return int(max(ratios) > RATIO_MAX)
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ struct OffsetRecordsTests {
 
     /// Each as `KEY=VALUE`, or as the key alone if it is a tombstone.
     private func records(from old: GroupsImage = GroupsImage(), to new: GroupsImage) -> [String] {
-        OffsetRecords.changes(of: "g", from: old.groups["g"], to: new.groups["g"]).map { record in
+        OffsetRecords.changes(of: "g", from: old.groups["g"], to: new.groups["g"]).flatMap { $0() }.map { record in
             hex(record.key) + (record.value.map { "=" + hex($0) } ?? "")
         }
     }
@@ -111,10 +111,11 @@ struct OffsetRecordsTests {
         #expect(records(to: image(.transactionEnded(transaction, commits: true, at: Self.time), after: open)).count == 2)
     }
 
-    @Test func aGroupIDThatNoKeyCanHoldIsLeftOut() {
+    @Test func aGroupWithAnOverlongIDIsLeftOut() {
         let group = image(.offsets([change(0, to: 5)], at: Self.time)).groups["g"]
-        let longest = String(repeating: "g", count: Int(Int16.max))
-        #expect(OffsetRecords.changes(of: longest, from: nil, to: group).map { OffsetRecords.group(of: $0.key) } == [longest, longest])
+        let longest = String(repeating: "g", count: OffsetRecords.groupIDBytesMax)
+        let records = OffsetRecords.changes(of: longest, from: nil, to: group).flatMap { $0() }
+        #expect(records.map { OffsetRecords.group(of: $0.key) } == [longest, longest])
         #expect(OffsetRecords.changes(of: longest + "g", from: nil, to: group).isEmpty)
         #expect(OffsetRecords.group(of: ByteBuffer(bytes: [0, 2, 0, 9, 1])) == nil)
     }

@@ -117,6 +117,15 @@ struct OffsetsTopicTests {
         #expect(try offsets() == [6])
     }
 
+    @Test func theClusterWideValueOverridesThatOfANode() {
+        var image = fixture.node.gateway.metadata.current
+        let name = BrokerConfigs.offsetsTopicEnable.name
+        image.replay(.setBrokerConfigs(node: fixture.node.configuration.id, [ConfigUpdate(name: name, value: "true")]))
+        #expect(ClusterWideSettings(image).enablesOffsetsTopic)
+        image.replay(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [ConfigUpdate(name: name, value: "false")]))
+        #expect(!ClusterWideSettings(image).enablesOffsetsTopic)
+    }
+
     @Test func theCommitsOfARoundBecomeOneRecordAndARestartRepeatsNone() throws {
         try enable()
         for offset in Int64(1)...20 { try commit(offset) }

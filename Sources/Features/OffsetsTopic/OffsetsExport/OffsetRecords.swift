@@ -10,30 +10,37 @@ enum OffsetRecords {
     /// A group whose value would be larger is written without its members. It is about the limit of Kafka's topic.
     static let groupValueBytesMax = 1 << 20
 
+    /// A group with a longer id is left out. Each key repeats the id, but the coordinator's memory limit counts it only once.
+    static let groupIDBytesMax = 512
+
+    /// Encodes the records of one topic, or the group's own. A large group is so encoded over several turns.
+    typealias Part = () -> [OffsetsTopicRecord]
+
     private static let offsetKeyType: Int16 = 1
     private static let groupKeyType: Int16 = 2
     private static let consumerProtocolType = "consumer"
 
     /// The records that turn one state of a group into another. nil stands for a group that does not exist.
-    static func changes(of name: String, from old: GroupImage?, to new: GroupImage?) -> [OffsetsTopicRecord] {
-        // A shortened id would be that of another group.
-        guard name.utf8.count <= ByteBuffer.stringBytesMax else { return [] }
+    static func changes(of name: String, from old: GroupImage?, to new: GroupImage?) -> [Part] {
+        guard name.utf8.count <= groupIDBytesMax else { return [] }
         // A share group has no committed offsets, and no member owns a partition.
         let old = old?.membership.share == nil ? old : nil
         let new = new?.membership.share == nil ? new : nil
-        var records: [OffsetsTopicRecord] = []
+        var parts: [Part] = []
         for topic in old?.offsets.topics ?? [] where new?.offsets[topic.name] == nil {
-            addChanges(of: name, topic.name, from: topic.partitions, to: [], &records)
+            parts.append { records(of: name, topic.name, from: topic.partitions, to: []) }
         }
         for topic in new?.offsets.topics ?? [] {
-            addChanges(of: name, topic.name, from: old?.offsets[topic.name]?.partitions ?? [], to: topic.partitions, &records)
+            let former = old?.offsets[topic.name]?.partitions ?? []
+            if former != topic.partitions { parts.append { records(of: name, topic.name, from: former, to: topic.partitions) } }
         }
-        if old?.membership != new?.membership {
+        guard old?.membership != new?.membership else { return parts }
+        parts.append {
             var key = ByteBuffer(integer: groupKeyType)
             key.writeKafkaString(name)
-            records.append(OffsetsTopicRecord(key: key, value: new.map { value(of: $0.membership) }))
+            return [OffsetsTopicRecord(key: key, value: new.map { value(of: $0.membership) })]
         }
-        return records
+        return parts
     }
 
     /// The group id, with which both types of key begin; nil if the key is malformed.
@@ -44,10 +51,10 @@ enum OffsetRecords {
 
     // MARK: - Offsets
 
-    private static func addChanges(
-        of group: String, _ topic: String, from old: [OffsetTable.Entry], to new: [OffsetTable.Entry], _ records: inout [OffsetsTopicRecord]
-    ) {
-        guard old != new else { return }
+    private static func records(
+        of group: String, _ topic: String, from old: [OffsetTable.Entry], to new: [OffsetTable.Entry]
+    ) -> [OffsetsTopicRecord] {
+        var records: [OffsetsTopicRecord] = []
         func add(_ partition: Int32, _ offset: CommittedOffset?) {
             var key = ByteBufferAllocator().buffer(capacity: 10 + group.utf8.count + topic.utf8.count)
             key.writeInteger(offsetKeyType)
@@ -63,6 +70,7 @@ enum OffsetRecords {
             if previous != entry { add(entry.partition, entry.offset) }
         }
         for gone in former { add(gone.partition, nil) }
+        return records
     }
 
     /// Version 3, which has the leader epoch. As in Kafka, an offset with its own expiry time has version 1.

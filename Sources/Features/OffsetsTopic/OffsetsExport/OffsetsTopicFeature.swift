@@ -118,7 +118,7 @@ private final class OffsetsTopicHost: FeatureObserver {
                 .offsetsTopicStalled, "\(OffsetsTopic.name) has old offsets: \(writer.failure ?? "the copy has not caught up")",
                 remedy:
                     "remove that cause. If the topic is damaged, run `\(OffsetsTopic.disableCommand)`, and set it to true again when the "
-                    + "topic is gone")
+                    + "topic is gone. Then restart its readers")
         }
         if let problem, !isStalled { context.environment.log(.warning, problem.text) }
         if problem != nil || isStalled { context.problems.set("offsets topic on core \(context.index)", problem) }

@@ -12,10 +12,11 @@ struct ShardFeed {
     private var sent = NameTable<GroupImage>()
     /// The groups that this round has yet to compare with ``sent``.
     private var due: ArraySlice<String> = []
-    /// The remaining records of the group that was compared last.
+    /// What is left of the group that was compared last, and of its current part.
+    private var parts: ArraySlice<OffsetRecords.Part> = []
     private var outbox: ArraySlice<OffsetsTopicRecord> = []
 
-    var hasMore: Bool { !due.isEmpty || !outbox.isEmpty }
+    var hasMore: Bool { !due.isEmpty || !parts.isEmpty || !outbox.isEmpty }
 
     /// - Parameter groups: those that may have changed.
     mutating func beginRound(with groups: [String]) { due = groups[...] }
@@ -30,10 +31,12 @@ struct ShardFeed {
                 records.append(record)
                 continue
             }
-            outbox = []
+            outbox = parts.popFirst()?()[...] ?? []
+            guard outbox.isEmpty, parts.isEmpty else { continue }
+            parts = []
             guard let name = due.popFirst() else { break }
             let group = image.groups[name]
-            outbox = OffsetRecords.changes(of: name, from: sent[name], to: group)[...]
+            parts = OffsetRecords.changes(of: name, from: sent[name], to: group)[...]
             sent[name] = group
         }
         if due.isEmpty { due = [] }

@@ -84,6 +84,7 @@ package struct RecordDeletion: Sendable {
             return
         }
         guard let policy, policy.contains("compact"), !policy.contains("delete") else { return }
+        if topic == OffsetsTopic.name { throw .invalid("topic \(topic) is read-only: delete groups or their offsets instead") }
         throw .invalid(
             "topic \(topic) is only compacted, so its records cannot be deleted by offset: produce tombstones, or set "
                 + "cleanup.policy=compact,delete, which also applies retention")

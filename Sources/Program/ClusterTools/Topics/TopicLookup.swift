@@ -49,6 +49,7 @@ package enum TopicLookup {
     }
 
     private static func missing(_ name: String, _ client: KafkaClient, creating: Bool) async -> KafkaClientError {
+        if name == OffsetsTopic.name { return .invalid("topic \(name) does not exist\(OffsetsTopic.hint(for: name))") }
         let names: [String]
         // The list serves only the suggestion.
         do throws(KafkaClientError) { names = try await client.cluster(topics: nil).topics.map(\.name) } catch { names = [] }

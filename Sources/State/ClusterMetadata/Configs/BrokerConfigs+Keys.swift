@@ -299,7 +299,7 @@ extension BrokerConfigs {
         "How long the history of a group's committed offsets is retained, also after the group is deleted. 0 turns the history off.")
     package static let offsetsTopicEnable = live(
         "offsets.topic.enable", .boolean, "false", .any,
-        "Whether the cluster copies committed offsets and group members into the read-only topic __consumer_offsets, for tools such as Burrow. The topic is deleted when the setting is false on all nodes."
+        "Whether the cluster copies committed offsets and group members into the read-only topic __consumer_offsets, for tools such as Burrow. Turning it off deletes the topic. The cluster-wide value decides; without one, true on any node does."
     )
 
     // MARK: The consumer group protocol (KIP-848)

@@ -32,7 +32,7 @@ extension BrokerConfigs {
             "The maximum random jitter subtracted from log.roll.hours. Applies if log.roll.jitter.ms is not set."),
         start(
             "offsets.topic.num.partitions", .int, "50", .atLeast(1),
-            "In Kafka, the number of partitions of the offsets topic. In Martlet, coordinators are separate Raft groups: see limits.groups.shards."
+            "In Kafka, the number of partitions of the offsets topic. In Martlet, coordinators are separate Raft groups: see limits.groups.shards and offsets.topic.enable."
         ),
         start("offsets.topic.replication.factor", .short, "3", .atLeast(1), "In Kafka, the replication factor of the offsets topic."),
     ]

@@ -35,8 +35,12 @@ package struct ClusterWideSettings {
     /// Whether `delete.topic.enable` is true on every node.
     package var allowsTopicDeletion: Bool { image.nodes.keys.allSatisfy { settings(of: $0)[BrokerConfigs.deleteTopicEnable] } }
 
-    /// Whether `offsets.topic.enable` is true on any node.
-    package var enablesOffsetsTopic: Bool { image.nodes.keys.contains { settings(of: $0)[BrokerConfigs.offsetsTopicEnable] } }
+    /// The cluster-wide value of `offsets.topic.enable`, so that one command always decides. Without one, whether any node has it true.
+    package var enablesOffsetsTopic: Bool {
+        let key = BrokerConfigs.offsetsTopicEnable
+        return key.parse(image.brokerConfigs[MetadataImage.clusterDefaults]?[key.name])
+            ?? image.nodes.keys.contains { settings(of: $0)[key] }
+    }
 
     private func settings(of node: NodeID) -> BrokerSettings {
         BrokerSettings(of: node, in: image, staticConfigs: image.security.nodes[node]?.settings ?? [:])

@@ -35,7 +35,8 @@ extension MetadataImage {
     ) throws(OperationError) -> TopicRecord {
         if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
         guard !TopicName.isReserved(topic.name) else {
-            throw OperationError(.invalidTopicName, "Topic name is invalid: '\(topic.name)' is reserved")
+            throw OperationError(
+                .invalidTopicName, "Topic name is invalid: '\(topic.name)' is reserved\(OffsetsTopic.hint(for: topic.name))")
         }
         guard topics[topic.name] == nil else { throw OperationError(.topicExists, "Topic '\(topic.name)' already exists") }
         guard collisions[TopicName.collisionKey(topic.name)] == nil else {

@@ -205,7 +205,10 @@ final class UncleanElection {
         }.abort(in: recovered, image)
     }
 
-    private func isRefused(_ group: RaftGroupID) -> Bool { refusesEmptyRestart && losses[group]?.restartsEmpty == true }
+    /// The topic `__consumer_offsets` loses nothing, because it is written again.
+    private func isRefused(_ group: RaftGroupID) -> Bool {
+        refusesEmptyRestart && losses[group]?.restartsEmpty == true && group != cluster.metadata.partition(OffsetsTopic.name, 0)?.group
+    }
 
     private func startAgainLater() {
         _ = runtime.setTimer(at: runtime.now + Self.stepDownCheck) { [self] in

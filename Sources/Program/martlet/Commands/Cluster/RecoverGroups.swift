@@ -132,7 +132,9 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        let partitions = Self.orphans(among: try await selection(client)).map { Place(name: "\($0)", isRecovered: false) }
+        let partitions = Self.orphans(among: try await selection(client)).map {
+            Place(name: Self.name(ofPartition: $0), isRecovered: false)
+        }
         guard topic.isEmpty else { return partitions }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         guard account.shardsWithoutLeader > 0 else { return partitions }
@@ -168,6 +170,9 @@ struct RecoverGroups: AsyncParsableCommand {
         for group in recovery.loweredGroups {
             Console.note("group \(group): its committed offsets were past the remaining records, and were lowered to their end")
         }
+        if recovery.outcomes.contains(where: { $0.isRecovered && $0.state == .records && $0.place.topic == OffsetsTopic.name }) {
+            Console.note("restart the tools that read \(OffsetsTopic.name): the cluster writes its lost records again, at earlier offsets")
+        }
         var problems = recovery.problems
         var places = recovery.outcomes.map { Self.place(of: $0, problems: problems.removeValue(forKey: $0.place) ?? []) }
         // An earlier run has recovered the others.
@@ -177,12 +182,18 @@ struct RecoverGroups: AsyncParsableCommand {
         return places
     }
 
+    /// The shards of the group coordinator have the same names as partitions of `__consumer_offsets`.
+    private static func name(ofPartition partition: TopicPartition) -> String {
+        partition.topic == OffsetsTopic.name ? "\(partition) (the read-only copy)" : "\(partition)"
+    }
+
     private static func place(of outcome: RecoveryElection.Outcome, problems: [String]) -> Place {
-        var place = Place(name: "\(outcome.place)", isRecovered: outcome.isRecovered)
+        let isCopy = outcome.state == .records && outcome.place.topic == OffsetsTopic.name
+        var place = Place(name: isCopy ? name(ofPartition: outcome.place) : "\(outcome.place)", isRecovered: outcome.isRecovered)
         place.isTransactionCoordinator = outcome.place.topic == transactions
-        if outcome.restartsEmpty { place.loses = outcome.contents }
+        if outcome.restartsEmpty, !isCopy { place.loses = outcome.contents }
         if case .failed(let reason) = outcome.status {
-            place.problem = outcome.restartsEmpty ? "\(reason): restarting it empty loses \(outcome.contents)" : reason
+            place.problem = place.loses.map { "\(reason): restarting it empty loses \($0)" } ?? reason
         } else if !problems.isEmpty {
             place.problem = problems.joined(separator: "; ")
         }
