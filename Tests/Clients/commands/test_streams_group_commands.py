@@ -11,6 +11,7 @@ from harness.balancer import Balancer, add_listeners
 from harness.cluster import Cluster
 from harness.commands import described, parsed, run
 from harness.console import Api
+from harness.health import doctor
 from harness.node import Node
 from harness.records import fresh
 from harness.streams_member import StreamsMember, settle
@@ -101,7 +102,7 @@ def test_a_group_that_is_not_ready_says_why(martlet: Node) -> None:
 
 
 def test_acls_decide_who_creates_the_internal_topics_and_who_sees_the_group(new_node: Callable[..., Node]) -> None:
-    node = new_node(CONFIG)
+    node = new_node({**CONFIG, "limits.groups.rebalance-stall-max-ms": 100})
     login_address = f"127.0.0.1:{node.login_port}"
     add_users(node)
     configure(node, "counter")
@@ -114,6 +115,7 @@ def test_acls_decide_who_creates_the_internal_topics_and_who_sees_the_group(new_
         reason = described(node, "counter")["notReady"]
         assert "counter-changelog" in reason and "Create" in reason
         assert "counter-" not in run(node, "topics", "list")
+        until("the doctor gives the reason", lambda: "not authorized to create counter-" in json.dumps(doctor(node.address)["findings"]), pause=0.5)
         acls(node, "add", "alice", "--allow", "create", "--topic", "counter-", "--prefixed")
         settle(anna, tasks=4)
 
