@@ -28,6 +28,7 @@ final class ClientLink {
     /// When the client last closed this link's connection; negative if never.
     private(set) var hungUpAt: Int64 = -1
     private var outstanding: [Outstanding] = []
+    private var waitingSince: Int64 = 0
     private var patienceEnds: Int64 = 0
     private var inbound = ByteBuffer()
     private var outbound = ByteBuffer()
@@ -58,8 +59,13 @@ final class ClientLink {
         // A load balancer chooses the node behind a single address.
         let node = world.profile.hasSingleAddress ? Int.random(in: 0..<world.profile.nodes, using: &random) : node
         connection = world.connect(client, to: node)
-        patienceEnds = world.queue.now + world.profile.traffic.patience.nanosecondsSaturating
+        beginWaiting(world)
         lastArrival = 0
+    }
+
+    private func beginWaiting(_ world: SimulatedWorld) {
+        waitingSince = world.queue.now
+        patienceEnds = waitingSince + world.profile.traffic.patience.nanosecondsSaturating
     }
 
     /// Closes the connection if a response or the connection attempt has timed out.
@@ -67,11 +73,13 @@ final class ClientLink {
         guard connection != nil, world.queue.now >= patienceEnds, peer == nil || !outstanding.isEmpty else { return }
         if let peer, let asked = outstanding.first, let due = world.responsesDue, world.lives(peer) {
             // The faults are over, the connection is up and the node is running, so a missing response is a bug.
-            guard patienceEnds < due + Self.owedWithin else {
+            // An impatient client's timeout is shorter than a held heartbeat or a waiting fetch.
+            let deadline = max(due + Self.owedWithin, waitingSince + Traffic().patience.nanosecondsSaturating)
+            guard patienceEnds < deadline else {
                 let what = "\(asked.apiKey) v\(asked.version)"
                 return world.fail(SimulationFailure(.liveness, "client \(client): node \(peer.node) does not answer \(what)"))
             }
-            patienceEnds = due + Self.owedWithin
+            patienceEnds = deadline
             return
         }
         hangUp(world)
@@ -105,7 +113,7 @@ final class ClientLink {
         done: @escaping (Message.Response?, SimulatedWorld) throws(SimulationFailure) -> Void
     ) {
         invariant(peer != nil, "a client asks once its connection stands")
-        if outstanding.isEmpty { patienceEnds = world.queue.now + world.profile.traffic.patience.nanosecondsSaturating }
+        if outstanding.isEmpty { beginWaiting(world) }
         let version = Int16.random(in: versions, using: &random)
         do throws(ProtocolError) {
             let frame = try request.frame(correlationId: nextCorrelation, clientId: clientID ?? name, version: version, with: &writer)
@@ -183,7 +191,7 @@ final class ClientLink {
                 .safety, "client \(client): answer \(id) came, \(asked.correlationID) (\(asked.apiKey) v\(asked.version)) was next")
         }
         if asked.apiKey.responseHeaderVersion(asked.version) >= 1 { frame.moveReaderIndex(forwardBy: 1) }
-        patienceEnds = world.queue.now + world.profile.traffic.patience.nanosecondsSaturating
+        beginWaiting(world)
         answers += 1
         lastResponseVersion = asked.version
         try asked.done(frame, world)
