@@ -84,7 +84,9 @@ package final class ForwardingSession {
         guard lacksLeader else { return fetchesFailingSince = nil }
         let since = fetchesFailingSince ?? forwarder.runtime.now
         fetchesFailingSince = since
-        if forwarder.runtime.now - since >= forwarder.localNode.limits.forwarding.retryMax { leaveIfStranded() }
+        // A node without a majority will not learn of a leader, so waiting for the election is pointless.
+        let hasWaited = forwarder.runtime.now - since >= forwarder.localNode.limits.forwarding.retryMax
+        if hasWaited || forwarder.cluster.isCutOffFromController { leaveIfStranded() }
     }
 
     /// Closes the connection after its last response if a node that this one cannot reach may lead. Metadata cannot send the client to

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import KafkaMessages
 import Node
 import Replication
 import TestTraits
@@ -11,10 +12,11 @@ import Testing
 /// Quiet groups and topics while the network between the nodes fails.
 @Suite(.slow) struct NetworkFaultTests {
     /// Node 1 leads the partition, and its Raft group sleeps.
-    private func cluster(nodes: Int = 3, replicas: [Int] = [1, 2, 3]) throws -> ScriptedCluster {
+    private func cluster(nodes: Int = 3, replicas: [Int] = [1, 2, 3], hasSingleAddress: Bool = false) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: nodes) { profile in
             profile.limits.groups.shards = 3
             profile.limits.groups.unheardMin = .seconds(2)
+            profile.hasSingleAddress = hasSingleAddress
             NetworkDrill.adjust(&profile)
         }
         try cluster.createPartition(on: replicas)
@@ -54,6 +56,21 @@ import Testing
         link.flush(cluster.world)
         try cluster.run(for: .milliseconds(100))
         #expect(link.answers == (isServed ? 1 : 0) && link.isClosed != isServed)
+    }
+
+    @Test func anIsolatedNodeSendsAConsumerBackToTheLoadBalancerAfterOneFetch() throws {
+        let cluster = try cluster(hasSingleAddress: true)
+        let topic = try #require(cluster.metadata(on: 1)?.topics[cluster.world.topics[0].name])
+        let link = try cluster.connect(to: 1)
+        cluster.isolate(try #require(link.peer).node + 1)
+        try cluster.run(for: .seconds(2))
+        var request = FetchRequest()
+        (request.maxWaitMs, request.minBytes) = (500, 1)
+        request.topics = [FetchRequest.FetchTopic(topicId: topic.id, partitions: [.with { $0.partitionMaxBytes = 1000 }])]
+        link.ask(request, 13...13, cluster.world) { _, _ in }
+        link.flush(cluster.world)
+        try cluster.run(for: .seconds(1))
+        #expect(link.answers == 1 && link.isClosed)
     }
 
     @Test func aSleepingLeaderWithAMajorityStaysAsleepWhenAFollowerDies() throws {
