@@ -31,6 +31,8 @@ struct SlowDiskDetector {
     private static let nanosecondsPerByte: Int64 = 50
     /// Disks complete their writes in bursts, so progress excuses up to this much later time. It delays the detection of a hang as much.
     private static let excuseMax: Duration = .milliseconds(300)
+    /// The time for the checkpoints of a full journal at the fair rate. A disk that alone stays slow for longer is the bottleneck.
+    private static let excusedMax: Duration = .seconds(7)
     private static let suspectAfter: Duration = .milliseconds(200)
     /// How long syncs must stay slow: briefly if clients are close to stalling, longer if they are only delayed.
     private static let patience: (severe: Duration, mild: Duration) = (.milliseconds(800), .seconds(3))
@@ -58,8 +60,12 @@ struct SlowDiskDetector {
     private var writtenOut: Int64 = 0
     /// What is left of the time that the disk's progress excuses.
     private var excuse = Duration.zero
+    /// The time that was excused since this disk was last fast, or those of the peers slow.
+    private var excusedFor = Duration.zero
     /// For how long every observed write has been slow.
     private var slowFor = Duration.zero
+    /// For how long the write in progress has been observed, with or without an excuse.
+    private var pendingFor = Duration.zero
     private var outlierFor: (severe: Duration, mild: Duration) = (.zero, .zero)
     private var slowAt = Instant.origin
     private var recent: [(latency: Duration, at: Instant)] = []
@@ -106,6 +112,7 @@ struct SlowDiskDetector {
         for node in peers.keys where !living.contains(node) { peers[node]?.heardAt = now }
         peers = peers.filter { now - $0.value.heardAt < Self.reportKept }
 
+        if let others = peerLatency(among: living, within: Self.reportFresh, at: now), others >= limits.slowSync { excusedFor = .zero }
         let unexcused = elapsed - takeExcuse(upTo: elapsed, traffic)
         let latency = measure(activity, elapsed: unexcused, at: now)
         let pending = min(activity.pending ?? .zero, slowFor)
@@ -115,15 +122,17 @@ struct SlowDiskDetector {
             recover(latency, elapsed: elapsed, isHanging: pending >= Self.patience.severe, living: living, at: now)
         }
         isStalled = finding != nil && pending >= Self.patience.severe
-        isHanging = pending >= Self.hangMax
+        pendingFor = min(pendingFor + elapsed, activity.pending ?? .zero)
+        isHanging = pendingFor >= Self.hangMax
         return actions(isIdle: activity.pending == nil && activity.completed == nil, living: living, at: now)
     }
 
     private mutating func takeExcuse(upTo elapsed: Duration, _ traffic: DiskTraffic) -> Duration {
         excuse = min(excuse + .nanoseconds((traffic.writtenOut - writtenOut) * Self.nanosecondsPerByte), Self.excuseMax)
         writtenOut = traffic.writtenOut
-        let taken = min(excuse, elapsed)
-        excuse -= taken
+        let taken = finding == nil ? min(excuse, elapsed, Self.excusedMax - excusedFor) : .zero
+        excuse -= min(excuse, elapsed)
+        excusedFor += taken
         return taken
     }
 
@@ -136,6 +145,7 @@ struct SlowDiskDetector {
         guard let latency = activity.completed ?? activity.pending.flatMap({ $0 >= limits.slowSync ? $0 : nil }) else {
             if now - slowAt > Self.reportKept {
                 slowFor = .zero
+                excusedFor = .zero
                 outlierFor = (.zero, .zero)
             }
             return nil
@@ -145,6 +155,7 @@ struct SlowDiskDetector {
             slowAt = now
         } else {
             slowFor = .zero
+            excusedFor = .zero
         }
         // The last completed slow write is a better measure than the age of one that has just begun.
         return activity.completed == nil ? recent.map(\.latency).max() : latency

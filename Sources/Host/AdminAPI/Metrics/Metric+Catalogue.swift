@@ -21,7 +21,7 @@ extension Metric {
     static let diskFree = Metric(.gauge, "martlet_disk_free_bytes", help: "Free bytes on the disk that holds the data directory.")
     static let diskWritten = Metric(
         .counter, "martlet_disk_written_bytes_total",
-        help: "Bytes written to all files in the data directory. Each record is written twice: to the journal, and to its segment.")
+        help: "Bytes written to all files in the data directory. The device writes whole pages, so small syncs cost it more.")
     static let recordMemory = Metric(
         .gauge, "martlet_record_memory_bytes", "kind",
         help:

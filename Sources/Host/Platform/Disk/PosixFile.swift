@@ -90,13 +90,18 @@ package final class PosixFile: DiskFile {
             // All pieces are queued before the first wait, as in a plain sync: one at a time, they would fall behind a busy journal.
             // Queueing consumes no write-back error, so after a failure the final sync does the rest, or reports it.
             var queued = done
-            while queued + step <= end, writeBack(from: queued, count: Self.progressBytes, Self.startWriting) == 0 { queued += step }
+            while queued + step <= end, writeBack(from: queued, count: Self.progressBytes, Self.startWriting) == 0 {
+                queued += step
+                // This is progress too: a full queue accepts bytes as fast as the device stores others.
+                counters.noteWrittenOut(Self.progressBytes)
+            }
             while done < queued {
                 // The kernel reports a write-back error only once, so the final sync would succeed.
                 guard writeBack(from: done, count: Self.progressBytes, martlet_write_and_wait) == 0 else {
                     throw DiskError(.syncFailed, operation: "write out", path: path)
                 }
                 done += step
+                counters.noteWrittenOut(Self.progressBytes)
             }
         }
         let rest = try max(0, size() - done)
@@ -115,13 +120,11 @@ package final class PosixFile: DiskFile {
         }
     }
 
-    /// Counts the bytes also if it only queues them: a full queue accepts them as fast as the device stores others.
     /// - Returns: 0, or the errno.
     private func writeBack(from offset: Int64, count: Int, _ flags: UInt32) -> Int32 {
         while sync_file_range(file.number, offset, Int64(count), flags) != 0 {
             if errno != EINTR { return errno }
         }
-        counters.noteWrittenOut(count)
         return 0
     }
 
