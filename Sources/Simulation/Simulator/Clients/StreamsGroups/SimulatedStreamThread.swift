@@ -90,7 +90,10 @@ final class SimulatedStreamThread: SimulatedClient {
     private func sendHeartbeat(leaves: Bool, _ link: ClientLink, _ world: SimulatedWorld) {
         func wire(_ partitions: Set<Int32>) -> [Request.TaskIDs]? {
             guard named != tasks else { return nil }
-            return partitions.isEmpty ? [] : [Request.TaskIDs(subtopologyId: "0", partitions: partitions.sorted())]
+            var entry = Request.TaskIDs()
+            entry.subtopologyId = "0"
+            entry.partitions = partitions.sorted()
+            return partitions.isEmpty ? [] : [entry]
         }
         var request = Request()
         request.groupId = StreamsGroupWorkload.group
