@@ -5,11 +5,13 @@ import re
 import shlex
 import struct
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node
+from harness.streams_member import StreamsMember, settle
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire, string
 
@@ -59,3 +61,25 @@ def test_a_group_waits_for_its_changelog_and_a_job_repeats_its_commit(new_node: 
     restarted.begin_transaction()
     assert target.write(topic, 1, producer=restarted) == [12]
     restarted.commit_transaction(DEADLINE)
+
+
+def test_a_streams_group_moves_with_its_settings_after_its_last_member_has_left_the_source(new_node: Callable[..., Node]) -> None:
+    link = Link(Site(new_node(SETTINGS)), Site(new_node(SETTINGS)))
+    source, target, group = link.source, link.target, link.name
+    source.write(topic := source.create(link.name), 10)
+    source.run("groups", "configure", group, "--config", "streams.num.standby.replicas=1", "--config", "streams.initial.rebalance.delay.ms=0")
+    with StreamsMember(source.address, group, "anna", topic) as anna, StreamsMember(target.address, group, "bert", topic) as bert:
+        settle(anna, tasks=2)
+        assert anna.commit(topic, {0: 7}) == [0]
+        link.create()
+        link.wait_until_copied(topic)
+        with ThreadPoolExecutor() as pool:
+            join = pool.submit(bert.beat)
+            assert "anna" in link.finding("group-waiting") and not join.done()
+            anna.leave()
+            join.result()
+        settle(bert, tasks=2)
+        assert target.committed(group, topic)[0] == 7 and bert.commit(topic, {0: 8}) == [0]
+        assert re.search(r"streams.num.standby.replicas +1 ", target.run("groups", "configure", group).stdout)
+        link.promote()
+        assert link.states() == dict.fromkeys((topic, f"{group}-repartition", f"{group}-changelog"), "promoted")

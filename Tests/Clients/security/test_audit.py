@@ -330,10 +330,11 @@ def test_names_stay_text_and_automatic_topics_have_their_creator(new_node: NewNo
 def test_the_internal_topics_of_a_streams_group_have_their_creator(new_node: NewNode) -> None:
     node = new_node(LOGINS)
     node.martlet("topics", "create", "lines")
-    with StreamsMember(login_address(node), "counter", "anna", "lines", MALLORY) as anna:
+    node.martlet("users", "set", "alice", stdin=f"{SECRET}\n")
+    with StreamsMember(login_address(node), "counter", "anna", "lines", Login(SCRAM_256, "alice", SECRET)) as anna:
         anna.beat()
     [creation] = [summary(event) for event in events(node) if event["action"] == "AutoCreateTopics"]
-    assert creation[1:3] == ("User:mallory", "succeeded") and "counter-changelog" in creation
+    assert creation[1:3] == ("User:alice", "succeeded") and "counter-changelog" in creation
 
 
 @pytest.mark.parametrize("rate", [None, "1GiB"], ids=["default", "raised"])
