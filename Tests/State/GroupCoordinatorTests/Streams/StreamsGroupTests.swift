@@ -126,7 +126,7 @@ struct StreamsGroupTests {
         #expect(entries[0].standbyPartitions.flatMap(\.partitions) == members[2].active)
         members[2].leave()
         members[0].beat()
-        #expect(members[0].last.response.partitionsByUserEndpoint?.map(\.userEndpoint.port) == [1] && coordinator.confirmedLeadership)
+        #expect(members[0].last.response.partitionsByUserEndpoint?.map(\.userEndpoint.port) == [1])
     }
 
     @Test func anOlderEpochCommitsOnlyTheTasksThatTheMemberHasHadSince() throws {

@@ -41,6 +41,7 @@ final class SimulatedStreamThread: SimulatedClient {
     }
 
     private var member: String { "thread-\(index)-\(incarnation)" }
+    var hasCommittedForAllTasks: Bool { tenures.values.allSatisfy { $0.provenUntil != nil } }
     var answers: Int { coordinator.answers }
     func link(_ connection: UInt64) -> ClientLink? { coordinator.link(connection) }
     func finish() {}
@@ -65,7 +66,7 @@ final class SimulatedStreamThread: SimulatedClient {
         link.introduce(as: "apache-kafka-java", version: "4.3.0", world)
         if world.queue.now >= nextHeartbeat {
             sendHeartbeat(leaves: epoch > 0 && !world.isCalm && random.chance(0.02), link, world)
-        } else if !world.isCalm, !tenures.isEmpty, random.chance(0.2) {
+        } else if !world.isCalm || workload.isVerifying, !tenures.isEmpty, random.chance(0.2) {
             commit(link, world)
         }
         link.flush(world)

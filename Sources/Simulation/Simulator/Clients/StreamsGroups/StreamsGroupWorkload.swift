@@ -32,6 +32,8 @@ final class StreamsGroupWorkload: SimulatedClient {
     /// By partition.
     private var tenures: [Int32: [Tenure]] = [:]
     private var finishing = false
+    /// Between the faults and this check nobody commits, because other checks wait for the offsets to rest.
+    private(set) var isVerifying = false
     let isIdle = true
 
     static func adjust(_ profile: inout Profile) {
@@ -86,12 +88,20 @@ final class StreamsGroupWorkload: SimulatedClient {
     }
 
     func verify(_ world: SimulatedWorld) throws(SimulationFailure) {
+        isVerifying = true
+        try awaitConvergence(world)
+        // The others must take over from a thread that dies.
+        if let index = threads.firstIndex(where: { !$0.tasks.active.isEmpty }) { threads.remove(at: index).retire(world) }
+        try awaitConvergence(world)
+        for thread in threads { thread.retire(world) }
+    }
+
+    private func awaitConvergence(_ world: SimulatedWorld) throws(SimulationFailure) {
         let end = world.queue.now + Self.convergenceMax
         while let problem = start(world) ? unsettled(in: world) : "has no settings" {
             guard world.queue.now < end else { throw SimulationFailure(.liveness, "streams group \(Self.group) \(problem)") }
             try world.run(until: world.queue.now + 200_000_000)
         }
-        for thread in threads { thread.retire(world) }
     }
 
     private func unsettled(in world: SimulatedWorld) -> String? {
@@ -103,6 +113,7 @@ final class StreamsGroupWorkload: SimulatedClient {
         let standby = threads.map { $0.tasks.standby.sorted() }
         let isBalanced = active.allSatisfy { $0.count - count / threads.count <= 1 && $0.count >= count / threads.count }
         let isComplete = active.joined().sorted() == all && standby.joined().sorted() == all
-        return isBalanced && isComplete ? nil : "does not converge: active tasks \(active), standby tasks \(standby)"
+        guard isBalanced, isComplete else { return "does not converge: active tasks \(active), standby tasks \(standby)" }
+        return threads.allSatisfy(\.hasCommittedForAllTasks) ? nil : "accepts no commits for some of its tasks"
     }
 }
