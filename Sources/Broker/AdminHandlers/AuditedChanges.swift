@@ -27,7 +27,7 @@ extension CreateTopicsHandler {
             for topic in message.topics {
                 event.add(
                     "topic", topic.name, codes[topic.name],
-                    ["partitions=\(topic.numPartitions)", "replicas=\(topic.replicationFactor)"]
+                    ["partitions=\(topic.numPartitions)", "replicas=\(topic.replicationFactor)"].filter { !$0.hasSuffix("=-1") }
                         + topic.configs.auditedDetails { ConfigResourceType.topic.audited($0.name, $0.value, scope) })
             }
         }

@@ -54,7 +54,12 @@ extension ServeOptions {
         let output = auditFile.map { LogOutput(path: $0) } ?? .standardError
         do { try output.append("") } catch { throw ConfigurationError("\(OwnKey.auditFile.rawValue): \(error)") }
         return AuditLog(auditedEvents, node: node.id, limits: node.limits.audit, clock: MachineClock(), lane: ThreadLane(name: "audit")) {
-            try output.append($0 + "\n")
+            line in
+            do { try output.append(line + "\n") } catch {
+                // The counters end with the process, so the node's log keeps what the file lacks.
+                if output !== LogOutput.standardError { try LogOutput.standardError.append(line + "\n") }
+                throw error
+            }
         }
     }
 }

@@ -232,15 +232,22 @@ def test_the_registry_the_console_and_the_admin_port(new_node: NewNode) -> None:
     schemas.call(node, "PUT", "/config/orders-value", {"compatibility": "NONE"}, **root)
     schemas.call(node, "DELETE", "/subjects/orders-value", status=403, auth=("mallory", SECRET))
     schemas.call(node, "GET", "/subjects", status=401, auth=("root", f"wrong-{SECRET}"))
+    schemas.register(node, "payments", schemas.record("id"), **root)
+    schemas.call(node, "PUT", "/config/scratch", {"alias": "payments"}, **root)
+    schemas.call(node, "DELETE", "/subjects/scratch", **root)
     node.martlet("schemas", "delete", "orders-value", "--execute")
     found = events(node)
     assert of_kind("change", found) == [
         ("RegisterSchema", "User:root", "succeeded", "orders-value"),
         ("SetRegistryConfig", "User:root", "succeeded", "orders-value"),
         ("DeleteSubject", "User:mallory", "denied", "orders-value"),
+        ("RegisterSchema", "User:root", "succeeded", "payments"),
+        ("SetRegistryConfig", "User:root", "succeeded", "scratch"),
+        ("DeleteSubject", "User:root", "succeeded", "scratch"),
         ("DeleteSubject", "User:ANONYMOUS", "succeeded", "orders-value"),
     ]
     assert [event["resources"][0]["details"][0] for event in found if "details" in event["resources"][0]][:2] == ["id=1", "compatibility=NONE"]
+    assert ["alias=payments" in event["resources"][0]["details"] for event in found if "scratch" in summary(event)] == [True, True]
     assert of_kind("denial", found) == [("Delete", "User:mallory", "denied", "/subjects/orders-value")]
     assert {line[:3] for line in of_kind("authentication", found)} == {
         ("Basic", f"User:{user}", outcome) for user, outcome in [("root", "succeeded"), ("mallory", "succeeded"), ("root", "denied")]
@@ -376,7 +383,8 @@ def test_the_file_can_be_rotated_and_a_loss_is_reported(new_node: NewNode, tmp_p
     node.martlet("topics", "create", "next")
     assert node.stop() == 0
     (event,) = map(json.loads, file.read_text().splitlines())
-    assert (summary(event)[3], event["missedEvents"]) == ("next", 1) and '"audit"' not in node.log.read_text()
+    assert (summary(event)[3], event["missedEvents"]) == ("next", 1)
+    assert [summary(json.loads(line))[3] for line in node.log.read_text().splitlines() if line.startswith("{")] == ["lost"]
 
 
 def test_the_log_can_be_turned_off(new_node: NewNode) -> None:

@@ -11,7 +11,7 @@ package final class AuditLog: Sendable {
         case omitted
         /// The output has failed, or its queue was full.
         case lost
-        /// A routine change that repeats earlier ones, or is over the rate limit. That is no fault.
+        /// A routine change that repeats earlier ones, or a routine or failed one over the rate limit. That is no fault.
         case skipped
     }
 
@@ -79,7 +79,8 @@ package final class AuditLog: Sendable {
         let now = clock.now
         let missed = state.withLock { state -> Int? in
             guard isChange || charge(event, outcome, at: now, in: &state) else {
-                if event.isRoutine && outcome.mayHaveEffect {
+                // Applications also repeat requests that fail, such as creating a topic that exists.
+                if event.kind == .change && outcome != .denied {
                     state.counts[.skipped, default: [:]][.change, default: 0] += 1
                 } else {
                     Self.noteOmission(of: event.kind, at: now, in: &state)

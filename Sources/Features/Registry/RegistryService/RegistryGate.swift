@@ -80,8 +80,8 @@ package final class RegistryGate: SchemaService {
             cache?.keep(response, to: target)
             return done(response)
         }
-        let finish: @Sendable (RegistryResponse) -> Void = { [localNode] response in
-            if let log = localNode.audit, let change = request.audited(response) {
+        let finish: @Sendable (RegistryResponse) -> Void = { [localNode, image] response in
+            if let log = localNode.audit, let change = request.audited(response, in: image) {
                 let client = AuditEvent.Client("\(caller.principal)", at: caller.address, on: AuditEvent.Client.registry)
                 var event = AuditEvent(.change, change.action, by: client)
                 let error = response.status < 300 ? nil : "HTTP \(response.status)"

@@ -173,7 +173,7 @@ package struct ServeOptions {
             }
             auditedEvents = Set(kinds)
         case .auditFile:
-            guard !value.isEmpty else { throw ConfigurationError(setting, allowed: key.allowed) }
+            guard !value.isEmpty, value != "-" else { throw ConfigurationError(setting, allowed: key.allowed) }
             auditFile = value
         default: break  // The part that the setting belongs to, such as ArchiveOptions, reads it together with its others.
         }

@@ -69,13 +69,20 @@ package struct RegistryRequest: Sendable {
     }
 
     /// How the audit log shows a write; nil for a read. It omits schemas, metadata and rules, which may hold secrets.
-    package func audited(_ response: RegistryResponse) -> (action: String, type: String, name: String, details: [String])? {
+    /// - Parameter image: from before the write.
+    package func audited(_ response: RegistryResponse, in image: RegistryImage) -> (
+        action: String, type: String, name: String, details: [String]
+    )? {
         guard let change = route.change else { return nil }
-        var details = flag("permanent") ? ["permanent=true"] : []
+        var details = ["permanent", "force"].filter(flag).map { "\($0)=true" }
+        // A write to an alias changes the subject that it stands for.
+        if change.operation != .alterConfigs, let alias = image.configs[change.subject]?["alias"]?.string {
+            details.append("alias=\(alias)")
+        }
         if case .deleteVersion(_, let version) = route { details.append("version=\(version.map { "\($0)" } ?? "latest")") }
         // The response to a registration repeats the schema, and an event loop has no time to parse a large one.
         if response.body.utf8.count <= 16 << 10, case .success(let json) = Result(catching: { try JSONValue(text: response.body) }) {
-            for name in ["id", "version", "compatibility", "mode", "error_code"] {
+            for name in ["id", "version", "compatibility", "compatibilityGroup", "alias", "mode", "error_code"] {
                 if let value = json[name]?.string ?? json[name]?.integer.map({ "\($0)" }) { details.append("\(name)=\(value)") }
             }
         }
