@@ -1,4 +1,4 @@
-"""What `__consumer_offsets` costs a commit: `python -m measurements.offsets_topic [ROUNDS [COMMITS]]`. Prints one JSON line for each load.
+"""What `__consumer_offsets` costs a commit: `python -m measurements.offsets_topic [ROUNDS [BUSY-COMMITS [PACED-GROUPS]]]`. Prints one JSON line for each load.
 
 Two clusters of three nodes differ only in `offsets.topic.enable`. They take turns, so that a change in the machine's speed affects both alike. The CPU is
 that of all three nodes, until the last commits have been copied. Exits with status 1 if the median ratio of a load is above 1.15.
@@ -25,7 +25,6 @@ TOPIC = "__consumer_offsets"
 RATIO_MAX = 1.15
 COPY_SECONDS = 1.2
 """A round begins every second."""
-PACED_GROUPS = 1000
 PACED_SECONDS = 2
 
 
@@ -55,10 +54,10 @@ def busy(cluster: Cluster, commits: int) -> int:
     return report["commits"]
 
 
-def connect(cluster: Cluster, stack: contextlib.ExitStack) -> dict[str, Wire]:
+def connect(cluster: Cluster, count: int, stack: contextlib.ExitStack) -> dict[str, Wire]:
     """For each group of the paced load, a connection to its coordinator."""
     wires = {node.port: stack.enter_context(Wire(node.host, node.port)) for node in cluster.nodes}
-    groups = [f"paced-{number}" for number in range(PACED_GROUPS)]
+    groups = [f"paced-{number}" for number in range(count)]
     return {group: wires[wires[cluster.port].coordinator(group)[1]] for group in groups}
 
 
@@ -100,9 +99,10 @@ def compare(name: str, load: Callable[[Cluster], int], rounds: int, enabled: Clu
 def main() -> int:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
     commits = int(sys.argv[2]) if len(sys.argv) > 2 else 30_000
+    groups = int(sys.argv[3]) if len(sys.argv) > 3 else 1000
     with running(True) as enabled, running(False) as plain, contextlib.ExitStack() as stack:
         ratios = [compare("busy", lambda cluster: busy(cluster, commits), rounds, enabled, plain)]
-        wires = {cluster: connect(cluster, stack) for cluster in (enabled, plain)}
+        wires = {cluster: connect(cluster, groups, stack) for cluster in (enabled, plain)}
         ratios.append(compare("paced", lambda cluster: paced(wires[cluster]), rounds, enabled, plain))
     return int(max(ratios) > RATIO_MAX)
 
