@@ -23,7 +23,9 @@ package enum InternalTopics {
 extension MetadataDecision where Value == [Result<TopicRecord, OperationError>] {
     /// The same deletions of topics, except that this one is rejected.
     package func keeping(_ name: String, because reason: String) -> Self {
-        guard let kept = value.lazy.compactMap({ try? $0.get() }).first(where: { $0.name == name })?.id else { return self }
+        var ids: [KafkaUUID] = []
+        for case .success(let topic) in value where topic.name == name { ids.append(topic.id) }
+        guard let kept = ids.first else { return self }
         let others = commands.filter { if case .deleteTopic(kept) = $0 { false } else { true } }
         let refusal = OperationError(.invalidRequest, reason)
         return MetadataDecision(others, value.map { $0.flatMap { $0.id == kept ? .failure(refusal) : .success($0) } })

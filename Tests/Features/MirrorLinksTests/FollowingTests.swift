@@ -225,7 +225,7 @@ import Testing
         commit([.addRules(rules)], on: pair.source)
         #expect(try pair.perform(.create(link: "old", settings: LinkedPair.settings, isDryRun: false)).code == .policyViolation)
         try pair.run(for: .milliseconds(500))
-        #expect(try pair.blockers() == ["copy-not-started", "group-not-copied", "topic-denied"])
+        #expect(try pair.blockers().sorted() == ["acls-not-copied", "copy-not-started", "group-not-copied", "topic-denied"])
     }
 
     @Test func aStreamsApplicationWaitsUntilItsChangelogIsCopiedToItsEnd() throws {

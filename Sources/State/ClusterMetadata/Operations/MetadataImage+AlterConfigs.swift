@@ -37,20 +37,9 @@ extension MetadataImage {
         ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
         if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
-        if case .node(let target) = alteration.resource {
-            try checkRemoval(of: target, &configs)
-            let mode = BrokerConfigs.autoBalanceMode.name
-            guard configs[mode] == nil else {
-                throw OperationError(.invalidRequest, "\(mode) is a setting of the whole cluster: do not specify a node")
-            }
-        }
+        if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         try AdvertisedAddresses.check(configs, of: alteration.resource, in: self)
-        if case .clusterDefaults = alteration.resource {
-            try checkDowngrade(in: configs)
-            guard BrokerConfigs.cordonedLogDirs.value(in: configs).isEmpty else {
-                throw OperationError(.invalidRequest, "\(BrokerConfigs.cordonedLogDirs.name) is a per-node setting: specify the node")
-            }
-        }
+        if case .clusterDefaults = alteration.resource { try checkDowngrade(in: configs) }
         let names = Set(configs.keys).union(table.current.keys).sorted()
         let changes = names.filter { configs[$0] != table.current[$0] }.map { ConfigUpdate(name: $0, value: configs[$0]) }
         try mirrors.checkSettings(changes, of: alteration.resource, among: topics)
@@ -105,6 +94,11 @@ extension MetadataImage {
 
 /// The definitions of the settings of one type of resource, and the current values of one such resource.
 private struct ConfigTable {
+    /// Settings that a configuration file may have, but that AlterConfigs sets only for a node, or only for the cluster.
+    private static let narrowed: [String: ConfigDefinition.Update] = [
+        BrokerConfigs.cordonedLogDirs.name: .ofNode, BrokerConfigs.autoBalanceMode.name: .ofCluster,
+    ]
+
     let kind: String
     /// Whether the resource is the cluster-wide defaults.
     var isForAll = false
@@ -117,7 +111,7 @@ private struct ConfigTable {
 
     /// Why a setting cannot change here, and what to do instead; nil if it can.
     private func fixed(_ definition: ConfigDefinition) -> String? {
-        switch definition.update {
+        switch Self.narrowed[definition.name] ?? definition.update {
         case .dynamic: nil
         case .ofNode: isForAll ? "\(definition.name) is a per-node setting: specify the node" : nil
         case .ofCluster: isForAll ? nil : "\(definition.name) is a setting of the whole cluster: do not specify a node"
