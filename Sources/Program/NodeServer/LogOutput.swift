@@ -14,6 +14,8 @@ final class LogOutput: Sendable {
     /// The node's log and the audit log share it, so that their lines do not mix.
     static let standardError = LogOutput(path: nil)
 
+    private static let getPipeSize: Int32 = 1032  // F_GETPIPE_SZ
+
     private let path: String?
     /// Whether a failure has left an incomplete line.
     private let isMidLine = Mutex(false)
@@ -41,6 +43,14 @@ final class LogOutput: Sendable {
         if code != 0 { throw failure(code) }
     }
 
+    /// Like ``append(_:)``, but waits while a quarter of a pipe is unread. The rest is for the node's log, whose threads must not block.
+    func appendLeavingRoom(_ text: String) throws(Failure) {
+        let capacity = path == nil ? fcntl(STDERR_FILENO, Self.getPipeSize) : -1
+        var unread: Int32 = 0
+        while capacity > 0, ioctl(STDERR_FILENO, UInt(FIONREAD), &unread) == 0, unread > capacity / 4 { usleep(2000) }
+        try append(text)
+    }
+
     private func failure(_ code: Int32) -> Failure {
         Failure(description: "\(path ?? "standard error") cannot be written: \(String(cString: strerror(code)))")
     }
@@ -55,9 +65,9 @@ extension ServeOptions {
         do { try output.append("") } catch { throw ConfigurationError("\(OwnKey.auditFile.rawValue): \(error)") }
         return AuditLog(auditedEvents, node: node.id, limits: node.limits.audit, clock: MachineClock(), lane: ThreadLane(name: "audit")) {
             line in
-            do { try output.append(line + "\n") } catch {
+            do { try output.appendLeavingRoom(line + "\n") } catch {
                 // The counters end with the process, so the node's log keeps what the file lacks.
-                if output !== LogOutput.standardError { try LogOutput.standardError.append(line + "\n") }
+                if output !== LogOutput.standardError { try LogOutput.standardError.appendLeavingRoom(line + "\n") }
                 throw error
             }
         }

@@ -1,6 +1,7 @@
 """The audit log: one line of JSON for each change, authentication and denial, on every port, and never a secret."""
 
 import json
+import os
 import pathlib
 import re
 import struct
@@ -385,6 +386,24 @@ def test_the_file_can_be_rotated_and_a_loss_is_reported(new_node: NewNode, tmp_p
     (event,) = map(json.loads, file.read_text().splitlines())
     assert (summary(event)[3], event["missedEvents"]) == ("next", 1)
     assert [summary(json.loads(line))[3] for line in node.log.read_text().splitlines() if line.startswith("{")] == ["lost"]
+
+
+def test_changes_do_not_fill_a_standard_error_that_nobody_reads(tmp_path: pathlib.Path) -> None:
+    os.mkfifo(pipe := tmp_path / "pipe")
+    reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+    node = Node(tmp_path, {})
+    node.wrapper = ["sh", "-c", 'exec "$@" 2>"$0"', str(pipe)]
+    try:
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            for _ in range(400):
+                wire.create_topic("again", 1)
+        # A stop writes to the node's log.
+        assert node.stop(timeout=20) == 0
+        assert b'"CreateTopics"' in os.read(reader, 1 << 20)
+    finally:
+        node.kill()
+        os.close(reader)
 
 
 def test_the_log_can_be_turned_off(new_node: NewNode) -> None:
