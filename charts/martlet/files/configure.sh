@@ -5,7 +5,7 @@ load_ledger
 record_password
 record replicas "$REPLICAS"
 use_up_consents
-if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(recorded joining)" ]; then
+if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(added_nodes)" ]; then
     # Without --wait, the nodes may still be restarting.
     await_rollout
     gather_authorities
@@ -19,7 +19,7 @@ if has_access_work || [ -n "$TOPICS$(recorded downgrade)$(surplus_nodes)$(record
     record leaving ""
     each "$TOPICS" reconcile_topic apply
     each "$(added_nodes)" martlet cluster add-node --timeout 240
-    record joining ""
+    record joining "$(postponed_nodes)"
 fi
 delete_surplus_services
 forget_withdrawn_consents

@@ -6,7 +6,7 @@
 #   users, acls         those that came from the values
 #   topic-settings      what topics had before the values changed it
 #   replicas            the number of nodes that the volumes belong to
-#   joining, leaving    nodes that were being added or decommissioned
+#   joining, leaving    nodes that were being added or decommissioned. An added one stays here until it has its share
 #   downgrade           not empty if a hook has set security.downgrade.enable
 #   allow...            the consents that an upgrade has used
 declare -A ledger=([passwords]="" [users]="" [acls]="" [topic-settings]="" [replicas]="" [joining]="" [leaving]="" [downgrade]="")

@@ -58,5 +58,10 @@ admit() {
     record leaving "$(without "$(recorded leaving)" "$1")"
 }
 
-# The nodes that get a share of the replicas. Other upgrades must not balance the cluster.
-added_nodes() { [ "$REBALANCE" = false ] || union "$(recorded joining)" | awk -v count="$REPLICAS" '$1 < count + 0'; }
+nodes_without_share() { union "$(recorded joining)" | awk -v count="$REPLICAS" '$1 < count + 0'; }
+
+# The nodes that get a share of the replicas now. Other upgrades must not balance the cluster.
+added_nodes() { [ "$REBALANCE" = false ] || nodes_without_share; }
+
+# Those that get it once `rebalance` is true.
+postponed_nodes() { [ "$REBALANCE" != false ] || nodes_without_share; }
