@@ -161,7 +161,7 @@ def test_a_node_that_comes_back_gets_its_leaderships_bit_by_bit(new_cluster):
         assert time.monotonic() < seen[0][0] + 90, f"it leads {seen[-1][1]} of {share} after 90 s"
         time.sleep(0.1)
         seen.append((time.monotonic(), leaders(cluster, "many").count(1)))
-    a_second = 2 * (os.cpu_count() or 1) * 16
+    a_second = 2 * int(os.environ.get("CLIENT_TEST_CORES") or os.cpu_count() or 1) * 16
     for number, (since, before) in enumerate(seen):
         for later, after in seen[number + 1 :]:
             # Steps are a second apart: a stretch of time may hold one more than it has whole seconds, and its ends lie anywhere in the time that
