@@ -132,9 +132,13 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        let partitions = Self.orphans(among: try await selection(client)).map {
-            Place(name: Self.name(ofPartition: $0), isRecovered: false)
+        var orphans = Self.orphans(among: try await selection(client))
+        if !orphans.isEmpty {
+            // An election, or replicas that have just caught up, must not look like a loss.
+            try await Task.sleep(for: .milliseconds(1500))
+            orphans = Self.orphans(among: try await selection(client)).filter(Set(orphans).contains)
         }
+        let partitions = orphans.map { Place(name: Self.name(ofPartition: $0), isRecovered: false) }
         guard topic.isEmpty else { return partitions }
         let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
         guard account.shardsWithoutLeader > 0 else { return partitions }
