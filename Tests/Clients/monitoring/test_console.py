@@ -652,5 +652,5 @@ def test_the_first_page_draws_the_nodes_by_rack(page: Page, new_cluster: Callabl
     rack = page.get_by_role("region", name="Rack a", exact=True)
     expect(rack.get_by_role("region")).to_have_count(2)
     expect(rack).to_contain_text(re.compile(r"5\d\d(\.\d)? KiB · leads 2 partitions"))
-    expect(page.get_by_role("status")).to_contain_text("survives the loss of any one node, but not of a rack")
+    expect(page.locator(".verdict")).to_contain_text("survives the loss of any one node, but not of a rack")
     photograph(page, "racks")
