@@ -117,8 +117,9 @@ def test_consume_leaves_records_without_a_known_schema_unchanged(node: Node) -> 
 def test_no_client_changes_the_topic_and_an_outside_registry_keeps_its_own(node: Node) -> None:
     number = register(node, "kept", record("kept"))
     assert send(node, TOPIC, b"{}", key=b"{}") == KafkaError.TOPIC_EXCEPTION
-    for words in (["create"], ["delete"], ["alter", "--config", "cleanup.policy=delete"], ["alter", "--partitions", "2"]):
+    for words in (["create"], ["delete"], ["alter", "--config", "cleanup.policy=delete"]):
         assert "schema registry" in node.martlet("topics", words[0], TOPIC, *words[1:], status=1)
+    assert "must keep its one partition" in node.martlet("topics", "alter", TOPIC, "--partitions", "2", status=1)
     assert TOPIC not in node.martlet("topics", "list")
 
     node.martlet("topics", "create", "_schemas", "--config", "cleanup.policy=compact")
