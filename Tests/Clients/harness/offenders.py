@@ -233,5 +233,5 @@ def is_named_once(lines: list[str]) -> bool:
 
 
 def lines_about(log: str) -> list[str]:
-    """The lines of a node's log that name the offender."""
-    return [line for line in log.splitlines() if ADDRESS in line or f"User:{USER}" in line]
+    """The lines of a node's log that name the offender. Audit events have a rate limit of their own, and are left out."""
+    return [line for line in log.splitlines() if (ADDRESS in line or f"User:{USER}" in line) and '"message":"audit"' not in line]
