@@ -6,11 +6,14 @@ from typing import Any
 
 import pytest
 
+from harness import restore
 from harness.acls import ALICE, CONFIG, MALLORY, acls, add_users
+from harness.archive import archiving_node
 from harness.balancer import Balancer, add_listeners
 from harness.cluster import Cluster
 from harness.commands import described, parsed, run
 from harness.console import Api
+from harness.faulty_store import FaultyStore
 from harness.health import doctor
 from harness.node import Node
 from harness.records import fresh
@@ -163,3 +166,22 @@ def test_no_task_moves_when_the_coordinator_is_killed_also_behind_a_single_addre
             settle(bert, tasks=4)
     finally:
         balancer.end()
+
+
+def test_a_group_continues_with_its_offsets_and_settings_after_a_restore(new_node: Callable[..., Node], store: FaultyStore) -> None:
+    lost = archiving_node(new_node, store.endpoint, restore.CONFIG)
+    configure(lost, "counter")
+    run(lost, "topics", "create", "lines", "--partitions", "2", "--config", "remote.storage.enable=true")
+    run(lost, "produce", "lines", "--partition", "1", stdin="a\nb\nc\n")
+    with StreamsMember(lost.address, "counter", "anna", "lines") as anna:
+        settle(anna, tasks=4)
+        assert anna.commit("lines", {0: 0, 1: 1}) == [0, 0]
+        restore.flush(lost)
+        lost.kill()
+
+    node = archiving_node(new_node, store.endpoint, restore.CONFIG)
+    restore.restore(node)
+    with StreamsMember(node.address, "counter", "anna", "lines") as anna, StreamsMember(node.address, "counter", "bert", "lines") as bert:
+        settle(anna, bert, tasks=4, standbys=2)
+        found = described(node, "counter")
+        assert (found["type"], found["state"], found["lag"]) == ("streams", "Stable", 2)
