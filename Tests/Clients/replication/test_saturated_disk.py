@@ -1,5 +1,6 @@
 """A saturated disk only slows producers down, and the metrics show what a node writes to it."""
 
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -38,11 +39,17 @@ def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callabl
     def elections() -> float:
         return sum(Metrics(node).sum("martlet_raft_elections_won_total") for node in cluster.nodes)
 
+    def has_settled() -> bool:
+        earlier = elections()
+        time.sleep(3)
+        return elections() == earlier
+
     def stalls_the_journal() -> bool:
         produce(busy, 70)
         return busy.says("[slow_sync]", timeout=0)
 
     with Group(cluster, "confluent", 1, commit="count", every=0.1, session_ms=6000, heartbeat_ms=1000) as group:
+        until("the new cluster has elected all leaders, and moved them to the preferred nodes", has_settled)
         group.name = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is busy)
         [member] = group.working(1)
         before = elections()
