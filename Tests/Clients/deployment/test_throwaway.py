@@ -127,8 +127,7 @@ def test_the_advertised_address_is_set_although_neither_the_old_nor_the_new_one_
     """As inside a container, with the command of the manual's Testcontainers example."""
     old, new = (f"127.0.0.1:{port}" for port in free_ports(2))
     node = new_node({"advertised": old})
-    [example] = blocks("java")
-    assert '"martlet", "cluster", "configure", "--node", "1", "advertised.listeners=" + bootstrapServers()' in example
+    assert "`martlet cluster configure --node 1 advertised.listeners=HOST:PORT`" in PAGE.read_text()
     assert new in node.martlet("cluster", "configure", "--node", "1", f"advertised.listeners={new}")
     assert advertised(node) == {1: new}
     assert "NAME://HOST:PORT" in node.martlet("cluster", "configure", "--node", "1", f"advertised=OTHER://{new}", status=1)
