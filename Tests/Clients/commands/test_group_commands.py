@@ -192,6 +192,12 @@ def test_commits_are_measured(martlet):
     assert report["server"]["pid"] == martlet.pid
 
 
+def test_transactions_report_the_records_that_they_wrote(martlet) -> None:
+    topic = fresh("bench")
+    report = parsed(martlet, "bench", "transactions", "--transactions", "3", "--records", "5", "--partitions", "2", "--topic", topic)
+    assert len(martlet.martlet("consume", topic).split()) == 3 * report["recordsPerTransaction"] == 12
+
+
 def test_the_latency_of_every_record_is_measured(martlet) -> None:
     report = parsed(martlet, "bench", "latency", "--rate", "500", "--seconds", "1", "--warm-up", "0", "--topic", fresh("bench"))
     assert (report["records"], report["undeliveredRecords"], report["latencyMs"]["count"]) == (500, 0, 500)

@@ -56,8 +56,9 @@ package struct TransactionBench: Sendable {
         let seconds = meter.seconds
         let own = try meter.ownCPUSeconds()
         for client in clients { await client.close() }
+        let records = options.records(inEachOf: topic.partitions.count) * topic.partitions.count
         return Report(
-            producers: options.producers, recordsPerTransaction: options.records, transactions: options.transactions,
+            producers: options.producers, recordsPerTransaction: records, transactions: options.transactions,
             seconds: rounded(seconds, 3), transactionsPerSecond: (Double(options.transactions) / seconds).rounded(),
             latencyMs: LatencySummary(result.latencies), retries: result.retries,
             clientCPUMicrosecondsPerTransaction: rounded(own * 1e6 / Double(options.transactions), 2),

@@ -27,6 +27,9 @@ package struct TransactionOptions: Sendable {
 
     package init() {}
 
+    /// All partitions get the same batch, so a remainder of ``records`` is not written.
+    func records(inEachOf partitions: Int) -> Int { max(1, records / partitions) }
+
     /// - Throws: ``KafkaClientError/invalid(_:)`` naming the flag.
     func validate() throws(KafkaClientError) {
         func require(_ holds: Bool, _ why: String) throws(KafkaClientError) { if !holds { throw .invalid(why) } }

@@ -59,7 +59,7 @@ struct TransactionWorker: Sendable {
 
     /// - Returns: the number of retried requests.
     private func write(_ producer: ProducerNumber, _ partitions: Int, _ sequence: inout Int32) async throws -> Int {
-        let each = max(1, options.records / partitions)
+        let each = options.records(inEachOf: partitions)
         var batch = RecordBatchBuilder.Options()
         batch.producerID = producer.id
         batch.producerEpoch = producer.epoch
