@@ -1,68 +1,72 @@
 """A cluster of Apache Kafka on loopback, for comparisons. Every broker is also a controller."""
 
 import contextlib
-import dataclasses
+import os
 import pathlib
 import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from harness.node import free_ports
-from harness.waiting import DEADLINE, until
+from harness.cluster import Cluster
+from harness.node import Node, free_ports
+from harness.waiting import DEADLINE
 
 CLUSTER_ID = "bWVhc3VyZW1lbnQtb25seQ"
 
 
-@dataclasses.dataclass(frozen=True)
-class KafkaCluster:
-    directory: pathlib.Path
-    address: str
-    nodes: list[subprocess.Popen[bytes]]
-    certificates: None = None
+class KafkaBroker(Node):
+    """Kafka's own scripts start it, so the JVM has its usual heap and options."""
+
+    def __init__(self, directory: pathlib.Path, home: pathlib.Path):
+        super().__init__(directory)
+        self.scripts = home.resolve() / "bin"
+        self.properties = self.directory / "server.properties"
+        self.environment = {"LOG_DIR": str(self.directory / "logs"), "KAFKA_OPTS": "-XX:-UseDynamicNumberOfCompilerThreads"}
+        """A compiler thread that ends would take its count of CPU time with it."""
+
+    def format(self, settings: dict[str, object]) -> None:
+        self.properties.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        command = [self.scripts / "kafka-storage.sh", "format", "--cluster-id", CLUSTER_ID, "--config", self.properties]
+        subprocess.run(command, stdout=subprocess.DEVNULL, env=os.environ | self.environment, check=True, timeout=DEADLINE)
+
+    def launch(self) -> None:
+        assert self.process is None, "already started"
+        command = [self.scripts / "kafka-server-start.sh", self.properties]
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=os.environ | self.environment)
 
 
-def properties(number: int, ports: list[int], controllers: list[int], data: pathlib.Path, second_listener: str) -> dict[str, object]:
-    listener = f"PLAINTEXT://127.0.0.1:{ports[number]}"
-    if second_listener:
-        listener += f",{second_listener}"
-    majority = len(ports) // 2 + 1
-    return {
-        "node.id": number,
-        "process.roles": "broker,controller",
-        "controller.quorum.voters": ",".join(f"{voter}@127.0.0.1:{port}" for voter, port in enumerate(controllers)),
-        "controller.listener.names": "CONTROLLER",
-        "listeners": f"{listener},CONTROLLER://127.0.0.1:{controllers[number]}",
-        "advertised.listeners": listener,
-        "log.dirs": data,
-        "default.replication.factor": len(ports),
-        "min.insync.replicas": majority,
-        "offsets.topic.replication.factor": len(ports),
-        "transaction.state.log.replication.factor": len(ports),
-        "transaction.state.log.min.isr": majority,
-    }
-
-
-def listed_brokers(address: str) -> int:
-    return subprocess.run(["kcat", "-L", "-b", address], capture_output=True, text=True, timeout=DEADLINE, check=False).stdout.count("  broker ")
+class KafkaCluster(Cluster):
+    def __init__(self, directory: pathlib.Path, home: pathlib.Path, count: int, settings: dict[str, object], second_listener: str):
+        super().__init__(directory, 0)
+        controllers, majority = free_ports(count), count // 2 + 1
+        common = {
+            "process.roles": "broker,controller",
+            "controller.quorum.voters": ",".join(f"{voter}@127.0.0.1:{port}" for voter, port in enumerate(controllers, 1)),
+            "controller.listener.names": "CONTROLLER",
+            "default.replication.factor": count,
+            "min.insync.replicas": majority,
+            "offsets.topic.replication.factor": count,
+            "transaction.state.log.replication.factor": count,
+            "transaction.state.log.min.isr": majority,
+        }
+        for number, controller in enumerate(controllers, 1):
+            broker = KafkaBroker(directory / f"node-{number}", home)
+            listeners = f"PLAINTEXT://{broker.address}" + (f",{second_listener}" if second_listener else "")
+            own = {"node.id": number, "listeners": f"{listeners},CONTROLLER://127.0.0.1:{controller}", "advertised.listeners": listeners}
+            broker.format(common | own | {"log.dirs": broker.directory / "data"} | settings)
+            self.nodes.append(broker)
 
 
 @contextlib.contextmanager
-def running_kafka(classpath: str, size: int, settings: dict[str, object] | None = None, second_listener: str = "") -> Iterator[KafkaCluster]:
-    """Only a single broker can have a second listener."""
-    # The heap and the collector of kafka-server-start.sh.
-    java = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-cp", classpath]
-    ports = free_ports(size)
-    controllers = free_ports(size)
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        cluster = KafkaCluster(pathlib.Path(directory), ",".join(f"127.0.0.1:{port}" for port in ports), [])
-        for number in range(size):
-            file = cluster.directory / f"{number}.properties"
-            own = properties(number, ports, controllers, cluster.directory / str(number), second_listener) | (settings or {})
-            file.write_text("".join(f"{key}={value}\n" for key, value in own.items()))
-            storage_tool = [*java, "kafka.tools.StorageTool", "format", "--cluster-id", CLUSTER_ID, "--config", file]
-            subprocess.run(storage_tool, stdout=subprocess.DEVNULL, check=True, timeout=DEADLINE)
-            broker = stack.enter_context(subprocess.Popen([*java, "kafka.Kafka", file], stdout=subprocess.DEVNULL))
-            stack.callback(broker.kill)
-            cluster.nodes.append(broker)
-        until("Kafka lists all brokers", lambda: listed_brokers(cluster.address) == size, timeout=2 * DEADLINE, pause=1)
-        yield cluster
+def running_kafka(
+    home: pathlib.Path, count: int, settings: dict[str, object] | None = None, second_listener: str = "", place: pathlib.Path | None = None
+) -> Iterator[Cluster]:
+    """`home` is an unpacked release of Kafka, and the data goes below `place`. Only a single broker can have a second listener."""
+    with tempfile.TemporaryDirectory(dir=place) as directory:
+        cluster = KafkaCluster(pathlib.Path(directory), home, count, settings or {}, second_listener)
+        try:
+            cluster.start(2 * DEADLINE)
+            yield cluster
+        finally:
+            cluster.end()

@@ -74,6 +74,33 @@ def administer(cluster: Cluster, command: str, node: Node) -> None:
     subprocess.run([binary(), "cluster", command, str(number), "--bootstrap", cluster.address], check=True, capture_output=True, timeout=60)
 
 
+def commits(cluster: Cluster, library: str, kills: int, how: str) -> list[float]:
+    """The longest time in which one of three members commits no offset, each time that their coordinator ends and returns."""
+    longest = []
+    with Group(cluster, library, partitions=3, commit="count", every=0.01) as group:
+        members = group.working(3)
+        for member in members:
+            member.wait("ack")
+        time.sleep(1)
+        generations = [member.generation() for member in members]
+        for _ in range(kills):
+            victim = cluster.coordinator(group.name)
+            began = time.time()
+            away(cluster, victim, how)
+            time.sleep(1.5)
+            group.wait_for("committing", lambda: all(member.all("ack")[-1]["t"] > began + 1 for member in members))
+            back(cluster, victim, how)
+            time.sleep(1.5)
+            longest.append(max(gaps(members, began)))
+            errors = [e for member in members for e in member.errors()]
+            # Who is told beforehand lets no application notice.
+            if how != "SIGKILL":
+                errors += [e["what"] for member in members for e in member.all("refused")]
+            assert not errors, errors[:3]
+        assert [member.generation() for member in members] == generations, "somebody rebalanced"
+    return longest
+
+
 def transactions(cluster: Cluster, library: str, kills: int, how: str) -> list[float]:
     """The longest time in which a program that reads, changes and writes commits no transaction, each time that the coordinator of those ends."""
     longest = []
@@ -114,7 +141,6 @@ def main() -> None:
     options = parser.parse_args()
     if options.floor:
         return tell(floor(options.library, options.kills, options.how), library=options.library, ended=options.how, server="stand-in")
-    longest: list[float] = []
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(pathlib.Path(directory))
         cluster.start()
@@ -122,26 +148,7 @@ def main() -> None:
             if options.transactions:
                 longest = transactions(cluster, options.library, options.kills, options.how)
                 return tell(longest, library=options.library, ended=options.how, commits="transactions")
-            with Group(cluster, options.library, partitions=3, commit="count", every=0.01) as group:
-                members = group.working(3)
-                for member in members:
-                    member.wait("ack")
-                time.sleep(1)
-                generations = [member.generation() for member in members]
-                for _ in range(options.kills):
-                    victim = cluster.coordinator(group.name)
-                    began = time.time()
-                    away(cluster, victim, options.how)
-                    time.sleep(1.5)
-                    back(cluster, victim, options.how)
-                    time.sleep(1.5)
-                    longest.append(max(gaps(members, began)))
-                    errors = [e for member in members for e in member.errors()]
-                    # Who is told beforehand lets no application notice.
-                    if options.how != "SIGKILL":
-                        errors += [e["what"] for member in members for e in member.all("refused")]
-                    assert not errors, errors[:3]
-                assert [member.generation() for member in members] == generations, "somebody rebalanced"
+            longest = commits(cluster, options.library, options.kills, options.how)
         finally:
             cluster.end()
     tell(longest, library=options.library, ended=options.how)

@@ -1,4 +1,4 @@
-"""Follows the advice for share groups that cannot move from Apache Kafka: `python -m measurements.queue_remedies 'KAFKA/libs/*'`.
+"""Follows the advice for share groups that cannot move from Apache Kafka: `python -m measurements.queue_remedies KAFKA`.
 
 These cases need Kafka's share coordinator, so the tests with Martlet as the source do not reach them.
 """
@@ -59,7 +59,8 @@ class Queue:
         self.source.write(self.name, 50)
 
     def move(self) -> None:
-        self.link.promote()
+        self.expect_advice("--accept-differences")
+        self.link.promote("--accept-differences")
         self.link.target.write(self.name, 1)
         self.source = self.link.target
         self.work(self.link.target)
@@ -88,12 +89,12 @@ def set_a_start_offset(queue: Queue) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("classpath", help="the jars of Kafka's server")
+    parser.add_argument("kafka", type=pathlib.Path, help="an unpacked release of Apache Kafka")
     options = parser.parse_args()
     secured = f"127.0.0.1:{free_ports(1)[0]}"
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        kafka = stack.enter_context(running_kafka(options.classpath, 1, KAFKA_SETTINGS, f"SASL_PLAINTEXT://{secured}"))
+        kafka = stack.enter_context(running_kafka(options.kafka, 1, KAFKA_SETTINGS, f"SASL_PLAINTEXT://{secured}"))
         source = Site(kafka.address)
         source.run("acls", "add", "link", "--allow", "all", "--topic", "*", "--group", "*", "--transactional-id", "*")
         source.run("acls", "add", "link", "--allow", "describe", "--cluster")

@@ -1,6 +1,6 @@
 """How long consumers wait for their partitions on three nodes, as the Java client and librdkafka see it.
 
-usage: python -m measurements.rebalances [--protocol consumer|classic] [--rounds N] [--part changes|kills|failovers]... [--idle SECONDS]
+usage: python -m measurements.rebalances [--protocol consumer|classic] [--rounds N] [--part changes|kills|failovers]... [--idle LEAST MOST]
                              [--poll-ms MS] [--set NAME=VALUE]... [LIBRARY...]
 
 Prints one JSON line for each library and event, with times in seconds. Nodes and clients have their default timeouts.
@@ -27,12 +27,12 @@ def report(library: str, event: str, times: list[float], **more: int) -> None:
     print(json.dumps({"library": library, "event": event, "samples": len(times), **{k: round(v, 3) for k, v in figures.items()}, **more}), flush=True)
 
 
-def idle(seconds: float) -> None:
-    """Lets the next event fall anywhere in a heartbeat interval of up to this length."""
-    time.sleep(random.uniform(seconds / 5, seconds / 5 + seconds))
+def idle(pause: list[float]) -> None:
+    """Lets the next event fall anywhere in a heartbeat interval."""
+    time.sleep(random.uniform(*pause))
 
 
-def measure_changes(group: Group, rounds: int, pause: float) -> None:
+def measure_changes(group: Group, rounds: int, pause: list[float]) -> None:
     """From a member's call of subscribe or close until the last member has its partitions."""
     members = group.working(1)
     joins, leaves = [], []
@@ -52,7 +52,7 @@ def measure_changes(group: Group, rounds: int, pause: float) -> None:
     report(group.library, "a member leaves", leaves)
 
 
-def measure_kills(group: Group, rounds: int, pause: float) -> None:
+def measure_kills(group: Group, rounds: int, pause: list[float]) -> None:
     members, times = group.working(1), []
     for _ in range(rounds):
         victim = group.member(alone=True)
@@ -71,7 +71,7 @@ def longest_pause(member: MemberProcess, since: float) -> float:
     return max(later - earlier for earlier, later in zip(times, times[1:]))
 
 
-def measure_failovers(cluster: Cluster, group: Group, rounds: int, pause: float) -> None:
+def measure_failovers(cluster: Cluster, group: Group, rounds: int, pause: list[float]) -> None:
     members, pauses = group.working(2), []
     began = time.time()
     for _ in range(rounds):
@@ -93,7 +93,7 @@ def main() -> None:
     parser.add_argument("--protocol", choices=["consumer", "classic"], default="consumer")
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--part", choices=PARTS, action="append", help="measure only this part (default: all)")
-    parser.add_argument("--idle", type=float, default=5, help="the longest heartbeat interval that the pauses between events must cover")
+    parser.add_argument("--idle", type=float, nargs=2, default=[1, 6], metavar=("LEAST", "MOST"), help="the seconds between two events")
     parser.add_argument("--poll-ms", type=int, default=100, help="the timeout of a Java member's polls")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the nodes")
     parser.add_argument("libraries", nargs="*", default=["java", "confluent"])

@@ -49,9 +49,17 @@ LOADS = {
 }
 
 
+def create_topics(cluster: Cluster) -> None:
+    for topic, partitions in TOPICS.items():
+        cluster.nodes[0].martlet("topics", "create", topic, "--partitions", str(partitions))
+    cluster.wait_healthy()
+
+
 @contextlib.contextmanager
-def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, object], tls: bool = False) -> Iterator[Cluster]:
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
+def running(
+    program: str, nodes: int, round_trip_ms: float, settings: dict[str, object], tls: bool = False, place: pathlib.Path | None = None
+) -> Iterator[Cluster]:
+    with tempfile.TemporaryDirectory(dir=place) as directory, contextlib.ExitStack() as stack:
         certificates = Certificates(pathlib.Path(directory) / "certificates") if tls else None
         cluster = Cluster(pathlib.Path(directory), nodes, settings, certificates)
         stack.callback(cluster.end)
@@ -62,9 +70,7 @@ def running(program: str, nodes: int, round_trip_ms: float, settings: dict[str, 
                 node.arguments += ["--peer-listen", f"127.0.0.1:{port}"]
                 stack.callback(DelayingRelay(int(peer.rpartition(":")[2]), port, round_trip_ms / 2000).end)
         cluster.start()
-        for topic, partitions in TOPICS.items():
-            cluster.nodes[0].martlet("topics", "create", topic, "--partitions", str(partitions))
-        cluster.wait_healthy()
+        create_topics(cluster)
         yield cluster
 
 
@@ -100,12 +106,13 @@ def generate(cluster: Cluster, load: Load, count: int) -> dict[str, float]:
         report = json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True, timeout=DEADLINE).stdout)
         assert not report.get("failed") and not report.get("failedRecords"), report
         return {"per_second": count / report["seconds"], "latency_ms": report["latencyMs"]["p50"]}
-    lines = cluster.directory / "lines"
-    lines.write_text("".join(f"{number}:{number:0100}\n" for number in range(count)))
-    began = time.monotonic()
-    command = ["kcat", "-P", "-b", cluster.address, "-t", load.topic, "-K:", "-X", "enable.idempotence=true", "-l", str(lines)]
-    subprocess.run(command, check=True, timeout=DEADLINE)
-    return {"per_second": count / (time.monotonic() - began)}
+    with tempfile.NamedTemporaryFile("w") as lines:
+        lines.writelines(f"{number}:{number:0100}\n" for number in range(count))
+        lines.flush()
+        began = time.monotonic()
+        command = ["kcat", "-P", "-b", cluster.address, "-t", load.topic, "-K:", "-X", "enable.idempotence=true", "-l", lines.name]
+        subprocess.run(command, check=True, timeout=DEADLINE)
+        return {"per_second": count / (time.monotonic() - began)}
 
 
 def measure(cluster: Cluster, load: Load, count: int) -> dict[str, float]:

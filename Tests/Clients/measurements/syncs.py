@@ -1,7 +1,7 @@
-"""A transaction on three nodes, compared with a bare append and fdatasync, on this disk and on slower ones: `python -m measurements.transactions`.
+"""A record and a transaction on three nodes, compared with a bare append and fdatasync: `python -m measurements.syncs`.
 
 Where all nodes share a small machine with a quick disk, the time is that of its processors. With every sync made longer, the probe's too, the ratio comes near
-the number of syncs that a transaction waits for.
+the number of syncs that the operation waits for.
 """
 
 import json
@@ -13,6 +13,7 @@ import tempfile
 from harness.cluster import Cluster
 from harness.node import ROOT
 
+LOADS = {"record": "produce --records 500 --depth 1 --batch-records 1", "transaction": "transactions --transactions 200"}
 SLOW_SYNC = """
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -30,17 +31,18 @@ def measure(directory: pathlib.Path, delay_ms: int) -> None:
     cluster = Cluster(directory)
     try:
         cluster.start()
-        report = json.loads(cluster.nodes[0].martlet("bench", "transactions", "--transactions", "500", "--probe-dir", str(directory)))
+        for load, arguments in LOADS.items():
+            report = json.loads(cluster.nodes[0].martlet("bench", *arguments.split(), "--probe-dir", str(directory)))
+            probe = report["probe"]
+            print(json.dumps({"load": load, "sync_ms": probe["latencyMs"]["p50"], "latency_ms": report["latencyMs"]["p50"], "ratio": probe["ratioP50"]}))
     finally:
         os.environ.pop("LD_PRELOAD", None)
         for node in cluster.nodes:
             node.kill()
-    probe = report["probe"]
-    print(json.dumps({"sync_ms": probe["latencyMs"]["p50"], "transaction_ms": report["latencyMs"]["p50"], "ratio": probe["ratioP50"]}))
 
 
 def main() -> None:
-    for delay_ms in (0, 1, 5):
+    for delay_ms in (0, 5):
         with tempfile.TemporaryDirectory() as directory:
             measure(pathlib.Path(directory), delay_ms)
 
