@@ -15,7 +15,7 @@ CLUSTER_ID = "bWVhc3VyZW1lbnQtb25seQ"
 
 
 class KafkaBroker(Node):
-    """Kafka's own scripts start it, so the JVM has its usual heap and options."""
+    """Kafka's own scripts start it, so the JVM has its usual heap and options, except that its compiler threads never end."""
 
     def __init__(self, directory: pathlib.Path, home: pathlib.Path):
         super().__init__(directory)

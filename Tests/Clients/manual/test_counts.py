@@ -57,10 +57,11 @@ def test_the_cpu_example_uses_the_measured_cost() -> None:
 
 def test_the_headline_figures_are_on_the_performance_page() -> None:
     section = page("README.md").partition("## Headline figures")[2].partition("\n## ")[0]
-    rows = re.findall(r"\| ([\d.]+)[^|]* \| ([\d.]+)[^|]* \|$", section, re.MULTILINE)
+    rows = re.findall(r"\| (\d[^|]*) \| (\d[^|]*) \|$", section, re.MULTILINE)
     assert rows
-    for martlet, kafka in rows:
-        assert re.search(rf"\| {re.escape(martlet)} [^|]*\| {re.escape(kafka)} ", page("docs/operate/performance.md"))
+    for row in rows:
+        for martlet, kafka in zip(*(cell.split("; ") for cell in row), strict=True):
+            assert re.search(rf"\| {re.escape(martlet.split()[0])} [^|]*\| {re.escape(kafka.split()[0])} ", page("docs/operate/performance.md"))
 
 
 @pytest.mark.parametrize("command", ["scripts/quickstart", "scripts/test"])

@@ -1,7 +1,7 @@
 """What each operation costs Martlet and Apache Kafka: `python -m measurements.comparison [KAFKA]`. Needs root.
 
 Each server has a loop device of its own, which counts what reaches the disk. It first repeats all loads until it has stopped getting faster.
-Then, for each load, the servers take turns. Prints Markdown tables. A cell has the median, and in brackets the range.
+Then, for each load, the servers take turns. Prints table rows. A cell has the median, and in brackets the range.
 """
 
 import argparse
@@ -28,13 +28,13 @@ TITLES = {
     "consume": "Consume, 6 partitions",
     "singles": "Single records, 32 clients",
     "alone": "One record at a time",
-    "commits": "Commits, 32 clients",
+    "commits": "Offset commits, 32 clients",
     "transactions": "Transactions, 32 producers",
 }
 KAFKA_SETTINGS: dict[str, dict[str, object]] = {"Kafka": {}, "Kafka, syncing": {"log.flush.interval.messages": 1}}
 """The second is the broker's default for `flush.messages`, so it also covers the topics of offsets and transactions."""
 CONSUMED_RECORDS = 3_000_000
-WARM_UP_ROUNDS = range(3, 30)
+WARM_UP_ROUNDS_MIN, WARM_UP_ROUNDS_MAX = 3, 30
 COMPILER_SECONDS_MAX = 1
 """In a round of a warm JVM. The CPU alone is too noisy to show that it is still falling slowly."""
 
@@ -74,14 +74,14 @@ class Server:
         """Returns the number of rounds until one was at most a tenth cheaper than any before it, and left the JVM little to compile."""
         self.cluster.nodes[0].martlet("bench", "produce", "--topic", "filled", "--records", str(CONSUMED_RECORDS))
         rounds: list[float] = []
-        while len(rounds) < WARM_UP_ROUNDS.stop:
+        while len(rounds) < WARM_UP_ROUNDS_MAX:
             cpu, compiling = cpu_seconds(self.cluster), compiler_seconds(self.cluster)
             for load in TITLES:
                 self.run(load)
             rounds.append(cpu_seconds(self.cluster) - cpu)
             compiling = compiler_seconds(self.cluster) - compiling
             print(f"{self.name}, warming up: {rounds[-1]:.1f} s of CPU, {compiling:.1f} s of it for compiling", file=sys.stderr)
-            if len(rounds) in WARM_UP_ROUNDS and rounds[-1] >= 0.9 * min(rounds[:-1]) and compiling <= COMPILER_SECONDS_MAX:
+            if len(rounds) >= WARM_UP_ROUNDS_MIN and rounds[-1] >= 0.9 * min(rounds[:-1]) and compiling <= COMPILER_SECONDS_MAX:
                 return len(rounds)
         raise SystemExit(f"{self.name} is still getting faster after {len(rounds)} rounds")
 

@@ -1,4 +1,4 @@
-"""Measures how long commits stand still when a coordinator's node dies or stops: run by scripts/failover."""
+"""Measures how long commits stall when a coordinator's node dies or stops: run by scripts/failover."""
 
 import argparse
 import json
@@ -93,7 +93,7 @@ def commits(cluster: Cluster, library: str, kills: int, how: str) -> list[float]
             time.sleep(1.5)
             longest.append(max(gaps(members, began)))
             errors = [e for member in members for e in member.errors()]
-            # Who is told beforehand lets no application notice.
+            # A graceful stop must cause no error in the application.
             if how != "SIGKILL":
                 errors += [e["what"] for member in members for e in member.all("refused")]
             assert not errors, errors[:3]
