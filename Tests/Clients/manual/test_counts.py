@@ -59,9 +59,14 @@ def test_the_headline_figures_are_on_the_performance_page() -> None:
     section = page("README.md").partition("## Headline figures")[2].partition("\n## ")[0]
     rows = re.findall(r"\| (\d[^|]*) \| (\d[^|]*) \|$", section, re.MULTILINE)
     assert rows
+    tables = [block.splitlines() for block in page("docs/operate/performance.md").split("\n\n") if block.startswith("|")]
     for row in rows:
         for martlet, kafka in zip(*(cell.split("; ") for cell in row), strict=True):
-            assert re.search(rf"\| {re.escape(martlet.split()[0])} [^|]*\| {re.escape(kafka.split()[0])} ", page("docs/operate/performance.md"))
+            (ours, _, unit), (theirs, _, their_unit) = martlet.partition(" "), kafka.partition(" ")
+            assert unit == their_unit
+            pattern = rf"\| {re.escape(ours)} [^|]*\| {re.escape(theirs)} "
+            [(header, line)] = [(table[0], line) for table in tables for line in table if re.search(pattern, line)]
+            assert f", {unit} |" in header or (f"| {martlet} " in line and f"| {kafka} " in line)
 
 
 @pytest.mark.parametrize("command", ["scripts/quickstart", "scripts/test"])
