@@ -6,13 +6,21 @@ final class Reservations {
     struct Next {
         var index: UInt64
         let segment: SegmentID
-        let path: String
         var position: Int64
     }
 
     /// Nil when all planned entries are applied, or their positions have become unknown.
     var next: Next?
     var files: [ReservedFile] = []
+    private var latestPath: (segment: SegmentID, path: String)?
+
+    /// The path of a segment's file. It is kept, because building it costs more than the rest of a plan.
+    func path(of segment: SegmentID, in log: PartitionLog) -> String {
+        if let latestPath, latestPath.segment == segment { return latestPath.path }
+        let path = log.path(SegmentFiles.log(segment))
+        latestPath = (segment, path)
+        return path
+    }
 
     /// A file that is not in `files` has no reservations. Changing it adds it.
     subscript(id: SegmentID) -> ReservedFile {

@@ -31,11 +31,9 @@ package struct WritePlanner {
         guard let segment = log.segments.last else { return nil }
         let reservations = log.reservations ?? Reservations()
         log.reservations = reservations
-        var next =
-            reservations.next
-            ?? Reservations.Next(
-                index: index, segment: segment.id, path: log.path(SegmentFiles.log(segment.id)), position: segment.size + pendingBytes())
-        let plan = PlannedWrite(path: next.path, position: next.position, lengths: lengths, syncedSize: segment.durableSize)
+        var next = reservations.next ?? Reservations.Next(index: index, segment: segment.id, position: segment.size + pendingBytes())
+        let path = reservations.path(of: next.segment, in: log)
+        let plan = PlannedWrite(path: path, position: next.position, lengths: lengths, syncedSize: segment.durableSize)
         next.index += UInt64(lengths.count)
         next.position = plan.range.upperBound
         reservations.next = next
