@@ -60,9 +60,11 @@ def expect(target: Cluster | Node, values: list[bytes]) -> None:
         assert [record.value for record in client.consume("t", 0, 0, len(values))] == values, client.name
 
 
-def test_no_kill_loses_a_record_that_has_bypassed_the_journal(new_cluster: Callable[..., Cluster]) -> None:
+@pytest.mark.parametrize(("nodes", "cores"), [(3, 2), (6, 8)])
+def test_no_kill_loses_a_record_that_has_bypassed_the_journal(new_cluster: Callable[..., Cluster], nodes: int, cores: int) -> None:
     """Every append counts as large. Segments roll, and checkpoints release the journal, several times a second."""
-    cluster = new_cluster(config={"limits.journal.bypass-bytes-min": 1, "limits.journal.uncheckpointed-bytes-max": 100_000, "log.roll.ms": 300})
+    limits = {"limits.journal.bypass-bytes-min": 1, "limits.journal.uncheckpointed-bytes-max": 100_000}
+    cluster = new_cluster(nodes, config={**limits, "log.roll.ms": 300, "cores": cores})
     loads = start_loads(cluster, [ConfluentLoad, JavaLoad])
     for victims in [[cluster.leader("JavaLoad", 0)], cluster.nodes]:
         until("the nodes have references", lambda: all(has_links(node) for node in cluster.nodes))

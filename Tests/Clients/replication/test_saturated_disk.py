@@ -27,6 +27,34 @@ def produce(node: Node, megabytes: int) -> None:
     node.martlet("bench", "produce", "--topic", "load", "--partitions", "1", "--records", str(megabytes * 10), "--record-bytes", "100000")
 
 
+def elections(cluster: Cluster) -> float:
+    return sum(Metrics(node).sum("martlet_raft_elections_won_total") for node in cluster.nodes)
+
+
+def has_settled(cluster: Cluster) -> bool:
+    earlier = elections(cluster)
+    time.sleep(3)
+    return elections(cluster) == earlier
+
+
+def test_large_appends_that_saturate_all_disks_move_no_leader(new_cluster: Callable[..., Cluster], disks: LimitedDisks) -> None:
+    cluster = new_cluster(start=False)
+    for node in cluster.nodes:
+        disks.give_disk(node).limit(20_000_000, 3000)
+    cluster.start()
+    cluster.nodes[0].martlet("topics", "create", "load", "--partitions", "1", "--replication-factor", "3")
+    with Group(cluster, "confluent", 1, commit="count", every=0.1, session_ms=6000, heartbeat_ms=1000) as group:
+        until("the new cluster has elected all leaders, and moved them to the preferred nodes", lambda: has_settled(cluster))
+        [member] = group.working(1)
+        before = elections(cluster)
+        produce(cluster.nodes[0], 160)
+        assert elections(cluster) == before
+        assert member.all("ack") and not member.all("lost", "refused")
+    for node in cluster.nodes:
+        assert Metrics(node).sum("martlet_journal_written_bytes_total") < 40e6, "the appends bypass the journal"
+        assert not node.says("the disk is slow", timeout=0)
+
+
 def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callable[..., Cluster], disks: LimitedDisks) -> None:
     """The topic has one replica, so that the other disks are idle during the checkpoint. With more replicas they are so only by chance."""
     # Only records that go through the journal leave work for a checkpoint.
@@ -37,27 +65,19 @@ def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callabl
     cluster.nodes[0].martlet("topics", "create", "load", "--partitions", "1", "--replication-factor", "1")
     busy = cluster.leader("load", 0)
 
-    def elections() -> float:
-        return sum(Metrics(node).sum("martlet_raft_elections_won_total") for node in cluster.nodes)
-
-    def has_settled() -> bool:
-        earlier = elections()
-        time.sleep(3)
-        return elections() == earlier
-
     def stalls_the_journal() -> bool:
         produce(busy, 70)
         return busy.says("[slow_sync]", timeout=0)
 
     with Group(cluster, "confluent", 1, commit="count", every=0.1, session_ms=6000, heartbeat_ms=1000) as group:
-        until("the new cluster has elected all leaders, and moved them to the preferred nodes", has_settled)
+        until("the new cluster has elected all leaders, and moved them to the preferred nodes", lambda: has_settled(cluster))
         group.name = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is busy)
         [member] = group.working(1)
-        before = elections()
+        before = elections(cluster)
         # The kernel may write a segment back before its checkpoint does.
         until("a journal sync waits a second for a checkpoint", stalls_the_journal)
         assert not busy.says("the disk is slow", timeout=0)
-        assert elections() == before
+        assert elections(cluster) == before
         assert member.all("ack") and not member.all("lost", "refused")
 
 
