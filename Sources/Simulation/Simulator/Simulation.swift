@@ -103,7 +103,9 @@ extension SimulatedWorld {
         var sickDisks = SickDisks(self)
         try sickDisks.run(until: profile.duration.nanosecondsSaturating)
         calm()
-        responsesDue = queue.now + recoveryTime
+        // A job's duration is drawn when it is queued. So the reads that are queued now stay slow, even those that the node will skip.
+        let readsEnd = nodes.compactMap { $0.alive?.environment.simulatedReadLane.freeAt }.max() ?? 0
+        responsesDue = max(queue.now, readsEnd) + recoveryTime
         if let failure { throw failure }
         try recover()
     }

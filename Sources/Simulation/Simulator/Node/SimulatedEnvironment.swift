@@ -17,7 +17,8 @@ final class SimulatedEnvironment: NodeEnvironment {
     let simulatedCores: SimulatedCores
     let journalLane: any Lane
     let backgroundLane: any Lane
-    let readLane: any Lane
+    let simulatedReadLane: SimulatedLane
+    var readLane: any Lane { simulatedReadLane }
     let cleaningLane: any Lane
     let archive: (any ObjectStore)?
     let archivingLane: any Lane
@@ -45,7 +46,7 @@ final class SimulatedEnvironment: NodeEnvironment {
             .journal, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork(), slowdown: slowdown)
         backgroundLane = SimulatedLane(
             .background, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork(), slowdown: slowdown)
-        readLane = SimulatedLane(.read, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork())
+        simulatedReadLane = SimulatedLane(.read, key: key, queue: queue, durationMax: profile.syncMax, random: random.fork())
         cleaningLane = SimulatedLane(
             .cleaning, key: key, queue: queue, durationMax: profile.backgroundMax, random: random.fork(), slowdown: slowdown)
         self.archive = archive

@@ -24,6 +24,9 @@ final class SimulatedLane: Lane {
         state = Mutex(State(random: random))
     }
 
+    /// When the jobs that are queued now will have finished.
+    var freeAt: Int64 { state.withLock { $0.freeAt } }
+
     func run(_ job: @escaping @Sendable () -> Void) {
         let now = queue.now
         let durationMax = queue.isCalm ? min(durationMax, 3_000_000) : durationMax
