@@ -20,6 +20,8 @@ package enum RecordLogError: Error, Sendable {
     case manifestUnsupported(file: String, reason: String)
     /// The manifest is missing or outdated, and the journal no longer has the entries needed to rebuild the log.
     case notReplayable(directory: String, needs: UInt64, journalBegins: UInt64)
+    /// A search did not run, because nobody waited for its result any more.
+    case abandoned
 
     /// See ``DiskError/isShortage``.
     package var isShortage: Bool {
@@ -46,6 +48,7 @@ extension RecordLogError: CustomStringConvertible {
         case .manifestUnsupported(let file, let reason): "\(file) cannot be read: \(reason)"
         case .notReplayable(let directory, let needs, let journalBegins):
             "the log in \(directory) needs entries from index \(needs), but the journal starts at \(journalBegins)"
+        case .abandoned: "the search was abandoned"
         }
     }
 }

@@ -1,6 +1,7 @@
 package import Environment
 package import KafkaProtocol
 package import NIOCore
+import Storage
 
 /// A client connection, without any I/O of its own. Confined to its core.
 ///
@@ -53,6 +54,7 @@ package final class Connection {
     private var clientID = KnownClientID()
     /// This connection's part of ``CoreConnections/answerBytes``.
     private var responseBytesCounted = 0
+    private var storedHangUp: Abandonment?
 
     init(
         id: ConnectionID, remote: String, listener: ListenerName, isForwarded: Bool, coreConnections: CoreConnections,
@@ -76,6 +78,15 @@ package final class Connection {
 
     /// False once the client has hung up. It may have repeated its requests elsewhere, so they must not be retried.
     package var isAwaited: Bool { isOpen && !input.hasHungUp }
+
+    /// Set once the client is probably gone, and has not just half-closed the connection. Its reads that still wait for the disk are then
+    /// skipped. Otherwise, clients that time out and retry would queue reads faster than a slow disk serves them.
+    var hangUp: Abandonment {
+        let shared = storedHangUp ?? Abandonment()
+        storedHangUp = shared
+        return shared
+    }
+
     /// Whether the client has named its library, or is recognized by its client id.
     package var isOfLibrary: Bool { clientSoftware != nil || groupSession?.client.isProven == true }
 
@@ -131,6 +142,7 @@ package final class Connection {
     package func receivedEnd(at now: Instant) {
         // A coordinator must learn at once that its member has stopped waiting, and it learns that from the closed connection.
         let looksClosed = input.looksClosed(after: now - lastReceived, isLibrary: isOfLibrary)
+        if looksClosed { storedHangUp?.set() }
         if looksClosed, input.awaitsGroup(in: responses) { close(.peer) } else { endInput() }
     }
 
@@ -141,6 +153,7 @@ package final class Connection {
         let hasWork = input.mayHoldRequest || responses.count > 0 && !input.awaitsGroup(in: responses)
         guard servesAfterClose, hasWork else { return ended(reason) }
         input.noteHangUp(unreachable: reason)
+        storedHangUp?.set()
         writabilityChanged(true)
         endInput()
     }
@@ -388,6 +401,7 @@ extension Connection {
     /// Releases the connection's memory, and notifies the core.
     private func ended(_ reason: CloseReason) {
         workerResponses.abandon()
+        storedHangUp?.set()
         state = .closed
         produces.backlog?.connectionClosed()
         memory.releaseAll()

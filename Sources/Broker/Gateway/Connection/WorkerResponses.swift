@@ -1,18 +1,10 @@
-import Synchronization
+import Storage
 
 /// The large responses of one connection that a worker thread has yet to build. The connection starts no request meanwhile, because their
 /// memory is counted only once they exist.
 struct WorkerResponses {
-    /// Tells the worker thread that the connection has closed.
-    final class Abandonment: Sendable {
-        private let flag = Atomic(false)
-
-        var isSet: Bool { flag.load(ordering: .relaxed) }
-
-        fileprivate func set() { flag.store(true, ordering: .relaxed) }
-    }
-
     private var count = 0
+    /// Set when the connection has closed.
     private var abandonment: Abandonment?
 
     var isEmpty: Bool { count == 0 }

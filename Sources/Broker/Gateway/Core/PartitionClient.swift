@@ -102,8 +102,11 @@ package final class PartitionClient: CorePart {
                 run {}
                 continue
             }
-            // Skip the searches of a closed connection.
-            searches.run(for: request.connection.memory.share.key) { ended in request.connection.isOpen ? run(ended) : ended() }
+            searches.run(for: request.connection.memory.share.key) { [hangUp = request.connection.hangUp] ended in
+                guard hangUp.isSet else { return run(ended) }
+                collector.set(position, .unknown(.requestTimedOut))
+                ended()
+            }
         }
     }
 }

@@ -19,7 +19,7 @@ extension RecordLogError {
         case .corrupt(let file, let position, _, _): position >= 0 ? file : nil
         case .segmentShort(let file, _, _, _), .segmentMissing(let file, _): file
         case .disk(let error): error.kind == .notFound || error.isReadFailure ? error.path : nil
-        case .offsetOutOfRange, .manifestCorrupt, .manifestUnsupported, .notReplayable: nil
+        case .offsetOutOfRange, .manifestCorrupt, .manifestUnsupported, .notReplayable, .abandoned: nil
         }
     }
 

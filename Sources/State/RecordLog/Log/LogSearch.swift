@@ -5,8 +5,8 @@ import NIOCore
 /// A search in a log's files. It is created on the log's core, and runs on another thread because it blocks on the disk. Afterwards,
 /// ``PartitionLog/adopt(_:)`` keeps the indexes and positions that it found.
 ///
-/// The search sees the log as of its creation. It may fail on a segment that was deleted since, so after an error the caller must check the
-/// log again.
+/// The search sees the log as of its creation. It may fail on a segment that was deleted since, so after an error the caller must check
+/// ``PartitionLog/isOutdated(_:)``.
 package struct LogSearch: Sendable {
     var segments: [SegmentReader]
     /// The first offset that can be read.

@@ -11,6 +11,7 @@ package final class ReaderFiles {
     /// A queue of two stacks: the next search is the last of `next`.
     private var arrived: [() -> Void] = []
     private var next: [() -> Void] = []
+    private var isStartingWaiting = false
 
     init(_ limits: SegmentFileLimits) {
         leases = limits.leases
@@ -26,7 +27,11 @@ package final class ReaderFiles {
 
     package func endSearch() {
         countSearches(-1)
+        // An abandoned search ends as it starts. The outer loop continues, so that a long queue does not exhaust the stack.
+        guard !isStartingWaiting else { return }
+        isStartingWaiting = true
         while !isBusy, let start = takeWaiting() { beginSearch(start) }
+        isStartingWaiting = false
     }
 
     private func takeWaiting() -> (() -> Void)? {

@@ -114,6 +114,8 @@ package struct ReadRequest: Sendable {
     package var nearer: [NodeID] = []
     /// If false, a read of archived records only starts their download, and returns ``ReadOutcome/Availability/downloading``.
     package var waitsForDownload = true
+    /// If it is set while the read waits for the disk, the read returns no records.
+    package var abandonment: Abandonment?
 
     package init(
         offset: Int64, bytesMax: Int, atLeastOneBatch: Bool, currentLeaderEpoch: Int32? = nil, lastFetchedEpoch: Int32? = nil,

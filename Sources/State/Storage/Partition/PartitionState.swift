@@ -258,20 +258,28 @@ package final class PartitionState {
     // MARK: - Searching files
 
     /// Runs a search on a worker thread. The log keeps what the search has learned about its files.
-    /// - Parameter done: called on this core. The partition may have changed in any way by then.
+    /// - Parameters:
+    ///   - abandonment: if it is set while the search waits for a descriptor or a thread, the search fails with ``RecordLogError/abandoned``.
+    ///   - done: called on this core. The partition may have changed in any way by then.
     package func runSearch<Found: Sendable>(
-        _ search: LogSearch, _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found,
+        _ search: LogSearch, unless abandonment: Abandonment? = nil,
+        _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> Found,
         done: @escaping (Result<Found, RecordLogError>) -> Void
     ) {
+        let look: @Sendable (inout LogSearch) throws(RecordLogError) -> Found = { search throws(RecordLogError) in
+            guard abandonment?.isSet != true else { throw .abandoned }
+            return try look(&search)
+        }
         guard let readers = log.openSegments?.readers else { return startSearch(search, look, on: replica, done: done) }
         var search = search
         if readers.isBusy { search.closeFiles() }
         let replica: Replica = replica
         let start = { [self, search] in
-            startSearch(search, look, on: replica) { found in
+            let end = { (found: Result<Found, RecordLogError>) in
                 readers.endSearch()
                 done(found)
             }
+            if abandonment?.isSet == true { end(.failure(.abandoned)) } else { startSearch(search, look, on: replica, done: end) }
         }
         readers.beginSearch(readers.isBusy ? replica.ownedByCore(start) : start)
     }

@@ -346,6 +346,25 @@ extension FetchResponse {
         #expect(described.groups[0].members.map(\.clientHost) == ["/198.51.100.7"])
     }
 
+    @Test(arguments: [false, true]) func aLeaderSkipsTheWaitingReadOfAClientThatIsGone(isReset: Bool) throws {
+        let nodes = try SingleAddressCluster(cachesRecords: false)
+        let client = try nodes.connect(to: 1)
+        #expect(try client.send(try produce("narrow", [1], bytes: 10_000), version: 11).codes == [.none])
+        let leader = try #require(nodes.cluster.members[2]).environment
+        leader.reads.hold()
+        try client.submit(fetch("narrow", [1], waitMs: 500), version: 12)
+        try nodes.cluster.advance(by: .milliseconds(100))
+        try #require(leader.reads.jobCount == 1)
+
+        let now = try #require(nodes.cluster.members[1]).environment.clock.now
+        if isReset { client.connection.closedByPeer() } else { client.connection.receivedEnd(at: now) }
+        try nodes.cluster.advance(by: .milliseconds(100))
+        #expect(!client.connection.isOpen)
+        let before = leader.simulatedDisk.statistics.bytesRead
+        leader.reads.release()
+        #expect(leader.simulatedDisk.statistics.bytesRead == before)
+    }
+
     @Test func aNodeThatIsCutOffRespondsWithAnErrorAndClosesTheConnection() throws {
         let nodes = try SingleAddressCluster()
         let client = try nodes.connect(to: 1)

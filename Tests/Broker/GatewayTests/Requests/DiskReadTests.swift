@@ -7,6 +7,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import PeerCalls
+import RecordLog
 import SimulatedDisk
 import Storage
 import Synchronization
@@ -24,17 +25,18 @@ import Testing
     }
 
     /// Of partition 0 of the topic: 20 batches of one record, each a second newer than the one before.
-    private func fixture() throws -> NodeFixture {
-        let fixture = try NodeFixture(partitions: 1, limits: Self.limits)
-        let client = fixture.connect()
-        for number in 0..<20 {
-            var builder = RecordBatchBuilder(RecordBatchBuilder.Options())
-            try builder.append(key: nil, value: ByteBuffer(repeating: 0x78, count: 2000), timestamp: time(of: number))
-            let batch = try builder.finish()
-            let response: ProduceResponse = try fixture.ask(NodeFixture.produce(batch), version: 9, on: client)
-            try #require(response.responses[0].partitionResponses[0].errorCode == .none)
-        }
+    private func fixture(_ limits: Limits = Self.limits) throws -> NodeFixture {
+        let fixture = try NodeFixture(partitions: 1, limits: limits)
+        for number in 0..<20 { try produce(number, fixture) }
         return fixture
+    }
+
+    private func produce(_ number: Int, key: String? = nil, _ fixture: NodeFixture) throws {
+        var builder = RecordBatchBuilder(RecordBatchBuilder.Options())
+        let value = ByteBuffer(repeating: 0x78, count: 2000)
+        try builder.append(key: key.map { ByteBuffer(string: $0) }, value: value, timestamp: time(of: number))
+        let response: ProduceResponse = try fixture.ask(NodeFixture.produce(try builder.finish()), version: 9, on: fixture.connect())
+        try #require(response.responses[0].partitionResponses[0].errorCode == .none)
     }
 
     private func time(of number: Int) -> Int64 { 1_700_000_000_000 + Int64(number) * 1000 }
@@ -145,6 +147,97 @@ import Testing
         let sought = try fixture()
         let next: ListOffsetsResponse = try ask(listOffsets(time(of: 7)), version: 7, sought) { try deleteRecords(before: 10, sought) }
         #expect(next.topics[0].partitions[0].offset == 10, "the first that is left")
+    }
+
+    /// Compaction removes the file that a request is about to open, and does so again for each further attempt.
+    private func askDuringCompactions<Answer: ResponseMessage>(_ request: some RequestMessage, version: Int16) throws -> Answer {
+        var limits = Self.limits
+        limits.recordLog.openFilesMax = 1
+        let fixture = try NodeFixture(partitions: 1, limits: limits)
+        let configs = [("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0.01")]
+        let change = IncrementalAlterConfigsRequest.with {
+            $0.resources = [
+                .with {
+                    ($0.resourceType, $0.resourceName) = (2, NodeFixture.topic)
+                    $0.configs = configs.map { name, value in .with { ($0.name, $0.value) = (name, value) } }
+                }
+            ]
+        }
+        let changed: IncrementalAlterConfigsResponse = try fixture.ask(change, version: 1, on: fixture.connect())
+        try #require(changed.responses.map(\.errorCode) == [.none])
+        for number in 0..<2 { try produce(number, key: "key", fixture) }
+
+        return try ask(request, version: version, fixture) {
+            for number in 2..<5 {
+                try produce(number, key: "key", fixture)
+                for _ in 0..<20 { fixture.advance(by: .seconds(1)) }
+                fixture.environment.reads.release()
+                fixture.environment.reads.hold()
+                fixture.settle()
+                try #require(fixture.environment.reads.jobCount > 0, "the attempt fails, and another begins")
+            }
+        }
+    }
+
+    @Test func aReadOutlastsAnyNumberOfCompactions() throws {
+        let fetched: FetchResponse = try askDuringCompactions(fetch(from: 0), version: 12)
+        #expect(fetched.responses[0].partitions[0].errorCode == .none && fetched.responses[0].partitions[0].records?.count ?? 0 > 2000)
+        let sought: ListOffsetsResponse = try askDuringCompactions(listOffsets(time(of: 0)), version: 7)
+        #expect(sought.topics[0].partitions[0].errorCode == .none && sought.topics[0].partitions[0].offset == 3)
+    }
+
+    /// A response that gets no descriptor names its file, which may be gone when the records are copied.
+    @Test func aClosedRegionOfARemovedFileHasNoRecords() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try [UInt8]([1, 2, 3]).withUnsafeBytes { try disk.open("segment", .create).write(at: 0, [$0]) }
+        let region = DiskRegion(file: ClosedFile("segment", on: disk), offset: 1, count: 2)
+        #expect(try region.read() == ByteBuffer(bytes: [2, 3]))
+        try disk.remove("segment")
+        #expect(try region.read().readableBytes == 0)
+    }
+
+    /// Clients that time out and retry must not keep a slow disk busy with their earlier requests. With few descriptors, their searches
+    /// wait on the core, and otherwise on the lane.
+    @Test(arguments: [(ApiKey.fetch, 16), (.fetch, 100_000), (.listOffsets, 100_000)], [false, true])
+    func waitingReadsOfAClientThatIsGoneAreSkipped(load: (api: ApiKey, descriptorsMax: Int), isReset: Bool) throws {
+        var limits = Self.limits
+        limits.recordLog.descriptorsMax = load.descriptorsMax
+        let fixture = try fixture(limits)
+        let request: any RequestMessage = load.api == .fetch ? fetch(from: 3, partitionBytesMax: 5000) : listOffsets(time(of: 3))
+        var bytesRead: Int { Int(fixture.environment.simulatedDisk.statistics.bytesRead) }
+        let before = bytesRead
+        try fixture.send(request, version: 7, on: fixture.connect())
+        let bytesOfOne = bytesRead - before
+
+        let impatient = (0..<100).map { _ in fixture.connect() }
+        fixture.environment.reads.hold()
+        for gone in impatient {
+            try fixture.send(request, version: 7, on: gone)
+            fixture.advance(by: .milliseconds(50))
+            if isReset { gone.connection.closedByPeer() } else { gone.connection.receivedEnd(at: fixture.environment.clock.now) }
+        }
+        let patient = fixture.connect()
+        try fixture.send(fetch(from: 3, partitionBytesMax: 5000), version: 12, on: patient)
+        fixture.environment.reads.release()
+        fixture.settle()
+
+        #expect(bytesRead - before <= 20 * bytesOfOne)
+        let responses: [FetchResponse] = try fixture.answers(patient, version: 12)
+        #expect(responses.first?.responses[0].partitions[0].records?.count ?? 0 > 4000)
+        #expect(impatient.allSatisfy { !$0.connection.isOpen })
+    }
+
+    @Test func aClientThatHalfClosesGetsItsRecordsFromASlowDisk() throws {
+        let fixture = try fixture()
+        let client = fixture.connect()
+        fixture.environment.reads.hold()
+        try fixture.send(fetch(from: 3, partitionBytesMax: 5000), version: 12, on: client)
+        client.connection.receivedEnd(at: fixture.environment.clock.now)
+        fixture.advance(by: .seconds(1))
+        fixture.environment.reads.release()
+        fixture.settle()
+        let responses: [FetchResponse] = try fixture.answers(client, version: 12)
+        #expect(responses.first?.responses[0].partitions[0].records?.count ?? 0 > 4000)
     }
 
     @Test func aPartitionThatIsGoneMeanwhileIsLedBySomebodyElse() throws {

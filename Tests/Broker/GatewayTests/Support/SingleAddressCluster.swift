@@ -13,11 +13,12 @@ import Testing
 final class SingleAddressCluster {
     let cluster: ClusterFixture
 
-    init(hasACLs: Bool = false, requestMemory: Int? = nil) throws {
+    init(hasACLs: Bool = false, requestMemory: Int? = nil, cachesRecords: Bool = true) throws {
         cluster = try ClusterFixture(nodes: 3) { configuration in
             configuration.settings["single.address.listeners"] = "plaintext"
             configuration.settings["group.initial.rebalance.delay.ms"] = "0"
             if let requestMemory { configuration.limits.connections.nodeRequestBytesInFlightMax = requestMemory }
+            if !cachesRecords { (configuration.limits.recordLog.tailBytesMax, configuration.limits.recordLog.nodeTailBytesMax) = (0, 0) }
             var authorization = Authorizer.Settings()
             authorization.superUsers = [Name("\(Principal.anonymous)")]
             configuration.authorization = hasACLs ? authorization : nil

@@ -41,8 +41,10 @@ final class PendingFetch: LongPoll {
     private var partitions: FetchedPartitions
     private var state = State.reading(coresLeft: 0)
     private var deadline: Instant
-    /// Set by the first wait, which makes the fetch a long poll.
+    /// Set by the first wait for records.
     private var deadlineTimer: Timers.ID?
+    /// Whether the fetch has waited for records or for another node, so that ``FetchWaits`` knows it.
+    private var isLongPoll = false
 
     init(
         _ message: FetchRequest, _ targets: [FetchTarget], session: FetchSession.Selection?, isFull: Bool, _ request: Request,
@@ -74,7 +76,10 @@ final class PendingFetch: LongPoll {
     /// Responds with the records read so far: now if the fetch is waiting, or else when its current read ends.
     func endLongPoll() {
         deadline = min(deadline, handler.runtime.now)
-        respondIfWaiting()
+        guard case .forwarding = state, request.connection.hangUp.isSet else { return respondIfWaiting() }
+        // The leaders then skip their reads.
+        leaderReads?.cancel()
+        finishReading(mayRefill: false)
     }
 
     /// Ends the fetch without a response, because its connection has closed.
@@ -107,13 +112,20 @@ final class PendingFetch: LongPoll {
     private func isRemote(_ index: Int) -> Bool { leaderReads?.isRemote(index) ?? false }
 
     private func readFromLeaders() {
-        guard let leaderReads, request.connection.isOpen else { return finishReading(mayRefill: true) }
+        guard let leaderReads, request.connection.isOpen, !request.connection.hangUp.isSet else { return finishReading(mayRefill: true) }
         state = .forwarding
         let mayWait = message.minBytes > 0 && handler.runtime.now < deadline
         leaderReads.read(after: partitions, bytesMax: bytesMax, mayWait: mayWait) { [self] results in
             for (index, data) in results { partitions.store(data, at: index) }
             finishReading(mayRefill: leaderReads.isAllLocal)
         }
+        if case .forwarding = state { becomeLongPoll() }
+    }
+
+    private func becomeLongPoll() {
+        guard !isLongPoll else { return }
+        isLongPoll = true
+        handler.fetchWaits.addLongPoll(self, on: request.connection.id)
     }
 
     private func refill(at index: Int, bytesMax: Int) {
@@ -140,6 +152,7 @@ final class PendingFetch: LongPoll {
         read.sparesMemory = request.connection.coreConnections.responsesAreFull
         // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
         read.waitsForDownload = message.maxWaitMs <= 0
+        read.abandonment = request.connection.hangUp
         return PartitionRead(index: index, group: group, request: read)
     }
 
@@ -228,7 +241,7 @@ final class PendingFetch: LongPoll {
     private func waitForRecordsOrDownloads() {
         if deadlineTimer == nil {
             deadlineTimer = handler.runtime.setTimer(at: deadline) { [weak self] in self?.deadlinePassed() }
-            handler.fetchWaits.addLongPoll(self, on: request.connection.id)
+            becomeLongPoll()
         }
         var positionsByCore: [Int: [PartitionWait.Position]] = [:]
         for index in partitions.targets.indices {
@@ -335,9 +348,9 @@ final class PendingFetch: LongPoll {
         let previous = state
         state = .done
         leaderReads?.cancel()
+        if isLongPoll { handler.fetchWaits.removeLongPoll(self, on: request.connection.id) }
         if let deadlineTimer {
             handler.runtime.cancelTimer(deadlineTimer)
-            handler.fetchWaits.removeLongPoll(self, on: request.connection.id)
             if let session, session.isPartial { handler.fetchSessions.cancelWait(of: session) }
         }
         switch previous {

@@ -169,8 +169,9 @@ package struct CopiedLog {
             guard isLeading else { return done(.failure(.notLeader(leader: nil))) }
             partition.runSearch(search) { [endOffset] search throws(RecordLogError) in
                 try search.read(from: offset, upTo: endOffset, maxBytes: bytesMax, minOneBatch: true).bytes()
-            } done: {
-                done($0.mapError { StorageError($0) })
+            } done: { found in
+                if case .failure = found, partition.log.isOutdated(search) { return read(from: offset, bytesMax: bytesMax, done: done) }
+                done(found.mapError { StorageError($0) })
             }
         }
         guard let logArchive = partition.logArchive(holding: offset) else { return run(partition.log.search(from: offset)) }

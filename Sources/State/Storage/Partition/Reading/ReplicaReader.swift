@@ -20,7 +20,7 @@ struct ReplicaReader {
         let end: Int64
         /// The transactions when the read began. A compaction may drop aborted ones while their records are being read.
         let transactions: PartitionTransactions
-        /// Whether a second attempt may succeed: segments may be deleted meanwhile, or the first may find damage after the requested batch.
+        /// Whether a second attempt may succeed: the first may lack a descriptor, or find damage after the requested batch.
         let mayRepeat: Bool
         let done: Completion
 
@@ -152,7 +152,7 @@ struct ReplicaReader {
         let request = read.request
         let end = read.end
         let budget = log.openSegments.map { ResponseFiles(leases: $0.readers.leases, disk: partition.environment.disk) }
-        partition.runSearch(read.search) { search throws(RecordLogError) in
+        partition.runSearch(read.search, unless: request.abandonment) { search throws(RecordLogError) in
             let found = try search.read(from: request.offset, upTo: end, maxBytes: request.bytesMax, minOneBatch: request.atLeastOneBatch)
             return try FoundRecords(found, within: budget)
         } done: {
@@ -168,6 +168,8 @@ struct ReplicaReader {
             switch found {
             case .success(let found):
                 if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed) }
+            case .failure(.abandoned): break
+            case .failure where log.isOutdated(read.search): return readFromFile(request, mayRepeat: read.mayRepeat, read.done)
             case .failure where read.mayRepeat: return readFromFile(request, mayRepeat: false, read.done)
             case .failure(let error):
                 let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }

@@ -22,13 +22,17 @@ struct TimestampSearch {
         }
     }
 
-    /// - Parameter mayRepeat: whether to try again after a failure, because segments may have been deleted meanwhile.
+    /// - Parameter mayRepeat: whether to try again after a failure that no deleted or replaced segment explains.
     private func searchLocalLog(
         _ look: @escaping @Sendable (inout LogSearch) throws(RecordLogError) -> FoundRecord?, mayRepeat: Bool = true,
         _ done: @escaping LogArchive.RecordCompletion
     ) {
-        partition.runSearch(partition.log.searchByTime(), look) { found in
-            if case .failure = found, mayRepeat { return searchLocalLog(look, mayRepeat: false, done) }
+        let search = partition.log.searchByTime()
+        partition.runSearch(search, look) { found in
+            if case .failure = found {
+                if partition.log.isOutdated(search) { return searchLocalLog(look, mayRepeat: mayRepeat, done) }
+                if mayRepeat { return searchLocalLog(look, mayRepeat: false, done) }
+            }
             done(found.mapError { StorageError($0) })
         }
     }
