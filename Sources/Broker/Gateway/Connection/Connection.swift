@@ -1,7 +1,6 @@
 package import Environment
 package import KafkaProtocol
 package import NIOCore
-import Storage
 
 /// A client connection, without any I/O of its own. Confined to its core.
 ///
@@ -44,7 +43,7 @@ package final class Connection {
 
     private var state = ConnectionState.serving
     private let output: BufferedOutput
-    private var input = RequestStream()
+    private(set) var input = RequestStream()
     private var responses = ResponseQueue()
     private(set) var memory: ConnectionMemory
     let openedAt: Instant
@@ -54,7 +53,6 @@ package final class Connection {
     private var clientID = KnownClientID()
     /// This connection's part of ``CoreConnections/answerBytes``.
     private var responseBytesCounted = 0
-    private var storedHangUp: Abandonment?
 
     init(
         id: ConnectionID, remote: String, listener: ListenerName, isForwarded: Bool, coreConnections: CoreConnections,
@@ -76,20 +74,6 @@ package final class Connection {
     /// False once either side has closed the connection. Later responses are dropped.
     package var isOpen: Bool { if case .closed = state { false } else { true } }
 
-    /// False once the client has hung up. It may have repeated its requests elsewhere, so they must not be retried.
-    package var isAwaited: Bool { isOpen && !input.hasHungUp }
-
-    /// Set once the client is probably gone, and has not just half-closed the connection. Its reads that still wait for the disk are then
-    /// skipped. Otherwise, clients that time out and retry would queue reads faster than a slow disk serves them.
-    var hangUp: Abandonment {
-        let shared = storedHangUp ?? Abandonment()
-        storedHangUp = shared
-        return shared
-    }
-
-    /// Whether the client has named its library, or is recognized by its client id.
-    package var isOfLibrary: Bool { clientSoftware != nil || groupSession?.client.isProven == true }
-
     /// Determines which client is charged for memory, and forgets the permissions and quotas of the previous principal.
     func identifyClient() {
         authentication.cachedRights = nil
@@ -101,9 +85,6 @@ package final class Connection {
             memory.assign(to: authentication.isPending ? .unauthenticated : .address(address))
         }
     }
-
-    /// The client's address without its port.
-    package var address: String { GroupSession.address(remote) }
 
     /// The client id of the latest request, if any.
     package var latestClientID: String? { clientID.clientID }
@@ -142,7 +123,7 @@ package final class Connection {
     package func receivedEnd(at now: Instant) {
         // A coordinator must learn at once that its member has stopped waiting, and it learns that from the closed connection.
         let looksClosed = input.looksClosed(after: now - lastReceived, isLibrary: isOfLibrary)
-        if looksClosed { storedHangUp?.set() }
+        if looksClosed { input.abandonment.set() }
         if looksClosed, input.awaitsGroup(in: responses) { close(.peer) } else { endInput() }
     }
 
@@ -153,7 +134,6 @@ package final class Connection {
         let hasWork = input.mayHoldRequest || responses.count > 0 && !input.awaitsGroup(in: responses)
         guard servesAfterClose, hasWork else { return ended(reason) }
         input.noteHangUp(unreachable: reason)
-        storedHangUp?.set()
         writabilityChanged(true)
         endInput()
     }
@@ -401,7 +381,7 @@ extension Connection {
     /// Releases the connection's memory, and notifies the core.
     private func ended(_ reason: CloseReason) {
         workerResponses.abandon()
-        storedHangUp?.set()
+        input.abandonment.set()
         state = .closed
         produces.backlog?.connectionClosed()
         memory.releaseAll()

@@ -1,6 +1,7 @@
 import Environment
 import KafkaProtocol
 import NIOCore
+import Storage
 
 /// The bytes that a client sends on one connection, split into requests, and how the client has ended them.
 ///
@@ -21,6 +22,9 @@ struct RequestStream {
     private(set) var hasEnded = false
     /// Why no response can reach the client. Nil if one may.
     private(set) var unreachable: CloseReason?
+    /// Set once the client is probably gone, and has not just half-closed the connection. Its reads that still wait for the disk are then
+    /// skipped. Otherwise, clients that time out and retry would queue reads faster than a slow disk serves them.
+    let abandonment = Abandonment()
 
     var isMidFrame: Bool { splitter.isMidFrame }
     /// The announced length of the incomplete request, and the bytes received of it.
@@ -58,6 +62,7 @@ struct RequestStream {
     mutating func noteHangUp(unreachable reason: CloseReason?) {
         hasHungUp = true
         unreachable = unreachable ?? reason
+        if unreachable != nil { abandonment.set() }
     }
 
     mutating func noteEnd() {

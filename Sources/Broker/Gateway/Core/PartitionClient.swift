@@ -102,8 +102,8 @@ package final class PartitionClient: CorePart {
                 run {}
                 continue
             }
-            searches.run(for: request.connection.memory.share.key) { [hangUp = request.connection.hangUp] ended in
-                guard hangUp.isSet else { return run(ended) }
+            searches.run(for: request.connection.memory.share.key) { ended in
+                guard request.connection.abandonment.isSet else { return run(ended) }
                 collector.set(position, .unknown(.requestTimedOut))
                 ended()
             }

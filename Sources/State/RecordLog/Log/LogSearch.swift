@@ -6,7 +6,7 @@ import NIOCore
 /// ``PartitionLog/adopt(_:)`` keeps the indexes and positions that it found.
 ///
 /// The search sees the log as of its creation. It may fail on a segment that was deleted since, so after an error the caller must check
-/// ``PartitionLog/isOutdated(_:)``.
+/// ``isOutdated(in:)``.
 package struct LogSearch: Sendable {
     var segments: [SegmentReader]
     /// The first offset that can be read.
@@ -36,6 +36,9 @@ package struct LogSearch: Sendable {
         self.batchBytesMax = batchBytesMax
         isOfLog = false
     }
+
+    /// Whether one of the segments was deleted or replaced since the search was created. A failure then says nothing about the log.
+    package func isOutdated(in log: PartitionLog) -> Bool { isOfLog && segments.contains { log.segment($0.id) == nil } }
 
     /// Releases the log's files while the search is not running. It opens them again when it runs.
     package mutating func closeFiles() {

@@ -59,9 +59,6 @@ extension PartitionLog {
         return try search.recordWithMaxTimestamp()
     }
 
-    /// Whether a segment of a search was deleted or replaced since the search was created. Its failure then says nothing about the log.
-    package func isOutdated(_ search: LogSearch) -> Bool { search.isOfLog && search.segments.contains { segment($0.id) == nil } }
-
     /// Keeps the open files, indexes and read position of a search, to speed up the next one. Call it on the log's core.
     package func adopt(_ search: LogSearch) {
         guard search.isOfLog else { return }

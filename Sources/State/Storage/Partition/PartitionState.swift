@@ -259,7 +259,7 @@ package final class PartitionState {
 
     /// Runs a search on a worker thread. The log keeps what the search has learned about its files.
     /// - Parameters:
-    ///   - abandonment: if it is set while the search waits for a descriptor or a thread, the search fails with ``RecordLogError/abandoned``.
+    ///   - abandonment: if it is set before a thread runs the search, the search fails with ``RecordLogError/abandoned``.
     ///   - done: called on this core. The partition may have changed in any way by then.
     package func runSearch<Found: Sendable>(
         _ search: LogSearch, unless abandonment: Abandonment? = nil,

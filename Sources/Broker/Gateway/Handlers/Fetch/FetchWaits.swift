@@ -18,7 +18,7 @@ package final class FetchWaits {
 
     private var waits: [Ticket: PartitionWait] = [:]
     private var lastTicket = Ticket(number: 0)
-    /// The fetches that have waited at least once and have not responded yet.
+    /// The fetches that have waited for records or for another node, and have not responded yet.
     private var longPolls: [ConnectionID: [any LongPoll]] = [:]
 
     var isEmpty: Bool { waits.isEmpty && longPolls.isEmpty }

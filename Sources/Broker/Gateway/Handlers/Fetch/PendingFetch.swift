@@ -76,7 +76,7 @@ final class PendingFetch: LongPoll {
     /// Responds with the records read so far: now if the fetch is waiting, or else when its current read ends.
     func endLongPoll() {
         deadline = min(deadline, handler.runtime.now)
-        guard case .forwarding = state, request.connection.hangUp.isSet else { return respondIfWaiting() }
+        guard case .forwarding = state, request.connection.abandonment.isSet else { return respondIfWaiting() }
         // The leaders then skip their reads.
         leaderReads?.cancel()
         finishReading(mayRefill: false)
@@ -112,7 +112,7 @@ final class PendingFetch: LongPoll {
     private func isRemote(_ index: Int) -> Bool { leaderReads?.isRemote(index) ?? false }
 
     private func readFromLeaders() {
-        guard let leaderReads, request.connection.isOpen, !request.connection.hangUp.isSet else { return finishReading(mayRefill: true) }
+        guard let leaderReads, !request.connection.abandonment.isSet else { return finishReading(mayRefill: true) }
         state = .forwarding
         let mayWait = message.minBytes > 0 && handler.runtime.now < deadline
         leaderReads.read(after: partitions, bytesMax: bytesMax, mayWait: mayWait) { [self] results in
@@ -152,7 +152,7 @@ final class PendingFetch: LongPoll {
         read.sparesMemory = request.connection.coreConnections.responsesAreFull
         // With max_wait_ms = 0 an empty response reads as the end of the log, so wait for the download.
         read.waitsForDownload = message.maxWaitMs <= 0
-        read.abandonment = request.connection.hangUp
+        read.abandonment = request.connection.abandonment
         return PartitionRead(index: index, group: group, request: read)
     }
 

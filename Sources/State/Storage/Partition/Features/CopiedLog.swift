@@ -170,7 +170,7 @@ package struct CopiedLog {
             partition.runSearch(search) { [endOffset] search throws(RecordLogError) in
                 try search.read(from: offset, upTo: endOffset, maxBytes: bytesMax, minOneBatch: true).bytes()
             } done: { found in
-                if case .failure = found, partition.log.isOutdated(search) { return read(from: offset, bytesMax: bytesMax, done: done) }
+                if case .failure = found, search.isOutdated(in: partition.log) { return read(from: offset, bytesMax: bytesMax, done: done) }
                 done(found.mapError { StorageError($0) })
             }
         }

@@ -169,7 +169,7 @@ struct ReplicaReader {
             case .success(let found):
                 if wantsRecords(request, outcome) { outcome.take(found, request, read.transactions, indexed) }
             case .failure(.abandoned): break
-            case .failure where log.isOutdated(read.search): return readFromFile(request, mayRepeat: read.mayRepeat, read.done)
+            case .failure where read.search.isOutdated(in: log): return readFromFile(request, mayRepeat: read.mayRepeat, read.done)
             case .failure where read.mayRepeat: return readFromFile(request, mayRepeat: false, read.done)
             case .failure(let error):
                 let lost = log.damage.first { $0.hasNoHealthyCopy && $0.offsets.contains(request.offset) }

@@ -30,7 +30,7 @@ struct TimestampSearch {
         let search = partition.log.searchByTime()
         partition.runSearch(search, look) { found in
             if case .failure = found {
-                if partition.log.isOutdated(search) { return searchLocalLog(look, mayRepeat: mayRepeat, done) }
+                if search.isOutdated(in: partition.log) { return searchLocalLog(look, mayRepeat: mayRepeat, done) }
                 if mayRepeat { return searchLocalLog(look, mayRepeat: false, done) }
             }
             done(found.mapError { StorageError($0) })
