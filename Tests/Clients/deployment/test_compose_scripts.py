@@ -62,15 +62,18 @@ class Checkout:
 def refusal(tmp_path_factory: pytest.TempPathFactory) -> str:
     """What `martlet health` prints after all nodes have restarted without their listener's TLS."""
     directory = tmp_path_factory.mktemp("weakened")
-    cluster = Cluster(directory, certificates=Certificates(directory / "certificates"))
+    acls = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found": "true"}
+    cluster = Cluster(directory, config=acls, certificates=Certificates(directory / "certificates"))
     health = f"{binary()} health --admin 127.0.0.1:{cluster.nodes[0].admin_port} || true"
     try:
         cluster.start()
+        # A new cluster adopts all of its security settings a moment after it has started. Only ACLs show that in the log.
+        assert cluster.nodes[0].says("the cluster enforces ACLs")
         for node in cluster.nodes:
             node.stop()
             node.config.write_text(re.sub("(?m)^listener.name.*\n", "", node.config.read_text()).replace("MUTUAL:SSL", "MUTUAL:PLAINTEXT"))
             node.launch()
-        return until("the node serves no client", lambda: "serves no client" in (said := run("sh", "-c", health)) and said, pause=0.3)
+        return until("the node serves no client", lambda: "its listener MUTUAL" in (said := run("sh", "-c", health)) and said, pause=0.3)
     finally:
         cluster.end()
 
