@@ -22,8 +22,8 @@ struct RequestStream {
     private(set) var hasEnded = false
     /// Why no response can reach the client. Nil if one may.
     private(set) var unreachable: CloseReason?
-    /// Set once the client is probably gone, and has not just half-closed the connection. Its reads that still wait for the disk are then
-    /// skipped. Otherwise, clients that time out and retry would queue reads faster than a slow disk serves them.
+    /// Set once the client has probably closed the connection, rather than half-closed it. Its reads that still wait for the disk are
+    /// then skipped. Otherwise, clients that time out and retry would queue reads faster than a slow disk serves them.
     let abandonment = Abandonment()
 
     var isMidFrame: Bool { splitter.isMidFrame }

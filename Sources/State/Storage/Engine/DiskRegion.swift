@@ -31,7 +31,6 @@ extension DiskRegion {
     package var isClosed: Bool { file is ClosedFile }
 
     /// Reads the bytes into memory. Blocks.
-    /// - Returns: no bytes if the region is closed, and compaction or retention has removed its file. The next read finds the log as it is.
     package func read() throws(DiskError) -> ByteBuffer {
         var buffer = ByteBuffer()
         var failure: DiskError?
@@ -39,7 +38,7 @@ extension DiskRegion {
             failure = fill(UnsafeMutableRawBufferPointer(rebasing: space[..<count]), from: offset)
             return failure == nil ? count : 0
         }
-        if let failure, !(isClosed && failure.kind == .notFound) { throw failure }
+        if let failure { throw failure }
         return buffer
     }
 

@@ -352,7 +352,7 @@ extension FetchResponse {
         #expect(try client.send(try produce("narrow", [1], bytes: 10_000), version: 11).codes == [.none])
         let leader = try #require(nodes.cluster.members[2]).environment
         leader.reads.hold()
-        try client.submit(fetch("narrow", [1], waitMs: 500), version: 12)
+        let pending = try client.submit(fetch("narrow", [1]), version: 12)
         try nodes.cluster.advance(by: .milliseconds(100))
         try #require(leader.reads.jobCount == 1)
 
@@ -360,6 +360,7 @@ extension FetchResponse {
         if isReset { client.connection.closedByPeer() } else { client.connection.receivedEnd(at: now) }
         try nodes.cluster.advance(by: .milliseconds(100))
         #expect(!client.connection.isOpen)
+        if !isReset { #expect(try client.receive(pending).codes == [.notLeaderOrFollower]) }
         let before = leader.simulatedDisk.statistics.bytesRead
         leader.reads.release()
         #expect(leader.simulatedDisk.statistics.bytesRead == before)

@@ -7,7 +7,6 @@ import NIOCore
 import Node
 import NodeFixtures
 import PeerCalls
-import RecordLog
 import SimulatedDisk
 import Storage
 import Synchronization
@@ -186,18 +185,8 @@ import Testing
         #expect(sought.topics[0].partitions[0].errorCode == .none && sought.topics[0].partitions[0].offset == 3)
     }
 
-    /// A response that gets no descriptor names its file, which may be gone when the records are copied.
-    @Test func aClosedRegionOfARemovedFileHasNoRecords() throws {
-        let disk = SimulatedDisk(seed: 1)
-        try [UInt8]([1, 2, 3]).withUnsafeBytes { try disk.open("segment", .create).write(at: 0, [$0]) }
-        let region = DiskRegion(file: ClosedFile("segment", on: disk), offset: 1, count: 2)
-        #expect(try region.read() == ByteBuffer(bytes: [2, 3]))
-        try disk.remove("segment")
-        #expect(try region.read().readableBytes == 0)
-    }
-
     /// Clients that time out and retry must not keep a slow disk busy with their earlier requests. With few descriptors, their searches
-    /// wait on the core, and otherwise on the lane.
+    /// wait on the core, and otherwise for a worker thread.
     @Test(arguments: [(ApiKey.fetch, 16), (.fetch, 100_000), (.listOffsets, 100_000)], [false, true])
     func waitingReadsOfAClientThatIsGoneAreSkipped(load: (api: ApiKey, descriptorsMax: Int), isReset: Bool) throws {
         var limits = Self.limits

@@ -76,10 +76,7 @@ final class PendingFetch: LongPoll {
     /// Responds with the records read so far: now if the fetch is waiting, or else when its current read ends.
     func endLongPoll() {
         deadline = min(deadline, handler.runtime.now)
-        guard case .forwarding = state, request.connection.abandonment.isSet else { return respondIfWaiting() }
-        // The leaders then skip their reads.
-        leaderReads?.cancel()
-        finishReading(mayRefill: false)
+        if case .forwarding = state, request.connection.abandonment.isSet { skipLeaders() } else { respondIfWaiting() }
     }
 
     /// Ends the fetch without a response, because its connection has closed.
@@ -112,7 +109,8 @@ final class PendingFetch: LongPoll {
     private func isRemote(_ index: Int) -> Bool { leaderReads?.isRemote(index) ?? false }
 
     private func readFromLeaders() {
-        guard let leaderReads, !request.connection.abandonment.isSet else { return finishReading(mayRefill: true) }
+        guard let leaderReads else { return finishReading(mayRefill: true) }
+        guard !request.connection.abandonment.isSet else { return skipLeaders() }
         state = .forwarding
         let mayWait = message.minBytes > 0 && handler.runtime.now < deadline
         leaderReads.read(after: partitions, bytesMax: bytesMax, mayWait: mayWait) { [self] results in
@@ -120,6 +118,15 @@ final class PendingFetch: LongPoll {
             finishReading(mayRefill: leaderReads.isAllLocal)
         }
         if case .forwarding = state { becomeLongPoll() }
+    }
+
+    /// The client is probably gone. If it is not, it must not take an empty result that no leader has confirmed for the end of the log.
+    private func skipLeaders() {
+        leaderReads?.cancel()
+        for index in partitions.targets.indices where partitions.readableGroup(at: index) != nil && !partitions.hasRecords(at: index) {
+            partitions.fail(at: index, with: .notLeaderOrFollower)
+        }
+        finishReading(mayRefill: false)
     }
 
     private func becomeLongPoll() {
