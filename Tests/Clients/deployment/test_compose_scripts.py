@@ -73,7 +73,8 @@ def refusal(tmp_path_factory: pytest.TempPathFactory) -> str:
             node.stop()
             node.config.write_text(re.sub("(?m)^listener.name.*\n", "", node.config.read_text()).replace("MUTUAL:SSL", "MUTUAL:PLAINTEXT"))
             node.launch()
-        return until("the node serves no client", lambda: "its listener MUTUAL" in (said := run("sh", "-c", health)) and said, pause=0.3)
+        reason = "serves no client, because its listener MUTUAL"
+        return until("the node serves no client", lambda: reason in (said := run("sh", "-c", health)) and said, pause=0.3)
     finally:
         cluster.end()
 
