@@ -46,11 +46,13 @@ final class StandIn: Sendable {
     let disk = Mutex(Disk())
     private let clock = TestClock()
     private let servers: [any Channel]
+    private let brokerConnections = Mutex<[any Channel]>([])
 
     init(streamsMax: Int = 100) async throws {
         let group = MultiThreadedEventLoopGroup.singleton
         let box = Box()
         let broker = try await ServerBootstrap(group: group).childChannelInitializer { channel in
+            box.owner.brokerConnections.withLock { $0.append(channel) }
             var configuration = NIOHTTP2Handler.ConnectionConfiguration()
             configuration.initialSettings = [HTTP2Setting(parameter: .maxConcurrentStreams, value: streamsMax)]
             return channel.configureHTTP2Pipeline(mode: .server, connectionConfiguration: configuration, streamConfiguration: .init()) {
@@ -73,7 +75,8 @@ final class StandIn: Sendable {
     /// Returns when nobody listens any more.
     func stop() async throws { for server in servers { try await server.close() } }
 
-    func close() { for server in servers { server.close(promise: nil) } }
+    /// Also ends the open streams, which would otherwise poll the filer until the last test of the process has ended.
+    func close() { for channel in servers + brokerConnections.withLock({ $0 }) { channel.close(promise: nil) } }
 
     var broker: ServerAddress { ServerAddress("127.0.0.1:\(servers[0].localAddress!.port!)")! }
     var filer: ServerAddress { ServerAddress("127.0.0.1:\(servers[1].localAddress!.port!)")! }
