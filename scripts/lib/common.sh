@@ -80,5 +80,5 @@ OPTIMISED=(-c release)
 # SwiftPM's options for a release build without optimisation, as settingsUnoptimised in Package.swift. Asserts stay off, as in the optimised program.
 # shellcheck disable=SC2034
 UNOPTIMISED=(-debug-info-format none -Xswiftc -Onone -Xswiftc -no-emit-module-separately-wmo -Xswiftc -assert-config -Xswiftc Release)
-# Nor does the compiler verify its own intermediate code, which takes a twentieth of its time. It still does in the optimised build.
+# The compiler saves a twentieth of its time if it does not verify its own intermediate code. The optimised build keeps that check.
 UNOPTIMISED+=(-Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify -Xswiftc -Xfrontend -Xswiftc -sil-verify-none)

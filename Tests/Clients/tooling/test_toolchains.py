@@ -58,13 +58,18 @@ def small_checkout(folder: Path) -> Path:
     return checkout
 
 
+def later_swift(folder: Path, change: str) -> list[str]:
+    """The start of a command that runs with the stand-in, and with a cache of its own."""
+    write(folder, {"bin/swift": LATER_SWIFT.format(change=change, tools=Path(run("which", "swift").strip()).resolve().parent)})
+    (folder / "bin/swift").chmod(0o755)
+    return ["env", f"PATH={folder}/bin:{os.environ['PATH']}", f"MARTLET_CACHE={folder}/cache"]
+
+
 @pytest.mark.computes(seconds=30)
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_later_swift_builds_with_the_cache_or_without_it(tmp_path: Path, change: str) -> None:
     checkout = small_checkout(tmp_path)
-    write(tmp_path, {"bin/swift": LATER_SWIFT.format(change=CHANGES[change], tools=Path(run("which", "swift").strip()).resolve().parent)})
-    (tmp_path / "bin/swift").chmod(0o755)
-    environment = ["env", f"PATH={tmp_path}/bin:{os.environ['PATH']}", f"MARTLET_CACHE={tmp_path}/cache"]
+    environment = later_swift(tmp_path, CHANGES[change])
 
     said = run(*environment, checkout / "scripts/swift", "build", "--product", "small")
     assert ("does not work with this toolchain" in said) == (change != "nothing")
@@ -78,6 +83,24 @@ def test_a_later_swift_builds_with_the_cache_or_without_it(tmp_path: Path, chang
         assert run(tmp_path / "static") == "7\n"
     if change == "the cache cannot be built":
         assert (tmp_path / "bin/swift.attempts").read_text() == "\n"
+
+
+@pytest.mark.computes(seconds=15)
+def test_a_failed_download_does_not_turn_the_cache_off(tmp_path: Path) -> None:
+    fails_once = '[[ $* != *" resolve" || -e $0.failed ]] || { touch "$0.failed"; echo "connection reset"; exit 1; }'
+    prepare = [*later_swift(tmp_path, fails_once), small_checkout(tmp_path) / "scripts/prepare/third-party"]
+    assert "connection reset" in run(*prepare)
+    assert Path(run(*prepare).splitlines()[-1], "libThirdParty.a").exists()
+
+
+@pytest.mark.computes(seconds=15)
+def test_a_checkout_downloads_nothing_if_the_cache_is_filled(tmp_path: Path) -> None:
+    first = small_checkout(tmp_path)
+    second = shutil.copytree(first, tmp_path / "another checkout")
+    environment = ["env", f"MARTLET_CACHE={tmp_path}/cache"]
+    entry = run(*environment, first / "scripts/prepare/third-party").splitlines()[-1]
+    offline = 'swift() { [[ $* != *" resolve" ]] && command swift "$@"; }; export -f swift; "$0"'
+    assert run(*environment, "bash", "-c", offline, second / "scripts/prepare/third-party") == f"{entry}\n"
 
 
 @pytest.mark.parametrize(
