@@ -20,37 +20,27 @@ await_background() {
     return $status
 }
 
-# download_and_check OPTIONS CHECK: the work that needs no build. Fails if a download did.
-download_and_check() {
-    local status=0
-    # shellcheck disable=SC2086
-    scripts/prepare/clients $1 >/dev/null 2>&1 || status=$?
-    "$2"
-    return $status
-}
-
-# build_beside_other_work OPTIONS CHECK BUILD...: runs `scripts/build BUILD...`. Meanwhile `scripts/prepare/clients OPTIONS` waits for its downloads,
-# and then the command CHECK uses the core that the build leaves idle at times.
-build_beside_other_work() {
-    in_background download_and_check "$1" "$2"
-    scripts/build "${@:3}"
+# build_beside_downloads OPTIONS BUILD...: runs `scripts/build BUILD...`, while `scripts/prepare/clients OPTIONS` waits for its downloads.
+# shellcheck disable=SC2086
+build_beside_downloads() {
+    in_background scripts/prepare/clients $1 >/dev/null 2>&1
+    scripts/build "${@:2}"
     # The second attempt shows why.
-    # shellcheck disable=SC2086
     await_background || scripts/prepare/clients $1
 }
 
 # Both install all packages first, because apt-get refuses to run beside another apt-get.
 
-# prepare_quick_tests CHECK BUILD...
+# prepare_quick_tests BUILD...
 prepare_quick_tests() {
     scripts/prepare/system
     need_packages "${STATIC_CHECK_PACKAGES[@]}" "${QUICK_CLIENT_PACKAGES[@]}"
-    build_beside_other_work --quick "$@"
+    build_beside_downloads --quick "$@"
 }
 
 prepare_all_tests() {
     scripts/prepare/system
     need_packages "${STATIC_CHECK_PACKAGES[@]}" "${QUICK_CLIENT_PACKAGES[@]}" "${CLIENT_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}" \
         valgrind binutils libicu-dev libyaml-0-2
-    build_beside_other_work '' true all
+    build_beside_downloads '' all
 }
