@@ -73,6 +73,6 @@ def test_the_pinned_version_is_built_although_a_newer_one_exists(tmp_path: Path)
     shutil.copytree(ROOT / "scripts", checkout / "scripts")
     (checkout / "Package.swift").write_text(MANIFEST.replace("https://github.com/apple/swift-atomics", library.as_uri()) + SWITCHES)
     (checkout / "packaging").mkdir()
-    for pin, expected, status in [("1.2.0", "does not list", 3), ("1.3.0", "this is 1.3.0", 1)]:
+    for pin, expected in [("1.2.0", "does not list"), ("1.3.0", "this is 1.3.0")]:
         (checkout / "packaging/swift-packages.txt").write_text(f"{library.as_uri()} {pin}\n")
-        assert expected in run("env", f"MARTLET_CACHE={tmp_path}/cache", checkout / "scripts/prepare/third-party", status=status)
+        assert expected in run("env", f"MARTLET_CACHE={tmp_path}/cache", checkout / "scripts/prepare/third-party", status=1)

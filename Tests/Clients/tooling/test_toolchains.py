@@ -28,6 +28,11 @@ CHANGES = {
     "the cache cannot be built": '[[ $* != *"--product ThirdParty"* ]] || { echo >>"$0.attempts"; exit 1; }',
     "no native build system": '[[ $* != *"--build-system native"* ]] || exit 64',
 }
+# When it happens, what the stand-in then does, and the exit status of the script.
+MISHAPS = {
+    "a failed download": ('$* == *" resolve"', "exit 1", 1),
+    "an interrupt that SwiftPM reports as a failure": ('$* == *"/cache/"*" resolve"', "trap '' INT; kill -INT 0; exit 1", 130),
+}
 
 
 def write(folder: Path, files: dict[str, str]) -> None:
@@ -86,10 +91,13 @@ def test_a_later_swift_builds_with_the_cache_or_without_it(tmp_path: Path, chang
 
 
 @pytest.mark.computes(seconds=15)
-def test_a_failed_download_does_not_turn_the_cache_off(tmp_path: Path) -> None:
-    fails_once = '[[ $* != *" resolve" || -e $0.failed ]] || { touch "$0.failed"; echo "connection reset"; exit 1; }'
-    prepare = [*later_swift(tmp_path, fails_once), small_checkout(tmp_path) / "scripts/prepare/third-party"]
-    assert "connection reset" in run(*prepare)
+@pytest.mark.parametrize("mishap", MISHAPS)
+def test_a_mishap_does_not_turn_the_cache_off(tmp_path: Path, mishap: str) -> None:
+    condition, action, status = MISHAPS[mishap]
+    once = f'if [[ {condition} && ! -e $0.happened ]]; then touch "$0.happened"; {action}; fi'
+    # In a process group of its own, as a terminal would start it.
+    prepare = ["setsid", "--wait", "env", "--default-signal=INT", *later_swift(tmp_path, once), small_checkout(tmp_path) / "scripts/prepare/third-party"]
+    run(*prepare, status=status)
     assert Path(run(*prepare).splitlines()[-1], "libThirdParty.a").exists()
 
 
