@@ -29,7 +29,6 @@ def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster
         for number in range(200):
             producer.produce("orders", b"order", partition=number % 2)
         assert producer.flush(DEADLINE) == 0
-        wait_for_history(cluster.nodes[0])
         yield cluster
     finally:
         cluster.end()

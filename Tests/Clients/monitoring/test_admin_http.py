@@ -317,8 +317,6 @@ def test_unhealthy_raft_groups_are_named(new_cluster):
     while read(leader, "/debug/raft")["groups"]:
         assert time.monotonic() < end, read(leader, "/debug/raft")
         time.sleep(0.1)
-    # The coordinators of transactions are created a moment after the cluster.
-    until("all Raft groups exist", lambda: read(leader, "/debug/raft?all")["count"] >= 98)
     everything = read(leader, "/debug/raft?all")
     assert everything["count"] == len(everything["groups"]) == 98  # the metadata, 48 coordinators of groups, 48 of transactions, one partition
     mine = next(g for g in everything["groups"] if g["name"] == f"{topic}-0")

@@ -14,6 +14,8 @@ import pytest
 from confluent_kafka import KafkaException
 
 import behaviour
+from harness.admin import read
+from harness.cluster import Cluster
 from harness.flow import UNACKNOWLEDGED_MAX, Flow
 from harness.node import ROOT, Node
 from harness.pace import Pace
@@ -49,6 +51,16 @@ def test_a_variable_sets_the_cores_unless_the_test_does(
     # Each core has one thread for validation.
     threads = [(task / "comm").read_text() for task in Path(f"/proc/{node.pid}/task").iterdir()]
     assert sum("validate" in name for name in threads) == {"variable": 5, "setting": 3, "mark": 4}[request.node.callspec.id]
+
+
+def test_a_new_cluster_is_complete_when_its_start_returns(new_cluster: Callable[..., Cluster]) -> None:
+    # An incomplete cluster becomes complete within about 0.1 s, so a single attempt could miss it.
+    for _ in range(3):
+        cluster = new_cluster(config={"limits.groups.shards": 4})
+        for node in cluster.nodes:
+            terms = [group["term"] for group in read(node, "/debug/raft?all")["groups"]]
+            assert len(terms) == 9 and min(terms) > 0, "the metadata and four shards of each coordinator have had an election"
+        cluster.end()
 
 
 def test_a_flow_that_ends_early_fails_its_test(martlet: Node) -> None:

@@ -9,7 +9,7 @@ from typing import BinaryIO
 
 import pytest
 
-from harness import released, schemas
+from harness import health, released, schemas
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
 from harness.mirror import SETTINGS, Link, Site
@@ -27,6 +27,16 @@ MARTLET_ADMIN = 19796
 @pytest.fixture(scope="module")
 def old(tmp_path_factory: pytest.TempPathFactory) -> str:
     return released.V0_4.unpack_program(tmp_path_factory.mktemp("released"))
+
+
+def healthy_status(node: Node, program: str) -> str:
+    """Retries, because a Raft group has no leader for a moment while its leadership is transferred."""
+
+    def attempt() -> str:
+        done = health.run(node, "cluster", "status", "--output", "json", program=program)
+        return done.stdout if done.returncode == 0 else ""
+
+    return until("the program finds the cluster healthy", attempt, pause=0.25)
 
 
 def read_frame(stream: BinaryIO) -> bytes:
@@ -87,8 +97,7 @@ def test_both_programs_administer_a_mixed_cluster(
         assert link.status()["groupPatterns"] == [f"group-{number}"]
         site.write("archived", 1)
         assert "up to date with 2 topics" in run(program, "archive", "flush", *target), "the topic of the schemas is archived too"
-        until("the cluster is healthy", lambda: site.run("cluster", "status", status=None).returncode == 0, pause=0.25)
-        assert "0.4.0" in run(program, "cluster", "status", "--output", "json", *target)
+        assert "0.4.0" in healthy_status(node, program)
 
 
 def test_a_link_to_a_released_cluster_is_reversed_from_both_sides(new_node: Callable[..., Node], old: str) -> None:
