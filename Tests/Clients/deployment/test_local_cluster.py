@@ -11,7 +11,7 @@ from confluent_kafka.admin import AdminClient
 
 from adapters.confluent import Confluent
 from harness.node import ROOT, binary
-from harness.ports import free_port
+from harness.ports import free_block
 from harness.records import Record
 from harness.shell import Shell
 from harness.terminal import Terminal
@@ -25,7 +25,7 @@ NODES = (1, 2, 3)
 
 class LocalCluster:
     def __init__(self, directory):
-        self.directory, self.base = directory, free_port(above=range(1, 30))
+        self.directory, self.base = directory, free_block(30)
 
     def run(self, script: str, *words: object, status: int | None = 0) -> str:
         """Runs a script; returns all that it printed. With `status=None`, any exit status will do."""

@@ -10,7 +10,9 @@ import random
 import socket
 from collections.abc import Sequence
 
-FIRST, END = 10000, 32768
+SCATTERED = range(10000, 31000)
+BLOCKS = range(31000, 32768)
+"""Set apart, because a long run takes so many scattered ports that no gap between them holds a block."""
 LOCKS = os.open(f"/tmp/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
 """Not in TMPDIR, which differs between the kinds of tests."""
 GIVEN: set[int] = set()
@@ -20,12 +22,25 @@ GIVEN: set[int] = set()
 def free_port(above: Sequence[int] = ()) -> int:
     """One of loopback that nobody was given before. The ports that lie so much above it are the caller's, too."""
     for _ in range(10000):
-        port = random.SystemRandom().randrange(FIRST, END - max(above, default=0))
-        wanted = [port, *(port + step for step in above)]
-        if GIVEN.isdisjoint(wanted) and all(map(_reserve, wanted)):
-            GIVEN.update(wanted)
+        port = random.SystemRandom().randrange(SCATTERED.start, SCATTERED.stop - max(above, default=0))
+        if _take([port, *(port + step for step in above)]):
             return port
     raise AssertionError("no ports are free")
+
+
+def free_block(size: int) -> int:
+    """The first of `size` consecutive ports that nobody was given before."""
+    for port in range(BLOCKS.start, BLOCKS.stop - size, size):
+        if _take(range(port, port + size)):
+            return port
+    raise AssertionError(f"no {size} consecutive ports are free")
+
+
+def _take(wanted: Sequence[int]) -> bool:
+    if not (GIVEN.isdisjoint(wanted) and all(map(_reserve, wanted))):
+        return False
+    GIVEN.update(wanted)
+    return True
 
 
 def _reserve(port: int) -> bool:

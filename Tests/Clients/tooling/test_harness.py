@@ -63,6 +63,13 @@ def test_a_new_cluster_is_complete_when_its_start_returns(new_cluster: Callable[
         cluster.end()
 
 
+def test_a_block_of_ports_is_free_after_a_long_run() -> None:
+    # In a process of its own, whose end releases the ports.
+    program = "from harness.ports import free_block, free_port; taken = {free_port() for _ in range(7000)}; print(free_block(30), *taken)"
+    first, *taken = map(int, subprocess.check_output([sys.executable, "-c", program], cwd=ROOT / "Tests/Clients", timeout=DEADLINE).split())
+    assert len(taken) == 7000 and set(taken).isdisjoint(range(first, first + 30))
+
+
 def test_a_flow_that_ends_early_fails_its_test(martlet: Node) -> None:
     flow = Flow(martlet.address, "x" * 1000, 1)
     flow.thread.join(DEADLINE)
