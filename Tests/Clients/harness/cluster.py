@@ -78,7 +78,7 @@ class Cluster:
     def wait_for_coordinators(self, timeout: float) -> None:
         """A new cluster serves clients first. Then it raises its feature level, creates the transaction shards and elects their leaders.
 
-        It does not wait if ACLs hide the coordinators from an anonymous client.
+        This method does not wait if ACLs hide the coordinators from an anonymous client.
         """
 
         def awaits_transaction_shards(node: Node) -> bool:

@@ -9,6 +9,7 @@ from confluent_kafka import Consumer, KafkaException, TopicPartition
 from harness.cluster import Cluster
 from harness.load import Load
 from harness.node import Node, binary
+from harness.waiting import until
 
 
 def problems(node: Node) -> set[tuple[str, int | None]]:
@@ -44,6 +45,16 @@ def change(node: Node, *words: str) -> None:
 def status(node: Node) -> dict[str, Any]:
     """The report; an empty one if the command timed out."""
     return json.loads(run(node, "cluster", "status", "--output", "json").stdout or '{"nodes": [], "problems": []}')
+
+
+def wait_for_healthy_status(node: Node, *flags: str, program: str | None = None) -> str:
+    """The output of `cluster status` once it succeeds. It fails for a moment during an election or a leadership transfer."""
+
+    def attempt() -> str:
+        done = run(node, "cluster", "status", *flags, program=program)
+        return done.stdout if done.returncode == 0 else ""
+
+    return until(f"`cluster status` succeeds with the flags {flags}", attempt, pause=0.25)
 
 
 def leaders(cluster: Cluster, loads: list[Load]) -> set[int]:

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 SCATTERED = range(10000, 31000)
 BLOCKS = range(31000, 32768)
-"""Set apart, because a long run takes so many scattered ports that no gap between them holds a block."""
+"""Blocks have their own range, because a long run takes so many scattered ports that no gap between them holds a block."""
 LOCKS = os.open(f"/tmp/martlet-test-ports-{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
 """Not in TMPDIR, which differs between the kinds of tests."""
 GIVEN: set[int] = set()
@@ -30,7 +30,7 @@ def free_port(above: Sequence[int] = ()) -> int:
 
 def free_block(size: int) -> int:
     """The first of `size` consecutive ports that nobody was given before."""
-    for port in range(BLOCKS.start, BLOCKS.stop - size, size):
+    for port in range(BLOCKS.start, BLOCKS.stop - size + 1, size):
         if _take(range(port, port + size)):
             return port
     raise AssertionError(f"no {size} consecutive ports are free")

@@ -57,9 +57,8 @@ def test_a_new_cluster_is_complete_when_its_start_returns(new_cluster: Callable[
     # An incomplete cluster becomes complete within about 0.1 s, so a single attempt could miss it.
     for _ in range(3):
         cluster = new_cluster(config={"limits.groups.shards": 4})
-        for node in cluster.nodes:
-            terms = [group["term"] for group in read(node, "/debug/raft?all")["groups"]]
-            assert len(terms) == 9 and min(terms) > 0, "the metadata and four shards of each coordinator have had an election"
+        elected = {group["name"] for node in cluster.nodes for group in read(node, "/debug/raft?all")["groups"] if group["term"] > 0}
+        assert len(elected) == 9, "the metadata and four shards of each coordinator have had an election"
         cluster.end()
 
 

@@ -9,14 +9,15 @@ from typing import BinaryIO
 
 import pytest
 
-from harness import health, released, schemas
+from harness import released, schemas
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
+from harness.health import wait_for_healthy_status
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node, binary
 from harness.roots import run
 from harness.store import VARIABLES
-from harness.waiting import DEADLINE, until
+from harness.waiting import DEADLINE
 
 pytestmark = pytest.mark.sleeps(seconds=20)
 
@@ -27,16 +28,6 @@ MARTLET_ADMIN = 19796
 @pytest.fixture(scope="module")
 def old(tmp_path_factory: pytest.TempPathFactory) -> str:
     return released.V0_4.unpack_program(tmp_path_factory.mktemp("released"))
-
-
-def healthy_status(node: Node, program: str) -> str:
-    """Retries, because a Raft group has no leader for a moment while its leadership is transferred."""
-
-    def attempt() -> str:
-        done = health.run(node, "cluster", "status", "--output", "json", program=program)
-        return done.stdout if done.returncode == 0 else ""
-
-    return until("the program finds the cluster healthy", attempt, pause=0.25)
 
 
 def read_frame(stream: BinaryIO) -> bytes:
@@ -97,7 +88,7 @@ def test_both_programs_administer_a_mixed_cluster(
         assert link.status()["groupPatterns"] == [f"group-{number}"]
         site.write("archived", 1)
         assert "up to date with 2 topics" in run(program, "archive", "flush", *target), "the topic of the schemas is archived too"
-        assert "0.4.0" in healthy_status(node, program)
+        assert "0.4.0" in wait_for_healthy_status(node, "--output", "json", program=program)
 
 
 def test_a_link_to_a_released_cluster_is_reversed_from_both_sides(new_node: Callable[..., Node], old: str) -> None:
