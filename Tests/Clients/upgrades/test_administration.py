@@ -17,7 +17,7 @@ from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node, binary
 from harness.roots import run
 from harness.store import VARIABLES
-from harness.waiting import DEADLINE
+from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.sleeps(seconds=20)
 
@@ -88,6 +88,7 @@ def test_both_programs_administer_a_mixed_cluster(
         assert link.status()["groupPatterns"] == [f"group-{number}"]
         site.write("archived", 1)
         assert "up to date with 2 topics" in run(program, "archive", "flush", *target), "the topic of the schemas is archived too"
+        until("the cluster is healthy", lambda: site.run("cluster", "status", status=None).returncode == 0, pause=0.25)
         assert "0.4.0" in wait_for_healthy_status(node, "--output", "json", program=program)
 
 
