@@ -8,7 +8,7 @@ import fcntl
 import os
 import random
 import socket
-from collections.abc import Sequence
+from collections.abc import Collection
 
 SCATTERED = range(10000, 31000)
 BLOCKS = range(31000, 32768)
@@ -19,11 +19,11 @@ GIVEN: set[int] = set()
 """A process gets its own locks again and again."""
 
 
-def free_port(above: Sequence[int] = ()) -> int:
-    """One of loopback that nobody was given before. The ports that lie so much above it are the caller's, too."""
+def free_port(above: int = 0) -> int:
+    """One of loopback that nobody was given before. The port that lies so much above it is the caller's, too."""
     for _ in range(10000):
-        port = random.SystemRandom().randrange(SCATTERED.start, SCATTERED.stop - max(above, default=0))
-        if _take([port, *(port + step for step in above)]):
+        port = random.SystemRandom().randrange(SCATTERED.start, SCATTERED.stop - above)
+        if _take({port, port + above}):
             return port
     raise AssertionError("no ports are free")
 
@@ -36,7 +36,7 @@ def free_block(size: int) -> int:
     raise AssertionError(f"no {size} consecutive ports are free")
 
 
-def _take(wanted: Sequence[int]) -> bool:
+def _take(wanted: Collection[int]) -> bool:
     if not (GIVEN.isdisjoint(wanted) and all(map(_reserve, wanted))):
         return False
     GIVEN.update(wanted)

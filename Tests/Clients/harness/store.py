@@ -22,7 +22,7 @@ VARIABLES = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET}
 
 def free_pairs(count: int) -> list[int]:
     """Ports for servers of SeaweedFS, which also listen 10000 above each."""
-    return [free_port(above=[10000]) for _ in range(count)]
+    return [free_port(above=10000) for _ in range(count)]
 
 
 def weed() -> str:
