@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(17)
+    public static let known = first...FeatureLevel(18)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -122,4 +122,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let balancing = FeatureLevel(16)
     /// Large appends go straight to their segment files, and the journal refers to them.
     public static let journalBypass = FeatureLevel(17)
+    /// Nodes report their clocks to each other.
+    public static let clockReports = FeatureLevel(18)
+    /// All nodes refuse to delete a protected topic or its records.
+    public static let deletionProtection = FeatureLevel(18)
 }
