@@ -45,7 +45,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletDamagedData
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="damaged_data"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"damaged_data|replica_offline"}) > 0
         labels: { severity: critical }
         annotations:
           summary: "Node {{ $labels.affected_node }} has found damaged data on its disk."
@@ -203,7 +203,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|clock_skew|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -285,7 +285,7 @@ groups:
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",
-            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
+            kind!~"not_compacted|not_archived|clock_skew|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",
@@ -293,7 +293,7 @@ groups:
             kind!~"slow_disk",
             kind!~"out_of_files|writes_stalled|replica_stalled|transaction_stalled",
             kind!~"replica_falling_behind",
-            kind!~"damaged_data",
+            kind!~"damaged_data|replica_offline",
             kind!~"lost_history|second_cluster",
             kind!~"archive_incomplete",
             kind!~"erasure_overdue",

@@ -107,6 +107,9 @@ extension NodeProblem.Kind {
     /// A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful stop waits for
     /// the disk; SIGKILL is safe. Alert: MartletSlowDisk.
     package static let slowDisk = Self("slow_disk", .degraded, mayStop: .affectedNode)
+    /// A majority of the nodes contradicts a node's clock. Remedy: Correct the node's clock, for example with NTP. Alert:
+    /// MartletBackgroundWorkFailing.
+    package static let clockSkew = Self("clock_skew", .degraded, mayStop: .affectedNode)
     /// A node has run out of file descriptors or inodes. Reads and writes that need another file wait, and other nodes lead. Remedy: Raise
     /// the open file limit, or free inodes. Alert: MartletStalled.
     package static let outOfFiles = Self("out_of_files", .degraded, mayStop: .affectedNode)
@@ -124,6 +127,9 @@ extension NodeProblem.Kind {
     /// A node has found damaged data on its disk. Remedy: Wait for the repair, and replace the disk if this recurs. If no copy is intact,
     /// follow the advice in the message. Alert: MartletDamagedData.
     package static let damagedData = Self("damaged_data", .degraded, mayStop: .affectedNode)
+    /// A node keeps a replica offline, because it cannot open its files or apply one of its entries. It has discarded nothing. Remedy:
+    /// Follow the advice in the message, or delete the topic. Alert: MartletDamagedData.
+    package static let replicaOffline = Self("replica_offline", .degraded, mayStop: .affectedNode)
     /// A node has a damaged journal or checkpoint, or its disk was rolled back. Its replicas do not vote until they have caught up. Remedy:
     /// Start all other nodes, and wait. Do not empty the node. The message says if a recovery is needed. Alert: MartletLostHistory.
     package static let lostHistory = Self("lost_history", .degraded, mayStop: .affectedNode)
