@@ -13,7 +13,6 @@ package final class PosixDisk: Disk {
     private let lock: PosixDescriptor
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
-    private let reclaimer = SpaceReclaimer()
     let spares = SpareFiles()
     private let shortages = ShortageRecorder()
     private let counters = TrafficCounters()
@@ -76,12 +75,8 @@ package final class PosixDisk: Disk {
     }
 
     package func remove(_ path: String) throws(DiskError) {
-        // Open a large file before unlinking it, so that its space can be freed gradually.
-        let large = SpaceReclaimer.largeFile(path, below: root.number)
-        if unlinkat(root.number, path, 0) == 0 {
-            if let large { reclaimer.free(large) }
-            return
-        }
+        // Never shrink the file first. Sockets may still hold its pages, and not every file system reports its other links.
+        if unlinkat(root.number, path, 0) == 0 { return }
         if errno == EISDIR && unlinkat(root.number, path, AT_REMOVEDIR) == 0 { return }
         throw .last("remove", path)
     }
