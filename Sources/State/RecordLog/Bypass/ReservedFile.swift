@@ -34,8 +34,6 @@ struct ReservedFile {
     init(_ id: SegmentID, isInLog: Bool = true) {
         self.id = id
         self.isInLog = isInLog
-        // The start truncates only the files of the log, so this one may have any size.
-        if !isInLog { end = .max }
     }
 
     /// The position from which further ranges can be reserved.

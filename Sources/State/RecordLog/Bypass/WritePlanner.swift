@@ -49,8 +49,8 @@ package struct WritePlanner {
         return plan
     }
 
-    /// Cuts the bytes that were written past the end of a segment, as far as the last checkpoint allows. They are entries that were
-    /// replaced, or that went to the next segment. After an error, the next call tries again.
+    /// Cuts the bytes that this process wrote past the end of a segment, as far as the last checkpoint allows. They are entries that
+    /// were replaced, or that went to the next segment. After an error, the next call tries again.
     package func trim() throws(RecordLogError) {
         guard let reservations = log.reservations else { return }
         for id in reservations.files.filter({ $0.isInLog && $0.lastIndex <= log.checkpointed.index }).map(\.id) {
@@ -63,12 +63,16 @@ package struct WritePlanner {
     private func trim(_ segment: Segment) throws(RecordLogError) {
         do throws(DiskError) {
             let file = try log.disk.open(log.path(SegmentFiles.log(segment.id)), .readWrite)
-            if try file.size() > segment.size { try file.truncate(to: segment.size) }
+            let kept = max(segment.size, segment.inheritedSize)
+            if try file.size() > kept { try file.truncate(to: kept) }
         } catch {
             // A read or the scrubber reports a missing file.
             if error.kind != .notFound { throw .disk(error) }
         }
     }
+
+    /// Call it when committed entries are lost or skipped. Their batches may have been served, so no other batch may take their place.
+    package func preserveInheritedBytes() { log.segments.last?.preserveInheritedBytes() }
 
     /// Takes over the references that the journal has recovered. Call it when the segments of the manifest are known.
     func adopt(_ referenced: [ReferencedRange]) {

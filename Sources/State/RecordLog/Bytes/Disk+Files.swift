@@ -9,15 +9,26 @@ extension Disk {
         if syncs { try file.sync() }
     }
 
-    /// Removes a log's directory and its files. The manifest is removed first, so that a crash cannot leave a log that lacks some files.
-    func removeAll(of directory: String) throws(DiskError) {
-        let names: [String]
+    /// - Returns: nil if there is no such directory.
+    func listIfThere(_ directory: String) throws(DiskError) -> [String]? {
         do throws(DiskError) {
-            names = try list(directory)
+            return try list(directory)
         } catch {
-            if error.kind == .notFound { return }
+            if error.kind == .notFound { return nil }
             throw error
         }
+    }
+
+    /// Returns a file that was just created, or replaces it if its name belonged to an older file. Readers of that keep their bytes.
+    func ensureEmpty(_ file: any DiskFile) throws(DiskError) -> any DiskFile {
+        guard try file.size() > 0 else { return file }
+        try remove(file.path)
+        return try open(file.path, .create)
+    }
+
+    /// Removes a log's directory and its files. The manifest is removed first, so that a crash cannot leave a log that lacks some files.
+    func removeAll(of directory: String) throws(DiskError) {
+        guard let names = try listIfThere(directory) else { return }
         if names.contains(SegmentFiles.manifest) {
             try remove("\(directory)/\(SegmentFiles.manifest)")
             try syncDirectory(directory)

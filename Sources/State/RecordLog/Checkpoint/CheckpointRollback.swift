@@ -1,6 +1,8 @@
 import Environment
 
-/// Returns the files of a log that is being opened to its last checkpoint. The journal replays the rest.
+/// Returns a log that is being opened to its last checkpoint. The journal replays the rest.
+///
+/// It truncates no segment: see the README, "Bytes that were served".
 struct CheckpointRollback {
     private let log: PartitionLog
 
@@ -13,9 +15,7 @@ struct CheckpointRollback {
     }
 
     /// - Parameter toleratesDamage: record a missing or short file as damage instead of throwing.
-    func truncateSegments(toleratesDamage: Bool) throws(RecordLogError) {
-        // Check all segments before truncating any.
-        var longer: [(file: any DiskFile, size: Int64)] = []
+    func checkSegments(toleratesDamage: Bool) throws(RecordLogError) {
         for segment in log.segments {
             do throws(RecordLogError) {
                 let file = try open(segment)
@@ -23,14 +23,12 @@ struct CheckpointRollback {
                 if size < segment.size {
                     throw .segmentShort(file: file.path, size: size, durable: segment.size, offset: segment.baseOffset)
                 }
-                let kept = max(segment.size, log.reservations?[segment.id].end ?? 0)
-                if size > kept { longer.append((file, kept)) }
+                segment.inheritedSize = size
             } catch {
                 guard toleratesDamage, error.damagedFile != nil else { throw error }
                 log.noteDamage(error, in: segment)
             }
         }
-        for (file, size) in longer { try onDisk { () throws(DiskError) in try file.truncate(to: size) } }
     }
 
     /// Deletes this module's files that the manifest does not list, and that the replay will not use again.

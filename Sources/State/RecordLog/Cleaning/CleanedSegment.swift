@@ -101,9 +101,8 @@ struct CleanedSegment {
     private mutating func create() throws(RecordLogError) -> any DiskFile {
         let path = path
         return try onDisk { () throws(DiskError) in
-            let file = try disk.open(path, .create)
             // An aborted compaction may have left a file with this name.
-            if try file.size() > 0 { try file.truncate(to: 0) }
+            let file = try disk.ensureEmpty(disk.open(path, .create))
             self.file = file
             return file
         }

@@ -75,8 +75,11 @@ package struct CleaningJob: Sendable {
     private func clean(_ group: [SegmentReader], _ cleaner: inout BatchCleaner) throws(RecordLogError) -> CleaningResult.Group? {
         let id = SegmentID(baseOffset: group[0].baseOffset, generation: group.reduce(0) { max($0, $1.id.generation) } + 1)
         var first = group[0]
-        var cleaned = CleanedSegment(
-            disk, directory: directory, id: id, indexInterval: first.indexInterval, source: group.count == 1 ? try first.openFile() : nil)
+        let file = try first.openFile()
+        let fileSize = try onDisk { () throws(DiskError) in try file.size() }
+        // Bytes past the segment's end may be copies of records that this compaction removes, so such a file is always rewritten.
+        let mayStay = group.count == 1 && fileSize <= first.size
+        var cleaned = CleanedSegment(disk, directory: directory, id: id, indexInterval: first.indexInterval, source: mayStay ? file : nil)
         do throws(RecordLogError) {
             for segment in group {
                 var segment = segment

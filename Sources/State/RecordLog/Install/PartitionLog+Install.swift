@@ -48,6 +48,7 @@ extension PartitionLog {
         invariant(result.isDurable, "an installed snapshot must be durable")
         let gone = segments.filter(snapshot.drops).map(\.id)
         segments.removeAll(where: snapshot.drops)
+        segments.last?.preserveInheritedBytes()
         for segment in stage.segments {
             // The file is reopened under its new name when needed.
             segment.id.generation = result.generation

@@ -114,14 +114,18 @@ extension PartitionLog {
         }
     }
 
-    /// Creates the file of a new segment. Truncates a file that a failed append has left, but not one that the journal refers to.
+    /// Creates the file of a new segment. Replaces a file that a failed append has left, but not one that the journal refers to.
     private func create(_ segment: Segment) throws(RecordLogError) -> any DiskFile {
         try onDisk { () throws(DiskError) in
             if hasDirectory, try !disk.exists(directory) { noteDirectoryLost() }
             if !hasDirectory { try disk.createDirectory(directory) }
             hasDirectory = true
-            let file = try disk.createPromptly(path(SegmentFiles.log(segment.id)))
-            if try file.size() > 0, reservations?.contains(segment.id) != true { try file.truncate(to: 0) }
+            var file = try disk.createPromptly(path(SegmentFiles.log(segment.id)))
+            if reservations?.contains(segment.id) == true {
+                segment.inheritedSize = try file.size()
+            } else {
+                file = try disk.ensureEmpty(file)
+            }
             segment.keep(file, in: openSegments)
             return file
         }

@@ -14,7 +14,7 @@ extension PartitionLog {
 
     /// Opens a partition's log, or returns an empty one if its directory does not exist. The first append or checkpoint creates it.
     ///
-    /// Only the manifest and the file sizes are read; ``verify()`` checks the records. Data written after the last checkpoint is truncated
+    /// Only the manifest and the file sizes are read; ``verify()`` checks the records. Data written after the last checkpoint is ignored
     /// or deleted, because the journal replays it.
     /// - Parameters:
     ///   - directory: the partition's own directory, relative to the data directory.
@@ -22,13 +22,13 @@ extension PartitionLog {
     ///   - referenced: the bytes that the journal replays from this log's own files. They stay.
     ///   - toleratesDamage: record a missing or short segment file in ``damage`` instead of throwing.
     /// - Throws: if a file is shorter than its checkpointed size, if the manifest is damaged, or if the manifest is older than the
-    ///   journal's first entry. Nothing has been truncated or deleted in these cases.
+    ///   journal's first entry. Nothing has been deleted in these cases.
     package static func open(
         _ disk: any Disk, directory: String, configuration: LogConfiguration, replayableFrom: UInt64 = 1,
         referenced: [ReferencedRange] = [], toleratesDamage: Bool = false
     ) throws(RecordLogError) -> Opened {
         let log = PartitionLog(disk, directory: directory, configuration: configuration)
-        guard let names = try log.list() else {
+        guard let names = try onDisk({ () throws(DiskError) in try disk.listIfThere(directory) }) else {
             if replayableFrom > 1 { throw .notReplayable(directory: directory, needs: 1, journalBegins: replayableFrom) }
             return Opened(log: log, applied: .none, ownerState: ByteBuffer())
         }
@@ -43,7 +43,7 @@ extension PartitionLog {
         if replayableFrom > needs { throw .notReplayable(directory: directory, needs: needs, journalBegins: replayableFrom) }
         log.adopt(manifest)
         let rollback = CheckpointRollback(log, keeping: referenced)
-        try rollback.truncateSegments(toleratesDamage: toleratesDamage)
+        try rollback.checkSegments(toleratesDamage: toleratesDamage)
         try rollback.removeLeftovers(names)
         return Opened(log: log, applied: manifest.applied, ownerState: ByteBuffer(bytes: manifest.ownerState))
     }
@@ -74,16 +74,6 @@ extension PartitionLog {
             }
         }
         return count
-    }
-
-    /// - Returns: nil if there is no directory.
-    private func list() throws(RecordLogError) -> [String]? {
-        do throws(DiskError) {
-            return try disk.list(directory)
-        } catch {
-            if error.kind == .notFound { return nil }
-            throw .disk(error)
-        }
     }
 
     private func adopt(_ manifest: Manifest) {

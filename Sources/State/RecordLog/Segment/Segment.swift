@@ -8,6 +8,8 @@ final class Segment {
     var endOffset: Int64
     /// Bytes of the file that belong to the log. Any further bytes are written ahead of their commit, or left from a failed write.
     var size: Int64 = 0
+    /// The file's size when the log was opened. The previous process may have served all of these bytes, and its sockets outlive it.
+    var inheritedSize: Int64 = 0
     /// The size that the last checkpoint synced and recorded in the manifest.
     var durableSize: Int64 = 0
     /// The largest timestamp of the first batch; -1 if it had none.
@@ -46,6 +48,11 @@ final class Segment {
     var baseOffset: Int64 { id.baseOffset }
 
     var isDirty: Bool { size > durableSize }
+
+    /// Call it when the next batch may not be the one that the previous process appended here. It then starts a new segment.
+    func preserveInheritedBytes() {
+        if inheritedSize > size { isClosed = true }
+    }
 
     /// Holds a file that was just opened.
     /// - Parameter open: nil if the open files are not limited.
