@@ -6,6 +6,7 @@ import Journal
 import KafkaProtocol
 package import PeerCalls
 import Raft
+import RecordLog
 package import Replication
 import Storage
 import Synchronization
@@ -152,6 +153,7 @@ package final class Node: Sendable {
         }
         if let refusal { throw refusal }
         history.ledger.saveOrWarn()
+        shares.manifestReserve.restock(in: environment)
     }
 
     /// Creates a core and opens its partitions. Call it once for each core, on that core. The calls may run concurrently.

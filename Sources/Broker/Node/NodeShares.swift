@@ -13,9 +13,11 @@ struct NodeShares: Sendable {
     let partitions = NodeTotal()
     let entries: SharedLimit
     let files: SegmentFileLimits
+    let manifestReserve: ManifestReserve
 
     init(_ limits: Limits, cores: Int) {
         entries = SharedLimit(limits.memory.entries, cores: cores)
         files = SegmentFileLimits(limits.recordLog, cores: cores)
+        manifestReserve = ManifestReserve(limits.journal)
     }
 }

@@ -75,9 +75,16 @@ final class LogRetention: CoreService {
             stalledTransactions.finishRound()
             hangingTransactions.finishRound()
             fullFollowers.runRound()
+            if context.isHome { restockManifestReserve() }
         }
         pass = nil
         features.needingTurns = features.needingTurns.filter { !context.engine.partitions(needingTurnsOf: $0).isEmpty }
+    }
+
+    private func restockManifestReserve() {
+        let reserve = context.shares.manifestReserve
+        guard reserve.needsRestocking else { return }
+        context.environment.backgroundLane.run { [environment = context.environment] in reserve.restock(in: environment) }
     }
 
     private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {

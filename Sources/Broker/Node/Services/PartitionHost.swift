@@ -229,6 +229,7 @@ final class PartitionHost: CoreService {
             return context.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
         }
         opened.log.openSegments = openSegments
+        opened.log.manifestReserve = context.shares.manifestReserve
         if hasLostHistory || !journaled.unreadable.isEmpty { WritePlanner(opened.log).preserveInheritedBytes() }
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()

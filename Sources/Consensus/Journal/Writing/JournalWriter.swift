@@ -157,7 +157,7 @@ struct JournalWriter: Sendable {
 
         let length = Int64(flush.length)
         do throws(DiskError) {
-            if end > 0, length > limits.segmentBytes - end { try beginSegment() }
+            if try needsSegment(for: length) { try beginSegment() }
             let header = FlushHeader(
                 records: 0, length: 0, sequence: nextSequence, generation: generation, durableSegment: durable.segment,
                 durableEnd: durable.end, oldestSegment: index.oldestLiving ?? segment)
@@ -237,15 +237,19 @@ struct JournalWriter: Sendable {
     private static let smallFlushBytes = 16 << 10
     private static let scratchBytesKept = 1 << 20
 
-    /// How many zeros to write after a flush, so that the next flushes need not extend the file. After a large flush this pays off only if
-    /// the disk is nearly full: the preallocated space may then be all that the node can write, even after a restart.
+    /// The preallocated bytes that follow every flush. If another program fills the disk, they still hold the entries that delete data.
+    private var headroom: Int64 { min(Int64(limits.growthBytes / 16), limits.segmentBytes / 1024) }
+
+    /// How many zeros to write after a flush, so that the next flushes need not extend the file. After a large flush, more than the
+    /// headroom pays off only if the disk is nearly full: the preallocated space may then be all that the node can write.
     private func growth(for length: Int64) -> Int {
         // The space of a released reserve is for essential writes, not for preallocation.
         if let reserve, !reserve.isHeld { return 0 }
         let newEnd = end + length
         let isTight = freeBytes < 4 * limits.freeBytesReserve
-        guard newEnd > fileBytes, isTight || length < Int64(limits.growthBytes / 4) else { return 0 }
-        return Int(max(0, min(Int64(limits.growthBytes), limits.segmentBytes - newEnd)))
+        guard newEnd + headroom > fileBytes else { return 0 }
+        let wanted = isTight || length < Int64(limits.growthBytes / 4) ? Int64(limits.growthBytes) : headroom
+        return Int(max(0, min(wanted, limits.segmentBytes - newEnd)))
     }
 
     /// Bytes that can be written on a full disk: the rest of the reserve if there is one, otherwise the segment file's preallocated tail.
@@ -262,6 +266,14 @@ struct JournalWriter: Sendable {
     }
 
     // MARK: Segments
+
+    /// Only a full disk uses the headroom at the end of a segment.
+    private func needsSegment(for length: Int64) throws(DiskError) -> Bool {
+        let left = limits.segmentBytes - end - length
+        guard end > 0, left < headroom else { return false }
+        if left < 0 { return true }
+        return try disk.freeBytes() >= limits.freeBytesReserve
+    }
 
     /// - Returns: false if there is no descriptor or inode for a new file. The current segment then grows past its size.
     @discardableResult

@@ -21,19 +21,16 @@ package struct CheckpointJob: Sendable {
     var obsolete: [SegmentID] = []
     /// The partition's directory entry is not yet known to be durable.
     var isFirst: Bool
+    /// Nil if the checkpoint may fail on a full disk.
+    var reserve: ManifestReserve?
 
     /// Blocks.
     package func run() -> CheckpointResult {
         var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes)
         do throws(DiskError) {
             for file in files { try file.sync() }
-            for var reader in unindexed {
-                guard let bytes = try index(of: &reader) else { continue }
-                // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.
-                try disk.writeWhole(bytes, to: "\(directory)/\(SegmentFiles.index(reader.id))")
-                result.indexed.append(reader)
-            }
-            try disk.replace("\(directory)/\(SegmentFiles.manifest)", with: manifest)
+            try writeIndexes(&result)
+            try writeManifest()
             if isFirst, let parent = directory.lastIndex(of: "/").map({ directory[..<$0] }) { try disk.syncDirectory(String(parent)) }
             result.isDurable = true
             for segment in obsolete {
@@ -44,6 +41,29 @@ package struct CheckpointJob: Sendable {
             result.failure = error
         }
         return result
+    }
+
+    /// On a full disk, a later checkpoint writes the rest.
+    private func writeIndexes(_ result: inout CheckpointResult) throws(DiskError) {
+        do throws(DiskError) {
+            for var reader in unindexed {
+                guard let bytes = try index(of: &reader) else { continue }
+                // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.
+                try disk.writeWhole(bytes, to: "\(directory)/\(SegmentFiles.index(reader.id))")
+                result.indexed.append(reader)
+            }
+        } catch {
+            guard error.kind == .noSpace else { throw error }
+        }
+    }
+
+    private func writeManifest() throws(DiskError) {
+        do throws(DiskError) {
+            try disk.replace("\(directory)/\(SegmentFiles.manifest)", with: manifest)
+        } catch {
+            guard error.kind == .noSpace, !obsolete.isEmpty, let reserve else { throw error }
+            try reserve.replaceManifest(in: directory, with: manifest, obsolete: obsolete, on: disk)
+        }
     }
 
     /// - Returns: nil if the segment is damaged. A later read reports the damage.

@@ -16,7 +16,8 @@ extension PartitionLog {
             hasDirectory = true
         }
         var job = CheckpointJob(
-            disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable)
+            disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable,
+            reserve: manifestReserve)
         for segment in segments {
             if segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
             job.sizes.append((segment.id, segment.size))

@@ -15,6 +15,8 @@ package final class PartitionLog {
     let disk: any Disk
     /// Limits the open files of the core's logs; nil for no limit.
     package var openSegments: OpenSegments?
+    /// Lets checkpoints remove deleted segments from a full disk.
+    package var manifestReserve: ManifestReserve?
     /// Relative to the data directory.
     package let directory: String
     /// In offset order. The last one is the active segment. Empty while the log has no records.

@@ -1,4 +1,5 @@
 package import Environment
+import Raft
 package import RecordLog
 import Replication
 
@@ -118,6 +119,16 @@ package struct PartitionRetention {
     package func followDeletion(below leaderStart: Int64) {
         guard !partition.isLeading, !partition.usesArchive, !partition.replica.isBusyWithSnapshot else { return }
         log.advanceLogStart(to: leaderStart)
+    }
+
+    /// Deletes what the committed entries that wait for disk space will delete. The batches before a deletion may need the space it frees.
+    func deleteAhead(of waiting: ArraySlice<LogEntry>) {
+        guard !partition.usesArchive else { return }
+        for entry in waiting where entry.kind == .normal {
+            guard case .retention(.advanceLogStart(let offset)) = PartitionEntry(decoding: entry.payload, sections: partition.sections)
+            else { continue }
+            log.advanceLogStart(to: offset)
+        }
     }
 
     /// See ``SharedRolls``.
