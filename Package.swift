@@ -185,10 +185,13 @@ layers["Simulation"] = [
 
 layers["Host"] = [
     .target(name: "CConsoleFiles", exclude: ["web", "tsconfig.json"], cSettings: [.headerSearchPath("web")]),
+    .target(name: "CCrashNote"),
     .target(name: "CProfiler", cSettings: [.define("_GNU_SOURCE"), .unsafeFlags(["-O2", "-fno-omit-frame-pointer"])]),
     module("NetworkErrors", [bytes, nioPosix]),
     module("NameResolution", [bytes, nioPosix]),
-    module("Platform", ["PeerProtocol", "NetworkErrors", "CLinuxFiles", "NameResolution", "CLinuxEvents", logging], exclude: readme),
+    module(
+        "Platform", ["PeerProtocol", "NetworkErrors", "CLinuxFiles", "NameResolution", "CLinuxEvents", "CCrashNote", logging],
+        exclude: readme),
     module("ClientListeners", ["Gateway", "Platform"]),
     module("TransportSecurity", ["Environment", "COpenSSL", nioSSL, nioTLS, nioEmbedded, deque]),
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),

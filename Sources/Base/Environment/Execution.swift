@@ -60,6 +60,8 @@ public protocol NodeEnvironment: Sendable {
     var archivingLane: any Lane { get }
     /// Downloads from the archive. Jobs may run concurrently.
     var retrievalLane: any Lane { get }
+    /// Nil if crashes are not recorded.
+    var replayWitness: (any ReplayWitness)? { get }
     /// Returns a new random generator for the named component on each call.
     func random(for part: String) -> SeededRandom
     /// Reports the reason and stops a node that cannot continue safely (a failed sync, a corrupt journal). The simulator crashes the node.
@@ -78,6 +80,7 @@ extension NodeEnvironment {
     public var archive: (any ObjectStore)? { nil }
     public var archivingLane: any Lane { backgroundLane }
     public var retrievalLane: any Lane { readLane }
+    public var replayWitness: (any ReplayWitness)? { nil }
 }
 
 public enum LogLevel: Int, Sendable, Comparable, CaseIterable {

@@ -266,7 +266,9 @@ package final class Node: Sendable {
         // Clients treat a failed authentication as fatal.
         if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
         if isFull || !needsLeaders { return nil }
-        let groups = image.groups(on: configuration.id)
+        // An offline replica waits for the operator, and must not keep the others out of service.
+        let offline = journal.offlineGroups
+        let groups = image.groups(on: configuration.id).filter { !offline.contains($0) }
         let open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
     }

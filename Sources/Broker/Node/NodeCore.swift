@@ -62,9 +62,10 @@ package final class NodeCore: CoreBody {
         selfRepair = SelfRepair(context, link: RepairLink(node, core: index), unopened: node.recovered, at: now)
         let fullDisk = FullDiskReporter(context) { node.note(waitsForSpace: $0, on: index) }
         coordinators = CoordinatorHost(context, node: node, opener: opener)
+        let offline = OfflineReplicas(context, journal: node.journal, unopened: node.recovered)
         partitions = PartitionHost(
-            context, history: node.history, opener: opener, features: features, selfRepair: selfRepair, leftovers: leftovers,
-            featureServices: featureServices)
+            context, history: node.history, opener: opener, features: features, selfRepair: selfRepair, offline: offline,
+            leftovers: leftovers, featureServices: featureServices)
         steering = ReplicaSteering(
             context, partitions: partitions, movedReplicas: MovedReplicaRemover(context, leftovers: leftovers),
             laggingReplicas: LaggingReplicaAnnouncer(node.sync), at: now)
@@ -93,6 +94,7 @@ package final class NodeCore: CoreBody {
             brokenLinks,
             historyExchange,
             historyRepair,
+            offline,
             heartbeats.map { NodeRegistration(context, node: node, heartbeats: $0) },
             heartbeats.map {
                 PresenceWatch(

@@ -8,18 +8,19 @@ extension Journal {
 
     /// Writes and syncs the waiting batches, up to `syncBytesMax`, then notifies the client. Reschedules itself if more work is waiting.
     func flush() {
-        let (batches, step, wantsProbe) = shared.withLock { shared in
+        let (batches, step, wantsProbe, offline) = shared.withLock { shared in
             let batches = shared.take(bytesMax: limits.syncBytesMax)
             shared.meter.allow(bytes: batches.reduce(0) { $0 + $1.bytes })
             defer {
                 shared.erasureStep = nil
                 shared.wantsProbe = false
             }
-            return (batches, shared.erasureStep, shared.wantsProbe)
+            return (batches, shared.erasureStep, shared.wantsProbe, shared.offline)
         }
         let flushed: Bool
         do throws(JournalError) {
             flushed = try writer.withLock { writer throws(JournalError) in
+                writer.index.offline = offline
                 let couldLink = writer.bypass.linkFailure == nil
                 let written = try writer.write(batches, erasing: step, clock: clock)
                 if couldLink, let failure = writer.bypass.linkFailure { client.linkFailed(failure.description) }

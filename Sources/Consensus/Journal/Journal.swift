@@ -27,6 +27,7 @@ public final class Journal: Sendable {
         var erasureStep: ErasureRound.Step?
         var wantsProbe = false
         var meter = DiskMeter()
+        var offline: Set<RaftGroupID> = []
 
         var hasWork: Bool { !control.isEmpty || !bulk.isEmpty || erasureStep != nil || wantsProbe }
 
@@ -182,6 +183,13 @@ public final class Journal: Sendable {
     }
 
     public var erasure: ErasureStatus { shared.withLock { $0.erasure } }
+
+    /// Marks a group whose entries no checkpoint will release for now. The journal moves them, so that they do not pin its oldest segment.
+    public func setOffline(_ group: RaftGroupID, _ isOffline: Bool) {
+        shared.withLock { if isOffline { $0.offline.formUnion([group]) } else { $0.offline.subtract([group]) } }
+    }
+
+    public var offlineGroups: Set<RaftGroupID> { shared.withLock { $0.offline } }
 
     /// Times a small write and its sync. The result appears in ``takeActivity()``.
     public func probe() { request { $0.wantsProbe = true } }

@@ -16,8 +16,12 @@ public final class Replica {
     var tickQueue: Ticker.Queue?
     /// Counts the changes of `tickQueue`.
     var tickSerial: UInt32 = 0
-    /// Committed entries that are not applied yet, because the disk is full or a snapshot is being installed.
+    /// Committed entries that are not applied yet, because the disk is full, a snapshot is being installed, or the replica has halted.
     var stalled: [LogEntry] = []
+    /// Nil unless the replica is one of the ``HaltedReplicas``.
+    public internal(set) var halt: ReplicaHalt?
+    /// The last entry that the log had when the replica was opened.
+    let lastAtOpening: LogIndex
     /// Whether the stall for lack of disk space has been logged.
     var hasLoggedStall = false
     /// Whether a checkpoint failure has been logged, and no checkpoint has succeeded since.
@@ -75,6 +79,7 @@ public final class Replica {
         self.raft = raft
         self.checkpointed = checkpointed
         self.core = core
+        lastAtOpening = raft.last.index
         leaderlessSince = core.environment.clock.now
     }
 
@@ -100,7 +105,7 @@ public final class Replica {
     /// Whether this node's disk is much slower than those of the other nodes, or cannot be written.
     public var hasSickDisk: Bool { core.ranking.sick[node] != nil }
     /// Whether the journal has committed entries that a checkpoint, now or later, will release.
-    public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty }
+    public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty && halt == nil }
     /// Whether the last checkpoint includes the whole log.
     public var isCoveredByCheckpoint: Bool { hasCheckpoint && raft.last.index == checkpointed.index }
     /// Whether the last checkpoint failed, or could not remove its obsolete files.

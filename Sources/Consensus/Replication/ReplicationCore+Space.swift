@@ -41,7 +41,7 @@ extension ReplicationCore {
         let group = replica.group
         if group == .metadata || entries.isEmpty { return true }
         // Entries that cannot be applied stay in memory.
-        if replica.hasLoggedStall, !replica.stalled.isEmpty, !hasMemory(for: replica) { return false }
+        if replica.hasLoggedStall || replica.halt != nil, !replica.stalled.isEmpty, !hasMemory(for: replica) { return false }
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
         return group.isPartition ? hasSpace(for: bytes) : hasSpaceForSmall(bytes)
     }

@@ -52,6 +52,8 @@ public final class ReplicationCore {
     var submissions: JournalSubmissions
     let checkpointer: Checkpointer
     public private(set) lazy var quarantine = Quarantine(self)
+    public private(set) lazy var halted = HaltedReplicas(self)
+    private let replayGuard: ReplayGuard
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
     var tally = ReplicationTally()
@@ -106,6 +108,7 @@ public final class ReplicationCore {
         self.outbound = Outbound(limits.raft)
         self.submissions = JournalSubmissions(core: index)
         self.checkpointer = Checkpointer(limits.disk)
+        self.replayGuard = ReplayGuard(environment.replayWitness)
         self.ticker = Ticker(limits.raft)
         self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched)
         self.heads = SnapshotHeads(limits.snapshots)
@@ -246,12 +249,13 @@ public final class ReplicationCore {
             replica.stalled += entries
             return
         }
-        var count = replica.machine.replay(entries, at: now)
+        var count = replayGuard.replay(entries, on: replica, at: now)
         if mutant == .stalledEntriesDropped { count = entries.count }
         if let observer, count > 0 { observer.applied(entries[..<count], of: replica.group) }
         if count > 0 { didApply(through: entries[count - 1].position, replica) }
         if count < entries.count {
             replica.stalled = Array(entries[count...])
+            if replica.halt?.index == entries[count].index { return }
             stalledUntil = now + Self.stallRetry
             if !replica.hasLoggedStall {
                 environment.log(.error, "Raft group \(replica.group): its files cannot be written; committed entries wait in the journal")
@@ -264,7 +268,7 @@ public final class ReplicationCore {
         }
     }
 
-    private func didApply(through position: LogPosition, _ replica: Replica) {
+    func didApply(through position: LogPosition, _ replica: Replica) {
         replica.appliedTerm = position.term
         replica.idleSinceRound = ticker.round
         replica.raft.applied(through: position.index)

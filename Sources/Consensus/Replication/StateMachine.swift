@@ -9,9 +9,12 @@ public import Raft
 public protocol StateMachine: AnyObject {
     /// Applies committed entries in order and without gaps, and completes the requests that wait for them. Empty and configuration entries
     /// are included, but do not change the image.
-    /// - Returns: how many were applied. A smaller count means that the disk is full. The journal keeps the remaining entries, and they are
-    ///   passed again later.
+    /// - Returns: how many were applied. A smaller count means that the disk is full, unless the machine has called
+    ///   ``Replica/halt(at:because:)``. The journal keeps the remaining entries, and they are passed again later.
     func replay(_ entries: [LogEntry], at now: Instant) -> Int
+
+    /// Called when the operator has given up the next entry, which ``replay(_:at:)`` therefore does not get.
+    func noteSkippedEntry()
 
     /// Called with all entries on their way to the journal. They replace the entries from the first one's index on.
     /// - Returns: where ``replay(_:at:)`` will write them, so that they may bypass the journal; nil if that is unknown or not worthwhile.
@@ -83,6 +86,7 @@ extension StateMachine {
     public func noticeOfUncleanElection() -> ByteBuffer? { nil }
 
     /// A machine without records.
+    public func noteSkippedEntry() {}
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public var isDamaged: Bool { false }

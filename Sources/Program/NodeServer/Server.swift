@@ -72,7 +72,7 @@ package struct Server {
         let store = options.archive?.openStore(clock: MachineClock())
         let environment = MachineEnvironment(
             disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
-            checkpointThreads: options.node.limits.disk.checkpointThreads)
+            checkpointThreads: options.node.limits.disk.checkpointThreads, replayWitness: CrashNotes(ifPossibleOn: disk, logger: logger))
         if let store { Self.visit(store, environment) }
         let tls = try NodeTLS(options)
         var files = NodeFiles(tls)

@@ -246,24 +246,29 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
-        for entry in entries {
-            if let records = own(entry) {
-                for record in records { committed.replay(record) }
-            } else if entry.kind == .normal {
-                do throws(EntryCodingError) {
-                    let level = try CoordinatorEntry.read(entry.payload, as: Record.self) { committed.replay($0) }
-                    if level > committed.featureLevel { committed.featureLevel = level }
-                } catch {
-                    environment.crash("coordinator shard \(group), entry \(entry.index): \(error)")
-                    return 0
-                }
-            }
-        }
-        if let last = entries.last {
+        let applied = entries.prefix { apply($0) }
+        if let last = applied.last {
             replayed = last.index
             answer(through: last)
         }
-        return entries.count
+        return applied.count
+    }
+
+    /// - Returns: false if the entry cannot be decoded. The image is unchanged then.
+    @inlinable
+    func apply(_ entry: LogEntry) -> Bool {
+        var records = own(entry) ?? []
+        if records.isEmpty, entry.kind == .normal {
+            do throws(EntryCodingError) {
+                let level = try CoordinatorEntry.read(entry.payload, as: Record.self) { records.append($0) }
+                if level > committed.featureLevel { committed.featureLevel = level }
+            } catch {
+                replica.halt(at: entry, because: "\(error)")
+                return false
+            }
+        }
+        for record in records { committed.replay(record) }
+        return true
     }
 
     /// Removes and returns the records of an entry that this node proposed in the current term; nil for any other entry.

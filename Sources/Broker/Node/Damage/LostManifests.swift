@@ -11,7 +11,8 @@ import Storage
 /// The replicas on one core that cannot be opened, because their manifest is damaged or missing.
 ///
 /// Each gets another replica's manifest, and is then opened as after a snapshot. Until then it is down. Its Raft state stays in the
-/// journal, so it forgets no vote and no entry that it has acknowledged.
+/// journal, so it forgets no vote and no entry that it has acknowledged. A partition's only replica waits for the operator's consent to a
+/// ``ManifestRebuild``.
 final class LostManifests {
     private struct Lost {
         var topic: String
@@ -19,6 +20,9 @@ final class LostManifests {
         var cause: String
         /// The journal has released the entries through this one.
         var released: LogPosition
+        var canRebuild: Bool
+        /// Whether the current metadata knows no other replica.
+        var isOnlyReplica = false
         /// Nil while a request or the installation is running.
         var due: Instant? = .origin
         var attempts = 0
@@ -40,12 +44,12 @@ final class LostManifests {
         self.link = link
     }
 
-    func contains(_ group: RaftGroupID) -> Bool { lost[group] != nil }
-
     func add(_ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause: RecordLogError) {
         context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released)
+        lost[group] = Lost(
+            topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released,
+            canRebuild: ManifestRebuild.isPossible(with: settings))
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
@@ -53,12 +57,24 @@ final class LostManifests {
     var problem: NodeProblem? {
         guard let first = lost.min(by: { $0.key < $1.key })?.value else { return nil }
         return NodeProblem(
-            .damagedData,
+            first.isOnlyReplica ? .replicaOffline : .damagedData,
             "the replica of partition \(first.topic)-\(first.partition) is offline (\(first.cause))"
                 + (lost.count > 1 ? ", and so are \(lost.count - 1) more" : ""),
-            remedy:
-                "the node repairs this by itself from a running replica that has the same records; if there is none, restore the node's data "
-                + "from a backup, or replace its disk")
+            remedy: remedy(for: first))
+    }
+
+    private func remedy(for entry: Lost) -> String {
+        guard entry.isOnlyReplica else {
+            return "the node repairs this by itself from a running replica that has the same records; if there is none, restore the "
+                + "node's data from a backup, replace its disk, or delete the topic"
+        }
+        guard entry.canRebuild else {
+            return "there is no other replica: restore the node's data from a backup, or delete the topic. That also deletes its "
+                + "archived records, so restore those into another cluster first"
+        }
+        if context.configuration.acceptsDataLoss { return "wait: the node is rebuilding the partition from its segment files" }
+        return "there is no other replica: restart this node once with --accept-data-loss to rebuild the partition from its segment "
+            + "files, or delete the topic"
     }
 
     /// - Returns: when the next request is due.
@@ -80,7 +96,11 @@ final class LostManifests {
 
     private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
-        guard let entry = lost[group], unopened.contains(group) else { return end(group) }
+        guard let entry = lost[group], let journaled = unopened.peek(group) else { return end(group) }
+        let isOnlyReplica =
+            context.hasCaughtUp && record(of: group)?.replicas == [context.nodeID] && context.gateway.metadata.moves[group] == nil
+        lost[group]?.isOnlyReplica = isOnlyReplica
+        if isOnlyReplica, entry.canRebuild, context.configuration.acceptsDataLoss { return rebuild(group, from: journaled) }
         let others = record(of: group)?.replicas.filter { $0 != context.nodeID } ?? []
         let leader = context.liveCluster.leader(of: group)?.node
         let candidates = (leader.map { $0 == context.nodeID ? [] : [$0] } ?? []) + others
@@ -99,25 +119,45 @@ final class LostManifests {
     }
 
     private func install(_ copy: ManifestCopy, _ group: RaftGroupID, released: LogPosition) {
+        replaceManifest(of: group, on: context.environment.backgroundLane) { disk, directory throws(RecordLogError) in
+            try onDisk { () throws(DiskError) in try copy.install(on: disk, directory: directory, checkpointed: released.index.rawValue) }
+            return "replaced the manifest with that of another replica"
+        }
+    }
+
+    private func rebuild(_ group: RaftGroupID, from journaled: RecoveredGroup) {
+        lost[group]?.due = nil
+        let rebuild = ManifestRebuild(
+            released: journaled.released, entries: journaled.entries, voter: context.voter,
+            featureLevel: context.gateway.metadata.featureLevel)
+        replaceManifest(of: group, on: context.environment.cleaningLane) { disk, directory throws(RecordLogError) in
+            let offsets = try rebuild.run(on: disk, directory: directory)
+            let found = offsets.isEmpty ? "no records" : "offsets \(offsets.lowerBound) to \(offsets.upperBound - 1)"
+            return "rebuilt the manifest with \(found) from the segment files; the journal has any later records"
+        }
+    }
+
+    /// - Parameter work: gets the partition's directory, and returns what it has done, for the log.
+    private func replaceManifest(
+        of group: RaftGroupID, on lane: any Lane, _ work: @escaping @Sendable (any Disk, String) throws(RecordLogError) -> String
+    ) {
         let environment = context.environment
         let inbox = context.inbox
-        environment.backgroundLane.run {
-            let result = Result { () throws(DiskError) in
-                try copy.install(on: environment.disk, directory: PartitionHost.directory(of: group), checkpointed: released.index.rawValue)
-            }
-            if case .failure(let error) = result, error.kind == .syncFailed {
+        lane.run {
+            let result = Result { () throws(RecordLogError) in try work(environment.disk, PartitionHost.directory(of: group)) }
+            if case .failure(.disk(let error)) = result, error.kind == .syncFailed {
                 return environment.crash("replacing the manifest of Raft group \(group): \(error)")
             }
             inbox.post { $0.selfRepair.lostManifests.finishInstalling(group, result, $0.partitions) }
         }
     }
 
-    private func finishInstalling(_ group: RaftGroupID, _ result: Result<Void, DiskError>, _ partitions: PartitionHost) {
-        if case .failure(let error) = result { return retry(group, after: error.description) }
+    private func finishInstalling(_ group: RaftGroupID, _ result: Result<String, RecordLogError>, _ partitions: PartitionHost) {
+        let outcome: String
+        do throws(RecordLogError) { outcome = try result.get() } catch { return retry(group, after: error.description) }
         guard let entry = lost[group], let record = record(of: group) else { return retry(group) }
         end(group)
-        context.environment.log(
-            .warning, "partition \(entry.topic)-\(entry.partition): replaced the manifest with that of another replica")
+        context.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): \(outcome)")
         partitions.openRepaired(record, of: entry.topic)
     }
 

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Environment
 import Gateway
+import Journal
 import PeerCalls
 import Replication
 import Synchronization
@@ -68,7 +69,9 @@ package final class InSyncCheck: Sendable {
         let pending = assignments.filter { $0.replicas.contains(node.configuration.id) && !caughtUp.contains($0.group) }
         if pending.isEmpty { state.withLock { $0.progress = nil } } else { poll(pending, at: now) }
         // A Raft group that waits for other nodes must not keep this one out of service. Those nodes fail their own checks.
-        let lagging = pending.filter { $0.leader != nil || !presence.lacksMajority($0.replicas) }
+        // Nor must one whose replicas are offline for a common cause, because every node would fail.
+        let offline = node.journal.offlineGroups
+        let lagging = pending.filter { $0.leader != nil || !presence.lacksMajority($0.replicas) && !offline.contains($0.group) }
         return lagging.map(\.group).min().map {
             "\(lagging.count) replicas on this node have not caught up, including that of Raft group \($0): see `martlet cluster status`"
         }

@@ -4,6 +4,7 @@ import Environment
 import Gateway
 import Journal
 import KafkaProtocol
+import NIOCore
 import PeerCalls
 import Raft
 import RecordLog
@@ -23,6 +24,7 @@ final class PartitionHost: CoreService {
     private let opener: ReplicaOpener
     private let features: PartitionFeatures
     private let selfRepair: SelfRepair
+    private let offline: OfflineReplicas
     private let leftovers: LeftoverCleaner
     private let featureServices: FeatureServices
     private let sections: [any FeatureSection.Type]
@@ -38,14 +40,14 @@ final class PartitionHost: CoreService {
 
     init(
         _ context: CoreContext, history: NodeHistory, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair,
-        leftovers: LeftoverCleaner,
-        featureServices: FeatureServices
+        offline: OfflineReplicas, leftovers: LeftoverCleaner, featureServices: FeatureServices
     ) {
         self.context = context
         self.history = history
         self.opener = opener
         self.features = features
         self.selfRepair = selfRepair
+        self.offline = offline
         self.leftovers = leftovers
         self.featureServices = featureServices
         context.engine.futureEpochs.forward = { [peerClient = context.peerClient] epoch, group, leader in
@@ -128,7 +130,7 @@ final class PartitionHost: CoreService {
     /// Another node must lead a missing partition, so that the only copy is never removed.
     private func mayReopen(_ group: RaftGroupID) -> Bool {
         guard context.hasCaughtUp, !opener.isPostponed(group),
-            !context.replication.leaving.contains(group), !selfRepair.lostManifests.contains(group),
+            !context.replication.leaving.contains(group), context.replication.closedReplicas[group] == nil,
             let leader = context.liveCluster.leader(of: group)
         else { return false }
         return leader.node != context.nodeID
@@ -196,7 +198,7 @@ final class PartitionHost: CoreService {
     private func openPartition(
         _ record: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false
     ) throws(StartError) {
-        guard context.engine.partition(record.group) == nil, !selfRepair.lostManifests.contains(record.group) else { return }
+        guard context.engine.partition(record.group) == nil, context.replication.closedReplicas[record.group] == nil else { return }
         guard let topic = image.topics[topic] else { return }
         let group = record.group
         if opener.postpones(group) { return }
@@ -207,35 +209,13 @@ final class PartitionHost: CoreService {
         let ordered = topic.partitions.partitioningIndex { $0.group >= group }
         let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
         settings.index = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
-        // The journal may then lack the first records of a live replica, or the removal of a deleted one.
-        let hasLostHistory = history.loss(of: group) == .proven
-        let opened: PartitionLog.Opened
-        do throws(RecordLogError) {
-            opened = try PartitionLog.open(
-                context.environment.disk, directory: directory, configuration: logConfiguration(settings),
-                replayableFrom: journaled.released.index.rawValue + 1, referenced: journaled.referenced, toleratesDamage: true)
-        } catch {
-            if error.isShortage, journaled.isForgotten, !hasLostHistory, record.replicas != [context.nodeID] {
-                // Only an earlier replica can have left files. `openMissing` tries again.
-                return context.environment.log(.warning, "cannot open a new replica of \(topic.name) yet: \(error)")
-            }
-            guard error.isManifestLoss, hasLostHistory || record.replicas != [context.nodeID] && !journaled.isForgotten else {
-                throw .group(group, error.description)
-            }
-            return selfRepair.lostManifests.add(group, with: settings, journaled, cause: error)
-        }
-        if opened.applied != .none, journaled.isForgotten, !hasLostHistory {
-            // The journal always knows a live replica, so an earlier replica left these files. `openMissing` removes them first.
-            return context.environment.log(.info, "\(directory) is left over from an earlier replica of \(topic.name)")
-        }
-        opened.log.openSegments = openSegments
-        opened.log.manifestReserve = context.shares.manifestReserve
-        if hasLostHistory || !journaled.unreadable.isEmpty { WritePlanner(opened.log).preserveInheritedBytes() }
+        guard let opened = try openLog(of: record, settings, journaled) else { return }
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
-        if opened.applied != .none {
+        if opened.ownerState.readableBytes > 0 {
             guard let state = Partition.decodeOwnerState(opened.ownerState, sections: sections) else {
-                throw .group(group, "the manifest in \(directory) was written by a newer Martlet; upgrade this node")
+                let cause = "the manifest in \(directory) was written by a newer Martlet; upgrade this node"
+                return offline.keepClosed(group, with: settings, journaled, cause: cause)
             }
             (configuration, partitionImage) = state
             if context.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
@@ -250,13 +230,65 @@ final class PartitionHost: CoreService {
         context.engine.insert(partition)
         features.include(partition)
         let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
-        let replica = try opener.add(
-            group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
-            firstTerm: featureServices.observers.firstNonNil { $0.firstTerm(of: topic, in: image) } ?? .zero)
-        partition.replica = replica
+        do throws(StartError) {
+            partition.replica = try opener.add(
+                group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
+                firstTerm: featureServices.observers.firstNonNil { $0.firstTerm(of: topic, in: image) } ?? .zero)
+        } catch {
+            return try close(partition, journaled, after: error)
+        }
         selfRepair.segments.watch(partition)
         let first = LeaderChoice(context.replication).firstCandidate(among: record.replicas)
-        if first == context.nodeID, !opened.log.isDamaged { replica.campaign() }
+        if first == context.nodeID, !opened.log.isDamaged { partition.replica.campaign() }
+    }
+
+    /// - Throws: the error, unless it concerns only this partition.
+    private func close(_ partition: Partition, _ journaled: RecoveredGroup, after error: StartError) throws(StartError) {
+        context.engine.remove(partition.group)
+        switch error {
+        case .group(_, let cause): offline.keepClosed(partition.group, with: partition.settings, journaled, cause: cause)
+        case .lostHistory(let cause, isAlone: true):
+            let remedy = "restore a backup, restart once with --accept-data-loss to continue without those entries, or delete the topic"
+            offline.keepClosed(partition.group, with: partition.settings, journaled, cause: cause, remedy: remedy)
+        default: throw error
+        }
+    }
+
+    /// - Returns: nil if the partition stays closed for now.
+    /// - Throws: only if the node lacks descriptors or space.
+    private func openLog(
+        of record: PartitionRecord, _ settings: PartitionSettings, _ journaled: RecoveredGroup
+    ) throws(StartError) -> PartitionLog.Opened? {
+        let group = record.group
+        let directory = Self.directory(of: group)
+        // The journal may then lack the first records of a live replica, or the removal of a deleted one.
+        let hasLostHistory = history.loss(of: group) == .proven
+        // Otherwise it always knows a live replica, so any files are those of an earlier one. `openMissing` removes them first.
+        let isNew = journaled.isForgotten && !hasLostHistory
+        do throws(RecordLogError) {
+            let opened = try PartitionLog.open(
+                context.environment.disk, directory: directory, configuration: logConfiguration(settings),
+                replayableFrom: journaled.released.index.rawValue + 1, referenced: journaled.referenced, toleratesDamage: true)
+            guard opened.applied == .none || !isNew else {
+                context.environment.log(.info, "\(directory) is left over from an earlier replica of \(settings.topicName)")
+                return nil
+            }
+            opened.log.openSegments = openSegments
+            opened.log.manifestReserve = context.shares.manifestReserve
+            if hasLostHistory || !journaled.unreadable.isEmpty { WritePlanner(opened.log).preserveInheritedBytes() }
+            return opened
+        } catch {
+            if error.isShortage || error.isManifestLoss, isNew, record.replicas != [context.nodeID] {
+                context.environment.log(.warning, "cannot open a new replica of \(settings.topicName) yet: \(error)")
+            } else if error.isShortage {
+                throw .group(group, error.description)
+            } else if error.isManifestLoss {
+                selfRepair.lostManifests.add(group, with: settings, journaled, cause: error)
+            } else {
+                offline.keepClosed(group, with: settings, journaled, cause: error.description)
+            }
+            return nil
+        }
     }
 
     private func settings(of topic: TopicRecord, in image: MetadataImage) -> PartitionSettings {

@@ -23,7 +23,7 @@ extension JournalIndex {
     }
 
     /// The records to move out of the oldest segment now. A small journal moves nothing. A larger one moves them if the segment holds few
-    /// live bytes, and above `totalBytesWanted` it always does. A group with a long log is not moved, and waits for its checkpoint.
+    /// live bytes, and above `totalBytesWanted` it always does. A group with a long log waits for its checkpoint, unless it is offline.
     ///
     /// The newest segment is still being written, and is never emptied.
     func reappends(limits: JournalLimits) -> [Reappend] {
@@ -44,7 +44,8 @@ extension JournalIndex {
                 result.append(.released(places.group, held.position))
                 bytes += 64
             }
-            if places.entries.first?.segment == oldest.number, places.entryBytes <= limits.reappendBytesMax {
+            let mustMove = offline.contains(places.group) && total > limits.totalBytesWanted
+            if places.entries.first?.segment == oldest.number, places.entryBytes <= limits.reappendBytesMax || mustMove {
                 result.append(.entries(places.group, places.entries))
                 bytes += Int(places.entryBytes)
             }
@@ -75,7 +76,9 @@ extension JournalIndex {
         guard uncheckpointedEntries > entriesMax else { return [] }
         let excess = uncheckpointedEntries - entriesMax / 4 * 3
         var sizes: [(entries: Int, group: RaftGroupID)] = []
-        for case let places? in places where !places.entries.isEmpty { sizes.append((places.entryCount, places.group)) }
+        for case let places? in places where !places.entries.isEmpty && !offline.contains(places.group) {
+            sizes.append((places.entryCount, places.group))
+        }
         // Even 256 smaller groups would not cover the excess. They are used only if all groups are that small.
         let least = max(1, excess / 256)
         let large = sizes.filter { $0.entries >= least }
@@ -97,7 +100,7 @@ extension JournalIndex {
         var result: [RaftGroupID] = []
         var found: Int64 = 0
         for segment in segments where found < excess {
-            for places in living(in: segment) where places.entries.first?.segment == segment.number {
+            for places in living(in: segment) where places.entries.first?.segment == segment.number && !offline.contains(places.group) {
                 result.append(places.group)
                 found += places.entryBytes
                 if found >= excess || result.count == 256 { return result }

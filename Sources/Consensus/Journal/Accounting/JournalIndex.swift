@@ -18,10 +18,24 @@ struct JournalIndex: Sendable {
     /// The number of live entries.
     private(set) var uncheckpointedEntries = 0
     var links = LinkUses()
+    /// See ``Journal/setOffline(_:_:)``.
+    var offline: Set<RaftGroupID> = []
 
     init() {}
 
     var groupCount: Int { slotOf.count }
+
+    /// The limits, raised by what the offline groups hold. The other groups would otherwise be checkpointed without a pause.
+    func excusingOffline(_ limits: JournalLimits) -> JournalLimits {
+        var limits = limits
+        for group in offline {
+            guard let slot = slotOf[group], let held = places[slot] else { continue }
+            limits.uncheckpointedBytesMax += min(held.entryBytes, .max - limits.uncheckpointedBytesMax)
+            limits.totalBytesMax += min(2 * held.entryBytes, .max - limits.totalBytesMax)
+            limits.uncheckpointedEntriesMax += min(held.entryCount, .max - limits.uncheckpointedEntriesMax)
+        }
+        return limits
+    }
 
     // MARK: Segments
 

@@ -8,7 +8,7 @@ struct JournalWriter: Sendable {
     private let directory: String
     private let limits: JournalLimits
     private var random: SeededRandom
-    private(set) var index: JournalIndex
+    var index: JournalIndex
     private(set) var statistics = JournalStatistics()
     private(set) var erasure: ErasureRound
     private(set) var bypass: JournalBypass
@@ -368,7 +368,7 @@ struct JournalWriter: Sendable {
             reappendPause -= 1
             return []
         }
-        let moves = index.reappends(limits: limits)
+        let moves = index.reappends(limits: index.excusingOffline(limits))
         if moves.isEmpty { reappendPause = 16 }
         return try operations(for: moves)
     }
@@ -390,7 +390,7 @@ struct JournalWriter: Sendable {
         statistics.uncheckpointedBytes = index.uncheckpointedBytes
         checkpointPause -= 1
         if checkpointPause <= 0 || released {
-            wantedCheckpoints = index.checkpointWanted(limits: limits)
+            wantedCheckpoints = index.checkpointWanted(limits: index.excusingOffline(limits))
             checkpointPause = wantedCheckpoints.isEmpty ? 0 : 16
         }
     }

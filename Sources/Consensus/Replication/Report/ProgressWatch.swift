@@ -47,7 +47,7 @@ public final class ProgressWatch {
         for _ in 0..<max(1, core.limits.raft.groupsPerTurn) {
             guard let group = round.popLast() else { break }
             guard let replica = core.replicas[group], let waits = replica.waits else { continue }
-            if let stall = waits.sample(replica) { found[stall, default: []].append(group) }
+            if let stall = waits.sample(replica), replica.halt == nil { found[stall, default: []].append(group) }
             if waits.isEmpty { replica.waits = nil } else { watched.append(group) }
         }
         if round.isEmpty {

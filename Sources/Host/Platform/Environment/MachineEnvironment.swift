@@ -20,6 +20,7 @@ package final class MachineEnvironment: NodeEnvironment {
     package let archive: (any ObjectStore)?
     package let archivingLane: any Lane
     package let retrievalLane: any Lane
+    package let replayWitness: (any ReplayWitness)?
     private static let archivingThreadsMax = 256
     private static let checkpointThreadsMax = 64
     private let logger: Logger
@@ -34,13 +35,14 @@ package final class MachineEnvironment: NodeEnvironment {
     package init(
         disk: any Disk, cores: any CoreHost, logger: Logger, clock: any Environment.Clock = MachineClock(),
         archive: (any ObjectStore)? = nil, uploadsPerCore: Int = ArchiveLimits().uploadsMax,
-        checkpointThreads: Int = DiskLimits().checkpointThreads, seed: UInt64? = nil,
+        checkpointThreads: Int = DiskLimits().checkpointThreads, replayWitness: (any ReplayWitness)? = nil, seed: UInt64? = nil,
         stop: @escaping @Sendable (String) -> Void = MachineEnvironment.exit
     ) {
         self.disk = disk
         self.cores = cores
         self.logger = logger
         self.clock = clock
+        self.replayWitness = replayWitness
         self.seed = seed
         self.stop = stop
         let journalThread = ThreadLane(name: "journal")

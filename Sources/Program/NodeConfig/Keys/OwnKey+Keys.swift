@@ -161,7 +161,7 @@ extension OwnKey {
         "For tests: keep the data in unnamed temporary files, which vanish when the node stops or is killed.")
     package static let acceptDataLoss = Self(
         "accept-data-loss", .flag, standard: "false", allowed: "true or false",
-        "Start although acknowledged data is damaged or missing and no other node can repair it. Use it for one start only.")
+        "Give up acknowledged data that is damaged, missing or impossible to apply, if no other node can repair it. Use it for one start.")
     package static let joinOnly = Self(
         "join-only", .flag, standard: "false", allowed: "true or false",
         "With an empty data directory, wait for an existing cluster and never bootstrap one. Set it once the cluster exists.")

@@ -1,3 +1,5 @@
+import KafkaRecords
+
 /// The state of a partition's log at a checkpoint. Every segment that it lists is durable before the manifest is written.
 struct Manifest: Hashable, Sendable {
     struct SegmentEntry: Hashable, Sendable {
@@ -21,4 +23,21 @@ struct Manifest: Hashable, Sendable {
     /// See ``PartitionLog/cleanedUpTo``.
     var cleanedUpTo: Int64 = 0
     var hasHoles = false
+}
+
+extension Manifest.SegmentEntry {
+    /// A segment without batches.
+    init(_ id: SegmentID) {
+        self.init(id: id, endOffset: id.baseOffset, size: 0, firstTimestamp: -1, maxTimestamp: -1, maxTimestampOffset: -1)
+    }
+
+    mutating func append(_ header: RecordBatchHeader) {
+        if size == 0 { firstTimestamp = header.maxTimestamp }
+        if header.maxTimestamp > maxTimestamp {
+            maxTimestamp = header.maxTimestamp
+            maxTimestampOffset = header.baseOffset
+        }
+        size += Int64(header.sizeInBytes)
+        endOffset = header.nextOffset
+    }
 }

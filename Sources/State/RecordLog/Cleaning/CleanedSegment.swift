@@ -26,8 +26,7 @@ struct CleanedSegment {
         self.id = id
         self.source = source.map { ($0, 0) }
         index = SegmentIndex(interval: indexInterval)
-        entry = Manifest.SegmentEntry(
-            id: id, endOffset: id.baseOffset, size: 0, firstTimestamp: -1, maxTimestamp: -1, maxTimestampOffset: -1)
+        entry = Manifest.SegmentEntry(id)
     }
 
     /// Whether the output is identical to its source so far.
@@ -75,14 +74,8 @@ struct CleanedSegment {
     }
 
     private mutating func note(_ header: RecordBatchHeader) {
-        if entry.size == 0 { entry.firstTimestamp = header.maxTimestamp }
-        if header.maxTimestamp > entry.maxTimestamp {
-            entry.maxTimestamp = header.maxTimestamp
-            entry.maxTimestampOffset = header.baseOffset
-        }
         index.note(relativeOffset: header.baseOffset - id.baseOffset, size: header.sizeInBytes, maxTimestamp: header.maxTimestamp)
-        entry.size += Int64(header.sizeInBytes)
-        entry.endOffset = header.nextOffset
+        entry.append(header)
     }
 
     private mutating func write() throws(RecordLogError) {

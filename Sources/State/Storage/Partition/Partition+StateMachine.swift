@@ -13,7 +13,7 @@ extension Partition: StateMachine {
 
     package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
         let applied = apply(entries, at: now)
-        if applied < entries.count { retention.deleteAhead(of: entries[applied...]) }
+        if applied < entries.count, replica.halt == nil { retention.deleteAhead(of: entries[applied...]) }
         return applied
     }
 
@@ -35,20 +35,14 @@ extension Partition: StateMachine {
                 applied = position + 1
                 continue
             }
-            guard let content = PartitionEntry(decoding: entry.payload, sections: state.sections) else {
-                state.environment.crash(
-                    "partition's Raft group \(group): entry \(entry.index) is of a kind that this version of Martlet does not know; upgrade this node"
-                )
-                return applied
-            }
-            switch content {
-            case .batch(let bytes): batches.append(bytes, of: entry)
-            case .openingBatch(let opening): batches.append(opening.batch, of: entry, transaction: opening.number)
-            case .marker(let marker): batches.append(marker.batch, of: entry, transaction: marker.serial)
-            default:
-                guard flush(&batches, upTo: position, &applied), replayCommand(content, of: entry) else { return applied }
+            do throws(InvalidEntry) {
+                guard let command = try collect(entry, in: &batches) else { continue }
+                guard flush(&batches, upTo: position, &applied), replayCommand(command, of: entry) else { return applied }
                 state.completeCommand(at: entry.index)
                 applied = position + 1
+            } catch {
+                if flush(&batches, upTo: position, &applied) { replica.halt(at: entry, because: error.reason) }
+                return applied
             }
         }
         guard flush(&batches, upTo: entries.count, &applied) else { return applied }
@@ -59,6 +53,26 @@ extension Partition: StateMachine {
             if AbortIndexer.isDue(in: state) { abortIndexer.proposeIndexing() }
         }
         return applied
+    }
+
+    /// Adds the entry's batch to those that are appended together.
+    /// - Returns: the entry's command, if it has no batch.
+    private func collect(_ entry: LogEntry, in batches: inout CommittedBatches) throws(InvalidEntry) -> PartitionEntry? {
+        let end = state.log.endOffset
+        switch PartitionEntry(decoding: entry.payload, sections: state.sections) {
+        case nil: throw InvalidEntry(reason: "it is damaged, or a newer Martlet wrote it")
+        case .batch(let bytes): try batches.append(bytes, of: entry, logEnd: end)
+        case .openingBatch(let opening): try batches.append(opening.batch, of: entry, logEnd: end, transaction: opening.number)
+        case .marker(let marker): try batches.append(marker.batch, of: entry, logEnd: end, transaction: marker.serial)
+        case let command: return command
+        }
+        return nil
+    }
+
+    /// The entry may have had a batch, whose offsets are now a gap.
+    package func noteSkippedEntry() {
+        if replica.featureLevel >= FeatureLevel.compaction { state.log.noteHole(upTo: state.log.endOffset) }
+        WritePlanner(state.log).preserveInheritedBytes()
     }
 
     /// Applies the batches collected so far.
@@ -73,7 +87,7 @@ extension Partition: StateMachine {
     }
 
     /// Passes an entry to the part that owns it.
-    /// - Returns: false if the disk is full. The entry is offered again later.
+    /// - Returns: false if the disk is full, or if the part has halted the replica.
     private func replayCommand(_ content: PartitionEntry, of entry: LogEntry) -> Bool {
         switch content {
         case .batch, .openingBatch, .marker: violated("batches must be appended together, not entry by entry")

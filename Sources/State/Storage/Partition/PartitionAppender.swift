@@ -194,17 +194,21 @@ struct CommittedBatches {
 
     var isEmpty: Bool { inLog.isEmpty }
 
-    mutating func append(_ bytes: ByteBuffer, of entry: LogEntry, transaction: UInt64? = nil) {
-        do throws(RecordsError) {
-            let header = try RecordBatchHeader(parsing: bytes)
-            headers.append((header, transaction))
-            inLog.append(
-                LogBatch(
-                    bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
-                    leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
-        } catch {
-            violated("an entry that starts with a zero byte must be a complete batch, validated when it was proposed: \(error)")
+    /// - Parameter logEnd: the end of the log without these batches.
+    mutating func append(_ bytes: ByteBuffer, of entry: LogEntry, logEnd: Int64, transaction: UInt64? = nil) throws(InvalidEntry) {
+        let header: RecordBatchHeader
+        do throws(RecordsError) { header = try RecordBatchHeader(parsing: bytes) } catch {
+            throw InvalidEntry(reason: "its batch is invalid: \(error)")
         }
+        let end = headers.last?.header.nextOffset ?? logEnd
+        guard header.baseOffset >= end, header.lastOffsetDelta >= 0 else {
+            throw InvalidEntry(reason: "its batch has offsets \(header.baseOffset) to \(header.lastOffset), but the next offset is \(end)")
+        }
+        headers.append((header, transaction))
+        inLog.append(
+            LogBatch(
+                bytes: bytes, baseOffset: header.baseOffset, lastOffset: header.lastOffset, maxTimestamp: header.maxTimestamp,
+                leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
     }
 
     /// - Returns: false if space, inodes or descriptors have run out. Any other failure also stops the node.

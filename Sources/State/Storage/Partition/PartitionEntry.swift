@@ -37,7 +37,7 @@ enum PartitionEntry: Equatable, Sendable {
         }
     }
 
-    /// nil if the kind or the version is unknown. A newer release wrote the entry then, and this node must stop.
+    /// nil if the kind or the version is unknown. A newer release may have written the entry, so the replica must halt.
     init?(decoding bytes: ByteBuffer, sections: [any FeatureSection.Type]) {
         if bytes.getInteger(at: bytes.readerIndex, as: UInt8.self) == 0 {
             self = .batch(bytes)
@@ -62,6 +62,11 @@ enum PartitionEntry: Equatable, Sendable {
         }
         return nil
     }
+}
+
+/// Why a committed entry cannot be applied.
+struct InvalidEntry: Error {
+    var reason: String
 }
 
 /// The log entries that one part of a partition owns. The module's README lists the kinds that are in use.

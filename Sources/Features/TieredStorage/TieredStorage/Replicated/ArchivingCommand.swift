@@ -3,6 +3,7 @@ import Environment
 import NIOCore
 import Raft
 import RecordLog
+import Replication
 import Storage
 
 /// The log entries that change a partition's ``PartitionArchive``.
@@ -117,9 +118,7 @@ enum ArchivingCommand: FeatureCommand {
 
     private static func restore(_ partition: PartitionState, from bytes: ByteBuffer, of entry: LogEntry) -> Bool {
         guard let restored = RestoredPartition(decoding: bytes) else {
-            partition.environment.crash(
-                "partition's Raft group \(partition.group): entry \(entry.index) is a restore in a format that this version of Martlet does not know; upgrade this node"
-            )
+            partition.replica.halt(at: entry, because: "it is a restore that is damaged, or that a newer Martlet wrote")
             return false
         }
         let snapshot = restored.snapshot

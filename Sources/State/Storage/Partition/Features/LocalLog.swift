@@ -68,10 +68,10 @@ package struct LocalLog {
         partition.log.adoptEpochs(snapshot.epochs, from: snapshot.logStart)
         var rest = batches
         var committed = CommittedBatches()
-        do throws(RecordsError) {
+        do {
             while rest.readableBytes > 0 {
                 let batch = try RecordBatch(parsing: rest)
-                committed.append(batch.bytes, of: entry)
+                try committed.append(batch.bytes, of: entry, logEnd: snapshot.endOffset)
                 rest.moveReaderIndex(forwardBy: batch.header.sizeInBytes)
             }
         } catch {

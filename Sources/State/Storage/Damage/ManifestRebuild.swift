@@ -1,0 +1,60 @@
+package import Environment
+import KafkaRecords
+import NIOCore
+package import Raft
+package import RecordLog
+
+/// Replaces the lost manifest of a partition's only replica. The batches show the records, the producers and the transactions. The log
+/// start offset inside the first segment and the sections of the features are lost.
+package struct ManifestRebuild: Sendable {
+    private let released: LogPosition
+    private let voter: VoterID
+    private let featureLevel: FeatureLevel
+    /// The offset of the first batch that the journal replays.
+    private let end: Int64?
+
+    /// Without their sections, tiered storage and a mirror would take the log for another one.
+    package static func isPossible(with settings: PartitionSettings) -> Bool {
+        !settings.isArchived && settings.features[.mirroring] == nil
+    }
+
+    /// - Parameter entries: those that the journal has after `released`.
+    package init(released: LogPosition, entries: [LogEntry], voter: VoterID, featureLevel: FeatureLevel) {
+        self.released = released
+        self.voter = voter
+        self.featureLevel = featureLevel
+        let batches = entries.lazy.filter { $0.kind == .normal }.compactMap { PartitionEntry(decoding: $0.payload, sections: [])?.batch }
+        end = batches.first.flatMap { $0.getInteger(at: $0.readerIndex, as: Int64.self) }
+    }
+
+    /// Blocks, for as long as it takes to read all batch headers.
+    /// - Returns: the offsets that the new manifest covers.
+    package func run(on disk: any Disk, directory: String) throws(RecordLogError) -> Range<Int64> {
+        var image = PartitionImage()
+        let salvage = try SegmentSalvage(disk, directory: directory, below: end) { header, control in
+            if let control {
+                image.endTransaction(of: header, serial: 0, commits: Self.isCommit(control))
+            } else if header.isIdempotent {
+                image.note(
+                    ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch,
+                    isTransactional: header.isTransactional)
+            }
+        }
+        var ownerState = ByteBuffer()
+        Configuration(voters: [voter]).encode(into: &ownerState)
+        ownerState.writeImmutableBuffer(image.encoded(at: featureLevel))
+        try onDisk { () throws(DiskError) in try salvage.install(applied: AppliedPosition(released), ownerState: ownerState) }
+        return salvage.offsets
+    }
+
+    /// A damaged marker counts as an abort, so that `read_committed` consumers get no record that may have been aborted.
+    private static func isCommit(_ marker: ByteBuffer) -> Bool {
+        do throws(RecordsError) {
+            let batch = try RecordBatch(parsing: marker)
+            guard batch.hasValidChecksum, case .commit = try batch.controlMarker() else { return false }
+            return true
+        } catch {
+            return false
+        }
+    }
+}
