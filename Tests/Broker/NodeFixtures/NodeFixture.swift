@@ -164,13 +164,15 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     package let simulatedDisk: SimulatedDisk
     /// Nodes with different seeds form clusters with different ids.
     package let seed: UInt64
+    package let replayWitness: (any ReplayWitness)?
     package let reads = HeldLane()
     package let journal = HeldLane()
     private let time: Mutex<Instant>
     private let wakeCount = Mutex(0)
     private let randomCount = Mutex(UInt64(0))
 
-    package init(disk: SimulatedDisk, now: Instant, seed: UInt64 = 0) {
+    package init(disk: SimulatedDisk, now: Instant, seed: UInt64 = 0, replayWitness: (any ReplayWitness)? = nil) {
+        self.replayWitness = replayWitness
         self.seed = seed
         simulatedDisk = disk
         time = Mutex(now)

@@ -101,23 +101,21 @@ def test_a_killed_node_whose_links_were_removed_loses_nothing(new_node: Callable
     expect(node, VALUES)
 
 
-def test_a_single_node_needs_consent_to_start_without_a_damaged_record(new_node: Callable[..., Node]) -> None:
+def test_a_single_node_needs_consent_to_serve_a_partition_without_a_damaged_record(new_node: Callable[..., Node]) -> None:
     node = new_node()
     fill(node, replicas=1)
     node.kill()
     assert "of partitions/" in subprocess.check_output([binary(), "dump", "journal", node.directory / "data"], text=True)
     damage(node, VALUES[3])
     before = segment(node).read_bytes()
-    node.launch()
-    until("the node exits", lambda: not node.alive)
-    assert node.stop() != 0 and node.says("--accept-data-loss")
+    node.start()
+    assert node.says("partition t-0 is offline") and node.says("--accept-data-loss") and node.stop() == 0
     assert segment(node).read_bytes() == before
 
     node.arguments.append("--accept-data-loss")
     node.start()
     offsets(Confluent(node.address).produce("t", 0, [Record(b"late")], idempotent=True))
     assert node.says("vote again") and node.stop() == 0
-    assert VALUES[4] not in segment(node).read_bytes()
     node.arguments.pop()
     node.start()
     expect(node, [*VALUES[:3], b"late"])

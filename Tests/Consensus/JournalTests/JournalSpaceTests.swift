@@ -113,6 +113,44 @@ import Testing
         #expect(opened.client.takeWanted() == [])
     }
 
+    @Test func aFullDiskHasRoomForASmallEntryAfterALargeFlush() throws {
+        let disk = SimulatedDisk(seed: 17)
+        let opened = try JournalTests.open(disk, limits: JournalLimits())
+        try opened.journal.submit(
+            batch(1) { $0.append(RaftGroupID(1), [JournalTests.entry(1, 1, String(repeating: "x", count: 300_000))]) })
+        opened.lane.drain()
+        disk.fill(leaving: 0)
+        var deletion = batch(2) { $0.append(RaftGroupID(1), [JournalTests.entry(2, 1, "delete")]) }
+        deletion.mayUseReserve = true
+        try opened.journal.submit(deletion)
+        opened.lane.drain()
+        #expect(opened.journal.statistics.batches == 2)
+    }
+
+    @Test func anOfflineGroupKeepsItsEntriesAndDoesNotPinTheJournal() throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = 10_000
+        limits.uncheckpointedBytesMax = 20_000
+        limits.reappendBytesMax = 100
+        let disk = SimulatedDisk(seed: 18)
+        let opened = try JournalTests.open(disk, limits: limits)
+        let offline = RaftGroupID(1)
+        let payload = String(repeating: "x", count: 1000)
+        opened.journal.setOffline(offline, true)
+        try opened.journal.submit(batch(0) { $0.append(offline, (1...25).map { JournalTests.entry($0, 1, payload) }) })
+        for index in 1...500 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { $0.append(RaftGroupID(2), [JournalTests.entry(index, 1, payload)]) })
+            opened.lane.drain()
+            let wanted = Set(opened.client.takeWanted().joined())
+            try #require(!wanted.contains(offline))
+            for group in wanted {
+                try opened.journal.submit(batch(1000 + index) { $0.release(group, through: JournalTests.position(index)) })
+            }
+        }
+        #expect(opened.journal.statistics.totalBytes < 200_000)
+        #expect(try JournalTests.open(disk.crash(), limits: limits).groups[offline]?.entries.count == 25)
+    }
+
     @Test func groupsThatPinOldSegmentsAreNamedForACheckpoint() throws {
         var limits = JournalLimits()
         limits.segmentBytes = 10_000

@@ -229,12 +229,12 @@ import Testing
         #expect(next.shard.image.values.isEmpty, "acknowledged, and lost")
     }
 
-    @Test func anEntryOfANewerFormatStopsTheNode() throws {
+    @Test func anEntryOfANewerFormatHaltsTheShard() throws {
         let cluster = try ShardCluster(1)
         let leader = try #require(cluster.elect())
         _ = try leader.shard.replica.propose(.init(bytes: [9, 9, 9]))
         cluster.settle()
-        #expect(leader.world.crashes.withLock { $0.count } == 1)
+        #expect(leader.shard.replica.halt != nil && leader.world.crashes.withLock { $0.isEmpty })
     }
 
     @Test func aDecisionThatKeepsTheDeadlineDoesNotMakeTheCorePollItsShards() throws {

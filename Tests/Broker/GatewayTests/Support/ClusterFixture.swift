@@ -33,6 +33,10 @@ final class ClusterFixture {
     var delaysFrames = false
     /// Sees each frame before it is delivered, and may change it.
     var inspect: ((inout PeerFrame) -> Void)?
+    /// These nodes start with `--accept-data-loss`.
+    var acceptingLoss: Set<Int32> = []
+    /// What each node knows of its earlier crashes when it starts.
+    var witnesses: [Int32: any ReplayWitness] = [:]
     /// The disks of the nodes that were stopped.
     private(set) var disks: [Int32: SimulatedDisk] = [:]
     /// How many empty frames were sent to each node, whether it got them or not.
@@ -68,8 +72,9 @@ final class ClusterFixture {
         configuration.limits.groups.shards = 1
         // Time stands still while frames are delivered.
         configuration.limits.raft.commitNoticeInterval = .zero
+        configuration.acceptsDataLoss = acceptingLoss.contains(id)
         configure(&configuration)
-        let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now)
+        let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now, replayWitness: witnesses[id])
         // Each call advances the seed. Without this, all nodes would draw the same election timeouts.
         for _ in 0..<100 * id { _ = environment.random(for: "") }
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: Links(network: network, sender: id))

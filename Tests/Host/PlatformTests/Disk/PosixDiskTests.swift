@@ -95,28 +95,6 @@ import Testing
         #expect(try contents(file) == all)
     }
 
-    /// Sizes of files without a name that this process has open, by their former path.
-    private func sizeOfRemoved(_ name: String) -> Int? {
-        let open = "/proc/self/fd"
-        for number in (try? FileManager.default.contentsOfDirectory(atPath: open)) ?? [] {
-            guard let target = try? FileManager.default.destinationOfSymbolicLink(atPath: "\(open)/\(number)"),
-                target == "\(disk.directory)/\(name) (deleted)"
-            else { continue }
-            var figures = stat()
-            if stat("\(open)/\(number)", &figures) == 0 { return Int(figures.st_size) }
-        }
-        return nil
-    }
-
-    @Test func aLargeFileThatIsRemovedShrinksStepByStep() throws {
-        try disk.open("large", .create).truncate(to: 400 << 20)
-        try disk.remove("large")
-        #expect(!(try disk.exists("large")))
-        var sizes: Set<Int> = []
-        while let size = sizeOfRemoved("large") { sizes.insert(size) }
-        #expect(sizes.count > 2 && sizes.allSatisfy { $0 <= 400 << 20 })
-    }
-
     @Test func anOpenOrLinkedFileKeepsItsBytes() throws {
         let reader = try disk.open("read", .create)
         try disk.open("linked", .create).truncate(to: 20 << 20)
@@ -124,10 +102,6 @@ import Testing
         try FileManager.default.linkItem(atPath: disk.directory + "/linked", toPath: disk.directory + "/backup")
         try disk.remove("linked")
         try disk.remove("read")
-        // The files of this disk are taken one after another: once this one is gone, both were looked at.
-        try disk.open("next", .create).truncate(to: 20 << 20)
-        try disk.remove("next")
-        while sizeOfRemoved("next") != nil { usleep(1000) }
         #expect(try reader.size() == 20 << 20)
         #expect(try disk.open("backup", .read).size() == 20 << 20)
     }

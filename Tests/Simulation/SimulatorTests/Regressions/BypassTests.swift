@@ -181,15 +181,17 @@ import Testing
         #expect(try verifiedRecords(cluster) == records)
     }
 
-    @Test func aSingleNodeWithADamagedEntryRefusesToStart() throws {
+    @Test func aSingleNodeKeepsAPartitionWithADamagedEntryOffline() throws {
         let cluster = try cluster(nodes: 1)
         try appendLarge(3, to: cluster)
         cluster.kill(1)
         disk(cluster, 1).damage(segment, at: Int64(Self.bytes * 3 / 2), xor: 1)
-        let node = cluster.world.nodes[0]
-        let refusal = #expect(throws: StartError.self) { try node.start(in: cluster.world) }
-        #expect(refusal?.description.contains("--accept-data-loss") == true)
-        #expect(try disk(cluster, 1).open(segment, .read).size() > 3 * Int64(Self.bytes), "the refused start has cut nothing")
+        cluster.start(1)
+        try cluster.run(until: "the node reports the replica") {
+            cluster.node(1)?.problems.all.contains { $0.kind == .replicaOffline && $0.remedy.contains("--accept-data-loss") } == true
+        }
+        #expect(cluster.replica(on: 1) == nil)
+        #expect(try disk(cluster, 1).open(segment, .read).size() > 3 * Int64(Self.bytes), "the start has cut nothing")
     }
 
     @Test func aNodeOnAFullDiskReplaysItsEntries() throws {

@@ -96,21 +96,33 @@ import Testing
         #expect(try fixture.log.readAll() == [batches[0], batches[2], batches[3]].bytes)
     }
 
-    @Test func aRestartKeepsOnlyTheReferencedBytes() throws {
+    @Test func aRestartTruncatesNothing() throws {
         let referenced = try writeAhead(batches[1...3])
         try restart(with: Array(referenced[...1]))
-        #expect(try batchCount(in: 0) == 3)
+        #expect(try batchCount(in: 0) == 4)
         #expect(fixture.log.endOffset == 1)
     }
 
-    @Test func aKeptSegmentLosesTheBytesThatTheJournalNeverReferredTo() throws {
+    @Test func afterALossNoBatchOverwritesOneThatMayHaveBeenServed() throws {
+        try fixture.log.append(Array(batches[1...3]))
+        let served = try fixture.disk.contents(fixture.path(segmentName(0)), max: 10_000)
+        try restart(with: [])
+        WritePlanner(fixture.log).preserveInheritedBytes()
+        let replacement = try TestBatch.row(from: 1, count: 1, epoch: 1)
+        try fixture.log.append(replacement)
+        try checkpoint(applied: 2)
+        #expect(try fixture.disk.contents(fixture.path(segmentName(0)), max: 10_000) == served)
+        #expect(try fixture.log.readAll() == ([batches[0]] + replacement).bytes)
+    }
+
+    @Test func aCheckpointDoesNotCutTheBytesOfThePreviousProcess() throws {
         fixture.log.closeLastSegment(ifStartingBelow: 1)
         try fixture.log.append([batches[1]])
         try restart(with: Array(try writeAhead(batches[2...4]).prefix(1)))
         fixture.log.closeLastSegment(ifStartingBelow: 1)
         try fixture.log.append(Array(batches[1...2]))
         try checkpoint(applied: 3)
-        #expect(try batchCount(in: 1) == 2)
+        #expect(try batchCount(in: 1) == 4)
     }
 
     @Test func aPlanCountsTheSkippedEntriesBeforeIt() throws {

@@ -1,0 +1,66 @@
+"""Deleting records frees a disk on which another program has taken every block."""
+
+import errno
+import os
+import pathlib
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from harness.batches import batch
+from harness.mounts import FILE_SYSTEMS, on_loop_device
+from harness.node import Node
+from harness.waiting import until
+from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps
+
+BATCH_BYTES = 500_000
+BATCHES = 24
+
+
+def take_every_block(path: pathlib.Path) -> None:
+    with path.open("ab") as file:
+        # XFS returns speculatively allocated blocks when it runs out, so one pass is not enough.
+        for size in [1 << 26, 1 << 20, 4096, 4096, 4096]:
+            try:
+                while True:
+                    os.posix_fallocate(file.fileno(), path.stat().st_size, size)
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+            os.fsync(file.fileno())
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
+def test_deleting_records_needs_no_free_block(new_node: Callable[..., Node], kind: str) -> None:
+    """`old` has a checkpoint and several segments. `new` has no manifest yet, and the journal has a link to its only segment."""
+    node = new_node({"limits.journal.free-bytes-reserve": 4 << 20}, start=False)
+
+    def fill(topic: str, configs: dict[str, str]) -> None:
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic(topic, configs=configs) == 0
+            for offset in range(BATCHES):
+                assert wire.produce(topic, 0, batch([b"x" * BATCH_BYTES])) == (0, offset)
+
+    with on_loop_device(node, kind) as disk:
+        node.start()
+        fill("old", {"segment.bytes": "2000000"})
+        assert node.stop() == 0
+        node.start()
+        fill("new", {})
+        for deletion in (["delete-records", "new", "--all", "--execute"], ["alter", "old", "--config", "retention.ms=1"]):
+            take_every_block(disk.place / "other")
+            used = shutil.disk_usage(disk.place).used
+            node.martlet("topics", *deletion)
+            until("the space is free", lambda: shutil.disk_usage(disk.place).used < used - 0.9 * BATCHES * BATCH_BYTES)
+
+        (disk.place / "other").unlink()
+        node.kill()
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            for topic in ("old", "new"):
+                assert wire.list_offset(topic, 0, -2)[2] == BATCHES
+                until("the node accepts records", lambda: wire.produce(topic, 0, batch([b"late"])) == (0, BATCHES))
+        assert not node.says("cannot be read", timeout=0)
