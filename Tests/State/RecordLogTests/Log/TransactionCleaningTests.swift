@@ -1,6 +1,8 @@
+import Environment
 import KafkaRecords
 import NIOCore
 import RecordLog
+import SimulatedDisk
 import Testing
 
 /// Compaction of what was written in transactions.
@@ -48,6 +50,17 @@ import Testing
             }
             return "\(batch.header.baseOffset) \(try batch.records(limit: 1000).map { String(buffer: $0.value ?? ByteBuffer()) }.joined())"
         }
+    }
+
+    /// After a crash, they can be copies of records that compaction removes from the next segment.
+    @Test func compactionDropsTheBytesPastTheEndOfAnUnchangedSegment() throws {
+        try append("first", by: 1)
+        try end(.commit(coordinatorEpoch: 0), by: 1)
+        let file = try fixture.disk.open(fixture.path(segmentName(0)), .readWrite)
+        try file.truncate(to: file.size() + 100)
+        try clean(at: 2000, AbortedRanges())
+        try fixture.log.checkpoint(applied: 2)
+        #expect(try left() == ["0 first"] && !fixture.disk.exists(file.path))
     }
 
     @Test func anAbortedRecordTakesNoOthersPlaceAndMarkersGoAsTombstonesDo() throws {
