@@ -178,7 +178,7 @@ layers["Broker"] = [
 
 layers["Simulation"] = [
     module("SimulatedDisk", ["Environment"]),
-    module("Simulator", ["AllFeatures", "SimulatedDisk", "ArchiveRestore"], exclude: ["Mirrors/README.md"]),
+    module("Simulator", ["AllFeatures", "SimulatedDisk", "ArchiveRestore", "PeerProtocol"], exclude: ["Mirrors/README.md"]),
     tests("SimulatorTests", ["Simulator"]),
     tests("SimulatedDiskTests", ["SimulatedDisk"]),
 ]

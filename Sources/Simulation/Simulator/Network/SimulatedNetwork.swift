@@ -17,6 +17,8 @@ final class SimulatedNetwork: Sendable {
         /// The bulk connections that deliver nothing until a simulated time.
         var stuck: [(from: Int, to: Int, until: Int64)] = []
         var narrow: [NarrowLink] = []
+        /// Indexed by `[from][to]`. These links neither reorder nor duplicate frames.
+        var shaped: [Int: [Int: ShapedLink]] = [:]
 
         func isCut(from: Int, to: Int, at now: Int64) -> Bool {
             cuts[from][to] > 0 || narrow.contains { $0.ends == [from, to] && $0.isClosed(at: now) }
@@ -46,6 +48,7 @@ final class SimulatedNetwork: Sendable {
         guard fitsMTU(frame, from: from, to: to, at: now) else { return }
         let delays = state.withLock { state -> [Int64] in
             guard state.cuts.indices.contains(to), state.cuts[from][to] == 0, !state.random.chance(state.loss) else { return [] }
+            if let delay = state.shaped[from]?[to]?.carry(frame, at: now) { return [delay] }
             let copies = state.random.chance(state.duplication) ? 2 : 1
             let stuck = frame.lane == .bulk ? state.stuck.last { $0.from == from && $0.to == to }?.until : nil
             let clog = max(0, max(state.clogs[from][to], stuck ?? 0) - now)
@@ -72,6 +75,18 @@ final class SimulatedNetwork: Sendable {
         let link = NarrowLink(ends: [one, other], until: queue.now + time)
         state.withLock { $0.narrow.append(link) }
     }
+
+    /// Makes both directions of a link a ``ShapedLink``. That is no fault, so it outlasts ``calm()``.
+    func shape(between one: Int, and other: Int, roundTrip: Duration, bytesPerSecond: Int64) {
+        let link = ShapedLink(delay: roundTrip.nanosecondsSaturating / 2, bytesPerSecond: bytesPerSecond)
+        state.withLock {
+            $0.shaped[one, default: [:]][other] = link
+            $0.shaped[other, default: [:]][one] = link
+        }
+    }
+
+    /// Nil unless the link is shaped.
+    func sentBytes(from: Int, to: Int) -> Int? { state.withLock { $0.shaped[from]?[to]?.sentBytes } }
 
     /// A random one-way latency between a client and a node.
     func clientDelay() -> Int64 { state.withLock { Int64.random(in: 1...max(1, $0.delayMax), using: &$0.random) } }

@@ -1,0 +1,59 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import Node
+import Raft
+import Replication
+import Storage
+import TestTraits
+import Testing
+
+@testable import Simulator
+
+/// Links that have a lasting round trip and a rate.
+@Suite(.slow) struct DistanceTests {
+    /// Node 1 leads the partition.
+    private func cluster(roundTrip: Duration, bytesPerSecond: Int64 = 1 << 30, seed: UInt64 = 1) throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 3, seed: seed)
+        try cluster.createPartition(on: [1, 2, 3], configs: ["segment.bytes": "100000000", "cleanup.policy": "delete"])
+        for (one, other) in [(0, 1), (0, 2), (1, 2)] {
+            cluster.world.network.shape(between: one, and: other, roundTrip: roundTrip, bytesPerSecond: bytesPerSecond)
+        }
+        try cluster.run(for: .seconds(8))
+        return cluster
+    }
+
+    @Test(arguments: [2, 150])
+    func aReturningFollowerGetsEachByteAboutOnce(roundTrip: Int) throws {
+        let cluster = try cluster(roundTrip: .milliseconds(roundTrip), bytesPerSecond: 1_000_000)
+        cluster.kill(3)
+        for _ in 0..<30 { _ = try cluster.append(.record(bytes: 100_000), on: 1).get() }
+        let before = try #require(cluster.world.network.sentBytes(from: 0, to: 2))
+        let began = cluster.world.queue.now
+        cluster.start(3)
+        try cluster.run(until: "node 3 has caught up") { cluster.replica(on: 3)?.highWatermark == 30 }
+        let sent = try #require(cluster.world.network.sentBytes(from: 0, to: 2)) - before
+        #expect(sent < 3_300_000)
+        #expect(cluster.world.queue.now - began < 6_000_000_000)
+    }
+
+    /// Such an operation has no entry in the log, so only the controller's response can end it.
+    @Test func aDistantControllerConfirmsAnOperationWithoutCommands() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(300))
+        let follower = try #require(cluster.nodeIDs.first { cluster.core($0)?.replication.isLed(.metadata) == false })
+        let result: Result<Void, MetadataError> = try cluster.perform(on: follower) { core, done in
+            core.gateway.controller?.perform({ _ in MetadataDecision([], ()) }, done: done)
+        }
+        try result.get()
+    }
+
+    @Test(arguments: [30, 80, 220, 300], 1...3 as ClosedRange<UInt64>)
+    func aKilledLeaderIsReplacedWithinFiveRoundTrips(roundTrip: Int, seed: UInt64) throws {
+        let cluster = try cluster(roundTrip: .milliseconds(roundTrip), seed: seed)
+        try #require(cluster.leader(among: [1]) == 1)
+        let began = cluster.world.queue.now
+        cluster.kill(1)
+        try cluster.run(until: "another replica leads") { cluster.leader(among: [2, 3]) != nil }
+        #expect((cluster.world.queue.now - began) / 1_000_000 <= 200 + 5 * roundTrip)
+    }
+}
