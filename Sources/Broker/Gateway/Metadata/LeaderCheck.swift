@@ -15,13 +15,15 @@ final class LeaderCheck {
     private let groups: [RaftGroupID]
     private let deadline: Instant
     private let done: () -> Void
-    /// The nodes that have not responded yet.
-    private var open: Set<NodeID> = []
+    /// The node that has confirmed each group, in any round.
+    private var confirmed: [RaftGroupID: NodeID] = [:]
     private var cancellations: [() -> Void] = []
+    private var nextRound: Timers.ID?
+    private var isDone = false
 
-    /// The timeout of one round. By then a dead node is known to be down, so the next round does not query it.
-    private static let patience: Duration = .milliseconds(100)
-    /// The pause before the next round, which lets the announcement of the new leader arrive.
+    /// The time between two rounds. By then a dead node is known to be down, so the next round does not query it.
+    private static let interval: Duration = .milliseconds(100)
+    /// The pause after a denial, which lets the announcement of the new leader arrive.
     private static let retry: Duration = .milliseconds(2)
 
     ///
@@ -44,12 +46,12 @@ final class LeaderCheck {
     func start() { leaderWaits.whenLed(groups, within: max(.zero, deadline - runtime.now)) { [self] in ask() } }
 
     private func ask() {
+        guard !isDone else { return }
         var led: [NodeID: [RaftGroupID]] = [:]
         for (group, leader) in zip(groups, liveCluster.leaders(of: groups)) {
-            if let leader, leader.node != localNode.id { led[leader.node, default: []].append(group) }
+            if let leader, !isConfirmed(leader.node, for: group) { led[leader.node, default: []].append(group) }
         }
-        guard !led.isEmpty, runtime.now < deadline else { return done() }
-        open = Set(led.keys)
+        guard !led.isEmpty, runtime.now < deadline else { return finish() }
         for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
             cancellations.append(
                 runtime.ask({ peerClient.send(LedGroupsCall(groups: groups), to: node, done: $0) }) { [self] led in
@@ -57,25 +59,32 @@ final class LeaderCheck {
                     heard(led ?? groups, of: groups, from: node)
                 })
         }
-        let timer = runtime.setTimer(at: min(deadline, runtime.now + Self.patience)) { [self] in again() }
-        cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
+        scheduleRound(after: Self.interval)
     }
 
-    private func heard(_ led: [RaftGroupID], of groups: [RaftGroupID], from node: NodeID) {
-        guard groups.allSatisfy(led.contains) else { return again() }
-        open.remove(node)
-        guard open.isEmpty else { return }
-        endRound()
-        done()
+    private func isConfirmed(_ node: NodeID?, for group: RaftGroupID) -> Bool {
+        node != nil && (node == localNode.id || node == confirmed[group])
     }
 
-    private func again() {
-        endRound()
-        _ = runtime.setTimer(at: runtime.now + Self.retry) { [self] in start() }
+    private func heard(_ led: [RaftGroupID], of requested: [RaftGroupID], from node: NodeID) {
+        for group in led { confirmed[group] = node }
+        if zip(groups, liveCluster.leaders(of: groups)).allSatisfy({ isConfirmed($1?.node, for: $0) }) { return finish() }
+        if !requested.allSatisfy(led.contains) { scheduleRound(after: Self.retry) }
     }
 
-    private func endRound() {
+    private func scheduleRound(after pause: Duration) {
+        if let nextRound { runtime.cancelTimer(nextRound) }
+        nextRound = runtime.setTimer(at: min(deadline, runtime.now + pause)) { [self] in
+            nextRound = nil
+            start()
+        }
+    }
+
+    private func finish() {
+        isDone = true
+        if let nextRound { runtime.cancelTimer(nextRound) }
         for cancel in cancellations { cancel() }
         cancellations = []
+        done()
     }
 }

@@ -15,6 +15,9 @@ import TransactionCoordinator
 final class TransactionMarkerSender: EffectPerformer {
     typealias Logic = Transactions
 
+    /// A response still counts after the coordinator has repeated its call. This limit only frees the calls that get none.
+    private static let responseMax: Duration = .seconds(5)
+
     /// Weak, because the gateway owns the shard, which owns its performer.
     private weak var gateway: GatewayCore?
     private let nodeID: NodeID
@@ -55,7 +58,7 @@ final class TransactionMarkerSender: EffectPerformer {
             }
         }
         for (leader, participants) in remote {
-            gateway?.runtime.ask(for: Transactions.retryPause) {
+            gateway?.runtime.ask(for: Self.responseMax) {
                 peerClient.send(WriteMarkersCall(participants: participants, marker: end), to: leader, done: $0)
             } done: { (response: [RaftGroupID]??) in
                 if let written = response ?? nil { confirm(written) }
@@ -102,7 +105,7 @@ final class TransactionMarkerSender: EffectPerformer {
             return done(gateway.metadata.isDeleted(participant) ? gone : nil)
         }
         guard leader != nodeID else { return here(gateway) { done($0) } }
-        gateway.runtime.ask(for: Transactions.retryPause) {
+        gateway.runtime.ask(for: Self.responseMax) {
             peerClient.send(call, to: leader, done: $0)
         } done: {
             done($0 ?? nil)

@@ -32,8 +32,8 @@ struct Delegation {
         var commands: [ByteBuffer]
         /// How many of the commands have appeared in the log.
         var seen = 0
-        /// The number of the latest request. Responses to earlier ones are ignored.
-        var number: UInt64 = 0
+        /// The numbers of the first and the latest request.
+        var numbers: ClosedRange<UInt64>?
         var requestedAt: Instant?
         var askedOf: NodeID?
         /// For an operation without commands: the version that the controller confirmed as the latest.
@@ -126,11 +126,12 @@ struct Delegation {
         guard attempt.seen == 0, attempt.confirmed == nil else { return nil }
         attempt.requestedAt = now
         attempt.askedOf = leader
-        attempt.number = nextNumber
+        let number = nextNumber
+        attempt.numbers = (attempt.numbers?.lowerBound ?? number)...number
         nextNumber += 1
         let request =
             attempt.commands.isEmpty ? .confirm : ControllerRequest.propose(version: attempt.version, commands: attempt.commands)
-        return Message(to: leader, number: attempt.number, request: request)
+        return Message(to: leader, number: number, request: request)
     }
 
     /// The time of the next retry or deadline; nil if no operation is waiting.
@@ -142,10 +143,12 @@ struct Delegation {
     }
 
     mutating func answered(_ number: UInt64, _ outcome: ControllerResponse.Outcome, version: UInt64) {
-        guard let attempt, attempt.number == number, attempt.seen == 0 else { return }
+        guard let attempt, let numbers = attempt.numbers, numbers.contains(number), attempt.seen == 0 else { return }
+        // A late confirmation counts. A late rejection does not, because a repeated request may still be accepted.
+        guard outcome == .stands || number == numbers.upperBound else { return }
         switch outcome {
         // For an operation with commands, the log shows whether they were accepted.
-        case .stands: if attempt.commands.isEmpty { self.attempt?.confirmed = version }
+        case .stands: if attempt.commands.isEmpty { self.attempt?.confirmed = attempt.confirmed ?? version }
         // Retried when the leader changes, or after the retry interval.
         case .notController: break
         case .diskFull: finish(.failure(.refused(.diskFull)))
