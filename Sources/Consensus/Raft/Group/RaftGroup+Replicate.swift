@@ -25,9 +25,11 @@ extension RaftGroup {
         case .probe:
             if leading.progress[i].isPaused { return }
             leading.progress[i].isPaused = true
-            sendAppend(i, &shared, into: &outbox)
+            // Each heartbeat repeats the probe, even while the last one still waits in a queue.
+            sendAppend(i, &shared, withEntries: !leading.progress[i].wasProbed, into: &outbox)
+            leading.progress[i].wasProbed = true
         case .replicate:
-            while leading.progress[i].next <= log.last.index, leading.progress[i].inFlight.count < max(1, limits.inFlightAppendsMax) {
+            while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits) {
                 leading.progress[i].isPoked = false
                 sendAppend(i, &shared, into: &outbox)
                 if leading.progress[i].state != .replicate { return }
@@ -128,9 +130,8 @@ extension RaftGroup {
         let match = leading.progress[i].match
         if match < log.last.index || leading.progress[i].state == .probe { leading.wantsFlush = true }
         if leading.progress[i].state == .replicate, match < log.last.index, match == leading.progress[i].matchAtHeartbeat {
-            // No progress since the last heartbeat, so the appends in flight may be lost. Free one slot and send an append, even an empty
-            // one. The member rejects it if it lacks entries.
-            if leading.progress[i].inFlight.count >= max(1, limits.inFlightAppendsMax) { leading.progress[i].inFlight.removeFirst() }
+            // No progress since the last heartbeat, so the appends in flight may be lost. The response to an empty append either
+            // acknowledges them all, or shows the gap.
             leading.progress[i].isPoked = true
         }
         leading.progress[i].matchAtHeartbeat = match

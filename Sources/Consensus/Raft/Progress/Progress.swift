@@ -18,6 +18,10 @@ struct Progress: Sendable {
     var isPaused = false
     /// Replicate state: send an append even if there are no new entries, so that the member can reject it if it lacks some.
     var isPoked = false
+    /// Probe state: a probe has been sent before. Only the first has entries, because it usually fits and they are the leader's newest.
+    var wasProbed = false
+    /// Replicate state: the member has stored nothing since it was probed. It may be dropping entries, so one append is in flight at most.
+    var isUnproven = false
     /// `match` at the member's last heartbeat response.
     var matchAtHeartbeat: LogIndex = .zero
     /// Heard from since the last quorum check.
@@ -27,12 +31,15 @@ struct Progress: Sendable {
     /// Snapshot state: ticks since the offer.
     var offerElapsed: Int32 = 0
 
+    func hasRoom(_ limits: MemberLimits) -> Bool { inFlight.count < (isUnproven ? 1 : max(1, limits.inFlightAppendsMax)) }
+
     mutating func becomeProbe() {
         // Pipelined appends may be lost, so resume after the last acknowledged entry.
         next = match.next
         // The commit index that they carried may be lost too.
         sentCommit = min(sentCommit, match)
         state = .probe
+        isUnproven = true
         isPaused = false
         inFlight.removeAll(keepingCapacity: true)
     }
@@ -62,7 +69,10 @@ struct Progress: Sendable {
     /// - Returns: whether `match` advanced.
     mutating func accept(_ index: LogIndex) -> Bool {
         let isNew = index > match
-        if isNew { match = index }
+        if isNew {
+            match = index
+            isUnproven = false
+        }
         if next <= match { next = match.next }
         var answered = 0
         while answered < inFlight.count && inFlight[answered] <= index { answered += 1 }
