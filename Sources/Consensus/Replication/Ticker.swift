@@ -79,9 +79,10 @@ final class Ticker {
             + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
+        let slack = Int32((core.nodes.roundTrips.allowance(for: living) * 2 / Self.interval).rounded())
         for replica in ticked {
             // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
-            replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition)
+            replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition, slack: slack)
             letSleep(replica, living)
             let raft = replica.raft.look()
             if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.ranking.sick.isEmpty { core.markDirty(replica) }

@@ -7,7 +7,7 @@ import Replication
 /// A proxy or a NAT may have dropped that one connection because it was idle. A process that dies loses its other connections at the same
 /// time, on every node. A process that still runs connects again to continue fetching.
 package final class ClientTracer: CorePart {
-    /// How long other nodes have to respond. A node that does not respond counts as knowing none of the clients.
+    /// How long other nodes have to respond, besides the round trip. A node that does not respond counts as knowing none of the clients.
     private static let timeout: Duration = .milliseconds(300)
 
     package let runtime: CoreRuntime
@@ -59,7 +59,7 @@ package final class ClientTracer: CorePart {
             let call = ClientTracesCall(clients: clients)
             search.cancellations.append(runtime.ask({ peerClient.send(call, to: node, done: $0) }) { search.add($0 ?? []) })
         }
-        let timer = runtime.setTimer(at: runtime.now + Self.timeout) { search.end() }
+        let timer = runtime.setTimer(at: runtime.now + Self.timeout + liveCluster.roundTrips.allowance(for: nodes)) { search.end() }
         search.cancellations.append { [unowned runtime] in runtime.cancelTimer(timer) }
     }
 }

@@ -57,6 +57,8 @@ package final class LiveCluster: Sendable {
 
     // MARK: - Other nodes
 
+    var roundTrips: RoundTrips { peerTable.roundTrips }
+
     package var presence: Presence { peerTable.presence(seenBy: own) }
     package var living: [NodeID] { peerTable.living }
     /// The nodes that are known to be unreachable, unless only this node's link to them is broken.

@@ -56,7 +56,8 @@ final class HistoryRepair: CoreService {
         remaining = remaining.dropFirst(slice.count)
         for group in slice { quarantine.releaseIfCaughtUp(group) }
         let undecided = slice.filter(quarantine.needsVerdict)
-        if !undecided.isEmpty { poll = QuarantinePoll(of: undecided, until: now + Self.pollTime, gate: node.gate, context) }
+        let deadline = now + Self.pollTime + node.nodes.roundTrips.allowance(for: node.nodes.living)
+        if !undecided.isEmpty { poll = QuarantinePoll(of: undecided, until: deadline, gate: node.gate, context) }
         return now + .milliseconds(1)
     }
 

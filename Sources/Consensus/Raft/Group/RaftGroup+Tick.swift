@@ -4,11 +4,12 @@ import Environment
 extension RaftGroup {
     /// Advances time by one tick, about 50 ms. Not needed while ``needsTicks`` is false.
     /// - Parameter sparesHeartbeats: a leader whose members have its whole log sends only three heartbeats per election timeout.
-    public mutating func tick(sparesHeartbeats: Bool = false) {
+    /// - Parameter slack: the ticks that two round trips take. Elections and transfers get that much longer before they are given up.
+    public mutating func tick(sparesHeartbeats: Bool = false, slack: Int32 = 0) {
         guard needsTicks else { return }
-        if role == .leader { return tickLeader(sparesHeartbeats) }
+        if role == .leader { return tickLeader(sparesHeartbeats, slack: slack) }
         electionElapsed += 1
-        if electionElapsed >= electionTimeout + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
+        if electionElapsed >= electionTimeout + slack + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
             if mayCampaign { return startCampaign() }
             leader = nil
             restartElectionTimer()
@@ -16,7 +17,7 @@ extension RaftGroup {
         }
     }
 
-    private mutating func tickLeader(_ sparesHeartbeats: Bool) {
+    private mutating func tickLeader(_ sparesHeartbeats: Bool, slack: Int32) {
         electionElapsed += 1
         if electionElapsed >= Int32(clamping: limits.electionTicks) {
             electionElapsed = 0
@@ -25,7 +26,7 @@ extension RaftGroup {
         if leading.transferTarget != nil {
             leading.transferElapsed += 1
             // The transfer timed out: accept proposals again.
-            if leading.transferElapsed >= Int32(clamping: limits.electionTicks) { leading.transferTarget = nil }
+            if leading.transferElapsed - slack >= Int32(clamping: limits.electionTicks) { leading.transferTarget = nil }
         }
         for i in leading.progress.indices where leading.progress[i].state == .snapshot {
             leading.progress[i].offerElapsed += 1

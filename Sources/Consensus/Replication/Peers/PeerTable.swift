@@ -14,6 +14,7 @@ public final class PeerTable: Sendable {
     private let nodes = Mutex<[NodeID: Standing]>([:])
     private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
     private let links = Mutex(BrokenLinks())
+    public let roundTrips = RoundTrips()
 
     public init() {}
 

@@ -9,6 +9,9 @@ extension Metric {
     static let ready = Metric(.gauge, "martlet_ready", help: "1 while the node is ready for clients, as /ready reports.")
     static let peerUp = Metric(
         .gauge, "martlet_peer_up", "peer", help: "Whether another node of the cluster is reachable (1) or unresponsive (0).")
+    static let peerRoundTrip = Metric(
+        .gauge, "martlet_peer_round_trip_seconds", "peer",
+        help: "The shortest of the last five round trips to another node. From feature level 18.")
     static let forwardingStalled = Metric(
         .gauge, "martlet_forwarding_stalled", "peer",
         help: "1 while another node is reachable, but does not respond to the requests that a single-address listener forwards to it.")
@@ -37,7 +40,8 @@ extension Metric {
         help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")
 
     static let node = [
-        info, ready, peerUp, forwardingStalled, metadataAge, certificateExpiry, diskFree, diskWritten, recordMemory, recordMemoryMax,
+        info, ready, peerUp, peerRoundTrip, forwardingStalled, metadataAge, certificateExpiry, diskFree, diskWritten, recordMemory,
+        recordMemoryMax,
         auditEvents, omitted,
     ]
 

@@ -52,6 +52,10 @@ extension MetricsText {
         begin(.peerUp)
         let living = Set(node.nodes.living)
         for peer in image.nodesInOrder where peer.id != node.configuration.id { add(living.contains(peer.id) ? 1 : 0, "\(peer.id)") }
+        begin(.peerRoundTrip)
+        for peer in living.sorted() {
+            if let time = node.nodes.roundTrips[peer] { add(time / .seconds(1), "\(peer)") }
+        }
         begin(.forwardingStalled)
         let stalled = node.gateway.forwardingPeers.stalled
         for peer in image.nodesInOrder where peer.id != node.configuration.id { add(stalled.contains(peer.id) ? 1 : 0, "\(peer.id)") }
