@@ -129,6 +129,9 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
     /// Space, inodes or descriptors have run out. Nothing is damaged, and the call can be retried.
     public var isShortage: Bool { kind == .noSpace || kind == .tooManyFiles }
 
+    /// The process lacks the permission (EPERM or EACCES), which says nothing about other files.
+    public var isDenied: Bool { kind == .io(1) || kind == .io(13) }
+
     /// The device could not return stored bytes.
     public var isReadFailure: Bool { if case .io = kind { operation == "read" } else { false } }
 
@@ -138,6 +141,7 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
         case .noSpace: "\(operation) \(path): no space left on the device"
         case .syncFailed: "\(operation) \(path): sync failed; data written since the last sync may be lost"
         case .tooManyFiles: "\(operation) \(path): too many open files: raise the limit of this process (ulimit -n, LimitNOFILE)"
+        case .io(let errno) where isDenied: "\(operation) \(path): permission denied (errno \(errno))"
         case .io(let errno): "\(operation) \(path): input/output error (errno \(errno))"
         }
     }

@@ -40,8 +40,10 @@ extension ReplicationCore {
     func takes(_ entries: [LogEntry], of replica: Replica) -> Bool {
         let group = replica.group
         if group == .metadata || entries.isEmpty { return true }
+        // A halted replica helps a new leader to commit its log. It must not count as a copy of the records that follow.
+        if replica.halt != nil, let last = entries.last, last.kind == .normal, last.term >= replica.term { return false }
         // Entries that cannot be applied stay in memory.
-        if replica.hasLoggedStall || replica.halt != nil, !replica.stalled.isEmpty, !hasMemory(for: replica) { return false }
+        if replica.hasLoggedStall, !replica.stalled.isEmpty, !hasMemory(for: replica) { return false }
         let bytes = entries.reduce(0) { $0 + $1.payload.readableBytes }
         return group.isPartition ? hasSpace(for: bytes) : hasSpaceForSmall(bytes)
     }

@@ -255,7 +255,7 @@ public final class ReplicationCore {
         if count > 0 { didApply(through: entries[count - 1].position, replica) }
         if count < entries.count {
             replica.stalled = Array(entries[count...])
-            if replica.halt?.index == entries[count].index { return }
+            if let halt = replica.halt, replica.applied < halt.index { return }
             stalledUntil = now + Self.stallRetry
             if !replica.hasLoggedStall {
                 environment.log(.error, "Raft group \(replica.group): its files cannot be written; committed entries wait in the journal")

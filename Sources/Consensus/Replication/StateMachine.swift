@@ -10,7 +10,7 @@ public protocol StateMachine: AnyObject {
     /// Applies committed entries in order and without gaps, and completes the requests that wait for them. Empty and configuration entries
     /// are included, but do not change the image.
     /// - Returns: how many were applied. A smaller count means that the disk is full, unless the machine has called
-    ///   ``Replica/halt(at:because:)``. The journal keeps the remaining entries, and they are passed again later.
+    ///   ``Replica/halt(at:because:isCausedByEntry:)``. The journal keeps the remaining entries, and they are passed again later.
     func replay(_ entries: [LogEntry], at now: Instant) -> Int
 
     /// Called when the operator has given up the next entry, which ``replay(_:at:)`` therefore does not get.

@@ -263,7 +263,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
                 let level = try CoordinatorEntry.read(entry.payload, as: Record.self) { records.append($0) }
                 if level > committed.featureLevel { committed.featureLevel = level }
             } catch {
-                replica.halt(at: entry, because: "\(error)")
+                replica.halt(at: entry.index, because: "\(error)")
                 return false
             }
         }

@@ -20,7 +20,7 @@ final class LostManifests {
         var cause: String
         /// The journal has released the entries through this one.
         var released: LogPosition
-        var canRebuild: Bool
+        var canRebuild = false
         /// Whether the current metadata knows no other replica.
         var isOnlyReplica = false
         /// Nil while a request or the installation is running.
@@ -47,9 +47,7 @@ final class LostManifests {
     func add(_ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause: RecordLogError) {
         context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(
-            topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released,
-            canRebuild: ManifestRebuild.isPossible(with: settings))
+        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released)
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
@@ -97,10 +95,13 @@ final class LostManifests {
     private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
         guard let entry = lost[group], let journaled = unopened.peek(group) else { return end(group) }
-        let isOnlyReplica =
-            context.hasCaughtUp && record(of: group)?.replicas == [context.nodeID] && context.gateway.metadata.moves[group] == nil
+        let image = context.gateway.metadata
+        let isOnlyReplica = context.hasCaughtUp && record(of: group)?.replicas == [context.nodeID] && image.moves[group] == nil
+        let settings = isOnlyReplica ? image.topics[entry.topic].map { PartitionSettings(of: $0, in: image, on: context) } : nil
+        let canRebuild = settings.map(ManifestRebuild.isPossible) ?? false
         lost[group]?.isOnlyReplica = isOnlyReplica
-        if isOnlyReplica, entry.canRebuild, context.configuration.acceptsDataLoss { return rebuild(group, from: journaled) }
+        lost[group]?.canRebuild = canRebuild
+        if canRebuild, context.configuration.acceptsDataLoss { return rebuild(group, from: journaled) }
         let others = record(of: group)?.replicas.filter { $0 != context.nodeID } ?? []
         let leader = context.liveCluster.leader(of: group)?.node
         let candidates = (leader.map { $0 == context.nodeID ? [] : [$0] } ?? []) + others
@@ -131,9 +132,7 @@ final class LostManifests {
             released: journaled.released, entries: journaled.entries, voter: context.voter,
             featureLevel: context.gateway.metadata.featureLevel)
         replaceManifest(of: group, on: context.environment.cleaningLane) { disk, directory throws(RecordLogError) in
-            let offsets = try rebuild.run(on: disk, directory: directory)
-            let found = offsets.isEmpty ? "no records" : "offsets \(offsets.lowerBound) to \(offsets.upperBound - 1)"
-            return "rebuilt the manifest with \(found) from the segment files; the journal has any later records"
+            try rebuild.run(on: disk, directory: directory)
         }
     }
 
@@ -159,6 +158,7 @@ final class LostManifests {
         end(group)
         context.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): \(outcome)")
         partitions.openRepaired(record, of: entry.topic)
+        if entry.canRebuild, let log = context.engine.partition(group)?.state.log { WritePlanner(log).preserveInheritedBytes() }
     }
 
     private func retry(_ group: RaftGroupID, after failure: String? = nil) {

@@ -67,16 +67,19 @@ final class OfflineReplicas: CoreService {
         context.problems.set("offline-\(context.index)", first)
     }
 
+    private static func remedy(for halt: ReplicaHalt) -> String {
+        guard halt.isCausedByEntry else { return "remove the cause and restart this node" }
+        return "the node copies the state from a replica that has applied the entry, so start all nodes. If none can apply it, upgrade, "
+            + "or restart the affected nodes with --accept-data-loss to skip the entry"
+    }
+
     /// Logs the new ones.
     private func describeHalts() -> [NodeProblem] {
         let known = exchange(&reportedHalts, with: [:])
         return halted.groups.compactMap { group -> NodeProblem? in
             guard let halt = context.replication.replica(group)?.halt else { return nil }
             let text = "the replica of \(context.names(of: [group])) is offline (entry \(halt.index) cannot be applied: \(halt.reason))"
-            let remedy =
-                "the node copies the state from a leader that has applied the entry, so start all nodes. If none can, upgrade, or restart "
-                + "one affected node after another with --accept-data-loss until one leads and skips the entry"
-                + (group.isPartition ? ", or delete the topic" : "")
+            let remedy = Self.remedy(for: halt) + (group.isPartition ? ", or delete the topic" : "")
             if known[group] != halt { context.environment.log(.error, "\(text): \(remedy)") }
             reportedHalts[group] = halt
             return NodeProblem(.replicaOffline, text, remedy: remedy)

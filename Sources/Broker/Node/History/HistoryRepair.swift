@@ -71,9 +71,9 @@ final class HistoryRepair: CoreService {
             context.environment.log(.warning, "\(found.text): \(found.remedy)")
         }
         problem = found
-        guard remaining.isEmpty, handled.opened == losses, handled.recovered != losses, context.replication.closedReplicas.isEmpty else {
-            return
-        }
+        // A closed replica needs its quarantine when it opens. A single node has the operator's consent for all replicas.
+        let awaitsClosed = !context.replication.closedReplicas.isEmpty && !history.recoversAlone
+        guard remaining.isEmpty, handled.opened == losses, handled.recovered != losses, !awaitsClosed else { return }
         handled.recovered = losses
         history.noteRecovered(core: context.index, from: losses)
     }

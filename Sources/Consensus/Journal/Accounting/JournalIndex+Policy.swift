@@ -26,7 +26,7 @@ extension JournalIndex {
     /// live bytes, and above `totalBytesWanted` it always does. A group with a long log waits for its checkpoint, unless it is offline.
     ///
     /// The newest segment is still being written, and is never emptied.
-    func reappends(limits: JournalLimits) -> [Reappend] {
+    func reappends(limits: JournalLimits, freeBytes: Int64) -> [Reappend] {
         let total = totalBytes
         guard total > limits.uncheckpointedBytesMax else { return [] }
         guard segments.count > 1, let oldest = segments.first, oldest.liveRecords > 0 else { return [] }
@@ -44,7 +44,8 @@ extension JournalIndex {
                 result.append(.released(places.group, held.position))
                 bytes += 64
             }
-            let mustMove = offline.contains(places.group) && total > limits.totalBytesWanted
+            let fits = Int64(bytes) + places.entryBytes <= freeBytes - limits.freeBytesReserve
+            let mustMove = offline.contains(places.group) && total > limits.totalBytesWanted && fits
             if places.entries.first?.segment == oldest.number, places.entryBytes <= limits.reappendBytesMax || mustMove {
                 result.append(.entries(places.group, places.entries))
                 bytes += Int(places.entryBytes)

@@ -368,7 +368,7 @@ struct JournalWriter: Sendable {
             reappendPause -= 1
             return []
         }
-        let moves = index.reappends(limits: index.excusingOffline(limits))
+        let moves = index.reappends(limits: index.excusingOffline(limits), freeBytes: freeBytes)
         if moves.isEmpty { reappendPause = 16 }
         return try operations(for: moves)
     }

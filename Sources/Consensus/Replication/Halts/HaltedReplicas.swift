@@ -6,16 +6,23 @@ public struct ReplicaHalt: Equatable, Sendable {
     /// The committed entry that cannot be applied.
     public var index: LogIndex
     public var reason: String
+    /// False if the cause is this node's files. Such an entry is never skipped.
+    public var isCausedByEntry: Bool
 }
 
 /// The replicas of one core that have met an entry which they cannot apply. Confined to its core. See the README, "Halted replicas".
 public final class HaltedReplicas {
     private static let interval: Duration = .milliseconds(200)
+    /// A replica that can apply the entry would have been elected within this time.
+    private static let leaderlessMin: Duration = .seconds(5)
 
     private unowned let core: ReplicationCore
     private var due: Instant?
     /// The last skipped entry of each replica, until a checkpoint covers it. A restart before that would halt there again.
     private var skipped: [RaftGroupID: LogIndex] = [:]
+    /// For the replicas that may skip their entry: since when all voters have been online, and none has led or sent a snapshot.
+    private var stuckSince: [RaftGroupID: Instant] = [:]
+    private var snapshotRequests: [RaftGroupID: Int] = [:]
     /// Sorted.
     public private(set) var groups: [RaftGroupID] = []
     /// Whether the operator has agreed to skip such entries. That covers only those which a replica had when it was opened.
@@ -25,6 +32,7 @@ public final class HaltedReplicas {
 
     fileprivate func add(_ group: RaftGroupID) {
         if !groups.contains(group) { groups = (groups + [group]).sorted() }
+        stuckSince[group] = nil
         due = .origin
     }
 
@@ -45,8 +53,13 @@ public final class HaltedReplicas {
 
     private func attend(_ replica: Replica, _ halt: ReplicaHalt, at now: Instant) {
         guard replica.applied < halt.index else { return resume(replica) }
-        if acceptsLoss, halt.index <= replica.lastAtOpening {
-            if replica.raft.role == .leader { return skip(halt, in: replica, at: now) }
+        let group = replica.group
+        let hasWaited = stuckSince[group].map { now - $0 >= Self.leaderlessMin } ?? false
+        if hasWaited, replica.raft.role == .leader { return skip(halt, in: replica, at: now) }
+        let hasConsent = acceptsLoss && halt.isCausedByEntry && halt.index <= replica.lastAtOpening
+        stuckSince[group] = hasConsent && isStuck(replica) ? stuckSince[group] ?? now : nil
+        if hasWaited, stuckSince[group] != nil {
+            allowCampaigns(of: replica)
         } else if !replica.raft.abstains {
             replica.raft.abstain(in: .zero)
             core.markDirty(replica)
@@ -54,10 +67,20 @@ public final class HaltedReplicas {
         requestSnapshot(for: replica, including: halt.index)
     }
 
+    /// Skipping an entry that another replica applies would make the two differ.
+    private func isStuck(_ replica: Replica) -> Bool {
+        replica.leader == nil && (replica.fetch?.intake?.mark.index ?? .zero) <= replica.applied
+            && replica.configuration.voters.allSatisfy { core.presence.isHere($0.node) }
+    }
+
+    /// Without a leader it tries the voters in turn, because a healthy one with a shorter log cannot be elected.
     private func requestSnapshot(for replica: Replica, including index: LogIndex) {
-        guard let leader = replica.leader, replica.fetch?.source == nil else { return }
+        let others = replica.configuration.voters.filter { $0.node != replica.node && core.presence.isHere($0.node) }
+        guard !others.isEmpty, replica.fetch?.source == nil else { return }
+        let count = snapshotRequests[replica.group] ?? 0
+        snapshotRequests[replica.group] = count + 1
         if replica.fetch == nil { core.beginFetch(SnapshotFetch(), for: replica) }
-        replica.fetch?.source = leader
+        replica.fetch?.source = replica.leader ?? others[count % others.count]
         replica.fetch?.wanted = index
         core.wantsFetchRound = true
         core.scheduleNextTurn()
@@ -65,6 +88,12 @@ public final class HaltedReplicas {
 
     private func resume(_ replica: Replica) {
         replica.halt = nil
+        stuckSince[replica.group] = nil
+        snapshotRequests[replica.group] = nil
+        allowCampaigns(of: replica)
+    }
+
+    private func allowCampaigns(of replica: Replica) {
         if !core.quarantine.contains(replica.group) { replica.raft.abstains = false }
         core.markDirty(replica)
     }
@@ -87,8 +116,8 @@ public final class HaltedReplicas {
 extension Replica {
     /// Takes the replica out of service. For ``StateMachine/replay(_:at:)``, which has applied the entries before this one and nothing of
     /// it, and now returns.
-    public func halt(at entry: LogEntry, because reason: String) {
-        halt = ReplicaHalt(index: entry.index, reason: reason)
+    public func halt(at index: LogIndex, because reason: String, isCausedByEntry: Bool = true) {
+        halt = ReplicaHalt(index: index, reason: reason, isCausedByEntry: isCausedByEntry)
         core.halted.add(group)
     }
 }

@@ -17,7 +17,7 @@ struct ReplayGuard {
 
     /// See ``StateMachine/replay(_:at:)``.
     func replay(_ entries: [LogEntry], on replica: Replica, at now: Instant) -> Int {
-        if let halt = replica.halt, halt.index == entries.first?.index { return 0 }
+        if let halt = replica.halt, replica.applied < halt.index { return 0 }
         guard let witness, let span = EntrySpan(entries, of: replica.group) else { return replica.machine.replay(entries, at: now) }
         defer { witness.end() }
         guard let earlier = crashes[replica.group], earlier.contains(where: { $0.indexes.overlaps(span.indexes) }) else {
@@ -28,7 +28,7 @@ struct ReplayGuard {
             let index = entry.index.rawValue
             let single = EntrySpan(group: replica.group, indexes: index...index, term: entry.term.rawValue)
             if earlier.contains(single), earlier.count(where: { $0.indexes.contains(index) }) > 1 {
-                replica.halt(at: entry, because: "it has crashed the node twice; to try again, delete \(witness.path) and restart")
+                replica.halt(at: entry.index, because: "it has crashed the node twice; to try again, delete \(witness.path) and restart")
                 return count
             }
             witness.begin(single)

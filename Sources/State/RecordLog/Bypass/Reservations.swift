@@ -12,6 +12,8 @@ final class Reservations {
     /// Nil when all planned entries are applied, or their positions have become unknown.
     var next: Next?
     var files: [ReservedFile] = []
+    /// False if the replay may write other batches than the ``kept`` files have. The journal's links then preserve their bytes.
+    var reusesKeptFiles = true
     private var latestPath: (segment: SegmentID, path: String)?
 
     /// The path of a segment's file. It is kept, because building it costs more than the rest of a plan.

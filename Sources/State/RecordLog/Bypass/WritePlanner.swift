@@ -72,7 +72,10 @@ package struct WritePlanner {
     }
 
     /// Call it when committed entries are lost or skipped. Their batches may have been served, so no other batch may take their place.
-    package func preserveInheritedBytes() { log.segments.last?.preserveInheritedBytes() }
+    package func preserveInheritedBytes() {
+        log.segments.last?.preserveInheritedBytes()
+        log.reservations?.reusesKeptFiles = false
+    }
 
     /// Takes over the references that the journal has recovered. Call it when the segments of the manifest are known.
     func adopt(_ referenced: [ReferencedRange]) {

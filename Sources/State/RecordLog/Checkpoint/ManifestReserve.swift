@@ -38,6 +38,8 @@ package final class ManifestReserve: Sendable {
         guard try disk.freeBytes() >= freeBytesMin else { return }
         try disk.createDirectory(Self.directory)
         for path in Self.paths where try disk.open(path, .create).size() < fileBytes {
+            // After a crash during its rename, a used file may still be a manifest.
+            try disk.remove(path)
             try disk.writeWhole([UInt8](repeating: 0, count: fileBytes), to: path)
         }
         try disk.syncPath(Self.directory)

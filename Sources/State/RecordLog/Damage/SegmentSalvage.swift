@@ -9,6 +9,9 @@ package struct SegmentSalvage {
 
     private let disk: any Disk
     private let directory: String
+    /// The files whose later records are lost, because a header is invalid. ``install(applied:ownerState:)`` gives each a second name.
+    package private(set) var damaged: [String] = []
+    package static let damagedSuffix = ".damaged"
     private var manifest = Manifest(
         applied: .none, startOffset: 0, endOffset: 0, segments: [], epochs: EpochTable(), marks: AppliedMarks(), ownerState: [])
 
@@ -21,8 +24,8 @@ package struct SegmentSalvage {
         // Beside an older generation, a newer one may be the unfinished work of a compaction.
         let files = names.compactMap(SegmentFiles.id(ofLog:)).sorted { ($0.baseOffset, $0.generation) < ($1.baseOffset, $1.generation) }
         for (number, id) in files.enumerated() where id.baseOffset >= manifest.endOffset {
-            // A file that took appends may be longer than its segment.
-            let next = id.generation == 0 ? files[number...].first { $0.baseOffset > id.baseOffset }?.baseOffset : nil
+            // A file may be longer than its segment.
+            let next = files[number...].first { $0.baseOffset > id.baseOffset }?.baseOffset
             try scan(id, below: min(end ?? .max, next ?? .max), visit)
         }
         if let end, end > manifest.endOffset {
@@ -40,6 +43,7 @@ package struct SegmentSalvage {
         manifest.applied = applied
         manifest.ownerState = Array(ownerState.readableBytesView)
         try disk.createDirectory(directory)
+        for path in damaged where try !disk.exists(path + Self.damagedSuffix) { try disk.link(path, as: path + Self.damagedSuffix) }
         for segment in manifest.segments {
             try disk.open("\(directory)/\(SegmentFiles.log(segment.id))", .readWrite).sync()
             // An index may cover more of the file than the new manifest does.
@@ -68,6 +72,7 @@ package struct SegmentSalvage {
             }
         } catch {
             guard case .corrupt = error else { throw error }
+            if entry.endOffset < end { damaged.append(path) }
         }
         guard entry.size > 0 else { return }
         manifest.segments.append(entry)

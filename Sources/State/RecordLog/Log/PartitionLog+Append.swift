@@ -121,7 +121,7 @@ extension PartitionLog {
             if !hasDirectory { try disk.createDirectory(directory) }
             hasDirectory = true
             var file = try disk.createPromptly(path(SegmentFiles.log(segment.id)))
-            if reservations?.contains(segment.id) == true {
+            if let reservations, reservations.reusesKeptFiles, reservations.contains(segment.id) {
                 segment.inheritedSize = try file.size()
             } else {
                 file = try disk.ensureEmpty(file)

@@ -28,8 +28,8 @@ package struct ManifestRebuild: Sendable {
     }
 
     /// Blocks, for as long as it takes to read all batch headers.
-    /// - Returns: the offsets that the new manifest covers.
-    package func run(on disk: any Disk, directory: String) throws(RecordLogError) -> Range<Int64> {
+    /// - Returns: what it has found, for the log.
+    package func run(on disk: any Disk, directory: String) throws(RecordLogError) -> String {
         var image = PartitionImage()
         let salvage = try SegmentSalvage(disk, directory: directory, below: end) { header, control in
             if let control {
@@ -44,7 +44,12 @@ package struct ManifestRebuild: Sendable {
         Configuration(voters: [voter]).encode(into: &ownerState)
         ownerState.writeImmutableBuffer(image.encoded(at: featureLevel))
         try onDisk { () throws(DiskError) in try salvage.install(applied: AppliedPosition(released), ownerState: ownerState) }
-        return salvage.offsets
+        let offsets = salvage.offsets
+        let found = offsets.isEmpty ? "no records" : "offsets \(offsets.lowerBound) to \(offsets.upperBound - 1)"
+        let losses = salvage.damaged.map {
+            "; the records from a damaged header on are lost, and stay in \($0)\(SegmentSalvage.damagedSuffix)"
+        }
+        return "rebuilt the manifest with \(found) from the segment files" + losses.joined()
     }
 
     /// A damaged marker counts as an abort, so that `read_committed` consumers get no record that may have been aborted.

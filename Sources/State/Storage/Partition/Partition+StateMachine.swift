@@ -41,7 +41,7 @@ extension Partition: StateMachine {
                 state.completeCommand(at: entry.index)
                 applied = position + 1
             } catch {
-                if flush(&batches, upTo: position, &applied) { replica.halt(at: entry, because: error.reason) }
+                if flush(&batches, upTo: position, &applied) { replica.halt(at: entry.index, because: error.reason) }
                 return applied
             }
         }

@@ -211,14 +211,19 @@ struct CommittedBatches {
                 leaderEpoch: header.partitionLeaderEpoch, applied: AppliedPosition(entry.position)))
     }
 
-    /// - Returns: false if space, inodes or descriptors have run out. Any other failure also stops the node.
+    /// - Returns: false if space, inodes or descriptors have run out. A lack of permission also halts the replica, and any other failure
+    ///   stops the node.
     func write(to partition: PartitionState) -> Bool {
         do throws(RecordLogError) {
             try partition.log.append(inLog)
             return true
         } catch {
             if case .disk(let failure) = error, failure.kind == .tooManyFiles { partition.log.openSegments?.makeRoom() }
-            if !error.isShortage { partition.environment.crash("partition's Raft group \(partition.group): \(error)") }
+            if case .disk(let failure) = error, failure.isDenied, let first = inLog.first {
+                partition.replica.halt(at: LogIndex(first.applied.index), because: "\(failure)", isCausedByEntry: false)
+            } else if !error.isShortage {
+                partition.environment.crash("partition's Raft group \(partition.group): \(error)")
+            }
             return false
         }
     }

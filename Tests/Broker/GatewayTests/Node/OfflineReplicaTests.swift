@@ -55,7 +55,7 @@ private final class BrokenPartition: PartitionScript {
         try damage(try #require(cluster.disks[node]))
         cluster.acceptingLoss = acceptingLoss ? [node] : []
         try cluster.start(node)
-        try cluster.advance(by: .seconds(5))
+        try cluster.advance(by: .seconds(acceptingLoss ? 15 : 5))
     }
 
     func awaitService() throws {
@@ -122,6 +122,31 @@ private final class BrokenPartition: PartitionScript {
         try script.cluster.stop(2)
         try script.write("c", "third")
         #expect(try script.committed(on: 3) == BrokenPartition.records + ["c=third"])
+    }
+
+    /// Node 1 is the preferred leader, so it campaigns before it reaches the entry.
+    @Test func consentSkipsNoEntryThatAnotherReplicaCanApply() throws {
+        let script = try BrokenPartition(nodes: 3, on: [1, 2, 3])
+        let last = try #require(script.partition(on: 1)?.replica.appliedMark)
+        let span = EntrySpan(group: script.group, indexes: last.index.rawValue...last.index.rawValue, term: last.term.rawValue)
+        script.cluster.witnesses[1] = EarlierCrashes(crashes: [span, span])
+        script.cluster.acceptingLoss = [1]
+        for node: Int32 in [3, 2, 1] { try script.cluster.stop(node, checkpoints: false) }
+        for node: Int32 in 1...3 { try script.cluster.start(node) }
+        try script.cluster.run(until: "node 1 halts") { script.partition(on: 1)?.replica.halt != nil }
+        try script.awaitService()
+        for node: Int32 in 1...3 { #expect(try script.committed(on: node) == BrokenPartition.records) }
+    }
+
+    @Test func aRebuildKeepsAFileThatItCannotRead() throws {
+        let script = try BrokenPartition(nodes: 1, on: [1])
+        let first = "partitions/\(script.group)/00000000000000000000.log"
+        try script.restart(1, acceptingLoss: true) { disk in
+            try disk.remove("partitions/\(script.group)/manifest")
+            disk.damage(first, at: 1, xor: 1)
+        }
+        #expect(script.partition(on: 1)?.logStart == 1 && script.partition(on: 1)?.highWatermark == 2)
+        #expect(try script.cluster.members[1]?.environment.disk.exists(first + ".damaged") == true)
     }
 
     @Test(arguments: [1, 3] as [Int32])

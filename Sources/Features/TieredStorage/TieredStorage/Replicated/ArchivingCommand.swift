@@ -118,7 +118,7 @@ enum ArchivingCommand: FeatureCommand {
 
     private static func restore(_ partition: PartitionState, from bytes: ByteBuffer, of entry: LogEntry) -> Bool {
         guard let restored = RestoredPartition(decoding: bytes) else {
-            partition.replica.halt(at: entry, because: "it is a restore that is damaged, or that a newer Martlet wrote")
+            partition.replica.halt(at: entry.index, because: "it is a restore that is damaged, or that a newer Martlet wrote")
             return false
         }
         let snapshot = restored.snapshot
