@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import time
 from collections.abc import Iterator
 
@@ -75,6 +76,9 @@ def test_topics_partitions_settings_and_offsets_follow_the_source(link: Link) ->
     assert "mirror" in target.run("topics", "alter", topic, "--partitions", "3", status=1).stderr
 
     link.run("delete", "--execute", status=1)
+    target.run("topics", "alter", topic, "--config=deletion.protection.enable=true")
+    refusal = link.run("delete", "--delete-topics", "--execute", status=1)
+    target.run(*re.findall("`martlet (topics alter [^`]*)`", refusal)[0].split())
     link.run("delete", "--delete-topics", "--execute")
     until("the topics are gone", lambda: topic not in target.run("topics", "list").stdout)
     assert len(source.records(later)) == 5

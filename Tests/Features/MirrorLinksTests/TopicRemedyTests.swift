@@ -92,6 +92,25 @@ import Testing
         try expectSolved(code)
     }
 
+    @Test func aProtectedMirrorIsNeitherRecopiedNorDeletedWithItsLink() throws {
+        var request = IncrementalAlterConfigsRequest()
+        request.resources = [.with { $0.resourceName = victim }]
+        request.resources[0].resourceType = 2
+        request.resources[0].configs = [.with { $0.name = "deletion.protection.enable" }]
+        request.resources[0].configs[0].value = "true"
+        try #require(pair.ask(request, version: 1, on: pair.mirror).responses[0].errorCode.isNone)
+        try delete(victim, on: pair.source)
+        try pair.create(victim, on: pair.source)
+        _ = try remedy(of: "partition-stopped")
+        let operations: [MirrorOperation] = [
+            .recopy(link: "old", topics: [], isDryRun: false), .delete(link: "old", deletesTopics: true, isDryRun: false),
+        ]
+        for operation in operations {
+            let codes = try pair.perform(operation).findings.map(\.code)
+            #expect(codes.contains("topic-protected") && phase(of: victim) == .copying)
+        }
+    }
+
     @Test func onlyTheNamedTopicIsMirroredAgain() throws {
         try pair.create("orders-2", on: pair.source)
         try pair.run { phase(of: "orders-2") == .copying }

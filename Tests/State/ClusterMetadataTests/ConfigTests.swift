@@ -15,7 +15,7 @@ struct ConfigTests {
             guard let value = definition.defaultValue else { continue }
             #expect(try definition.normalized(value) == value, "\(definition.name)")
         }
-        #expect(TopicConfigs.all.count == 48)
+        #expect(TopicConfigs.all.count == 49)
         #expect(TopicConfigs.all.allSatisfy { topic in topic.brokerName.map { BrokerConfigs.definition($0) != nil } ?? true })
     }
 

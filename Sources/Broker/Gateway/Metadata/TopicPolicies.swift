@@ -30,6 +30,7 @@ package struct TopicPolicies {
         let topic = image.topic(id: topic.id) ?? topic
         let settings = image.settings(of: topic, node: node, staticConfigs: staticConfigs)
         var policy = Policy(settings: settings, records: TopicRecordPolicy(settings))
+        policy.allowsDeleteRecords = !DeletionProtection.covers(topic)
         for part in featureParts { part.restrict(&policy, of: topic, in: image) }
         if policy.validator == nil, SchemaValidation(topic.configs) != nil { policy.validator = MissingValidator() }
         policies[topic.id] = policy

@@ -110,7 +110,7 @@ extension ErrorCode {
             case .expiredToken: .delegationTokenExpired
             case .tooEarly: .unsupportedVersion
             case .deletionDisabled: .topicDeletionDisabled
-            case .limitExceeded: .policyViolation
+            case .limitExceeded, .topicProtected: .policyViolation
             }
     }
 

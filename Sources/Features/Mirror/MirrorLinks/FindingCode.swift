@@ -28,6 +28,9 @@ struct FindingCode {
     static let partitionUnavailable = Self("partition-unavailable", .blocker)
     /// A recopy discards records that the source no longer has. Remedy: Save those records first if you need them.
     static let partitionDiscarded = Self("partition-discarded", .warning)
+    /// The command would delete or recopy a topic that is protected from deletion. Remedy: Set `deletion.protection.enable=false` with
+    /// `martlet topics alter`.
+    static let topicProtected = Self("topic-protected", .blocker)
     /// A stopped partition is still saving the records that the source lacks. Remedy: Repeat the recopy later.
     static let recordsUnsaved = Self("records-unsaved", .blocker)
     /// Records that only one cluster had were saved to a file and discarded. Remedy: Check the file that the message names, and produce the

@@ -41,7 +41,7 @@ package struct RecordDeletion: Sendable {
     /// The partitions in which ``apply(_:)`` failed.
     package var failures: [Partition] { partitions.filter { $0.error != nil } }
 
-    /// - Throws: if a partition does not exist, a topic is only compacted, or an offset is past the end of a partition.
+    /// - Throws: if a partition does not exist, a topic is protected or only compacted, or an offset is past the end of a partition.
     package init(of places: [TopicPartition], before bound: Bound, _ client: KafkaClient) async throws(KafkaClientError) {
         let places = Set(places).sorted()
         var lookup = AvailableOffsets(client, patience: client.options.retryTimeout)
@@ -75,15 +75,17 @@ package struct RecordDeletion: Sendable {
     }
 
     private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {
-        let policy: String?
+        var configs: [String: String] = [:]
         do throws(KafkaClientError) {
-            policy = try await client.topicConfigs(topic).first { $0.name == TopicConfigs.cleanupPolicy.name }?.value
+            for config in try await client.topicConfigs(topic) { configs[config.name] = config.value }
         } catch {
             // Deleting needs no permission to read the settings, and the leader checks the policy too.
             guard error.code == .topicAuthorizationFailed else { throw error }
             return
         }
-        guard let policy, policy.contains("compact"), !policy.contains("delete") else { return }
+        // The response to DeleteRecords has no field for a message.
+        if configs[TopicConfigs.deletionProtectionEnable.name] == "true" { throw .invalid(DeletionProtection.refusal(for: topic)) }
+        guard let policy = configs[TopicConfigs.cleanupPolicy.name], policy.contains("compact"), !policy.contains("delete") else { return }
         if topic == OffsetsTopic.name { throw .invalid("topic \(topic) is read-only: delete groups or their offsets instead") }
         throw .invalid(
             "topic \(topic) is only compacted, so its records cannot be deleted by offset: produce tombstones, or set "

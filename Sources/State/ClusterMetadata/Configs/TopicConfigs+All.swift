@@ -15,6 +15,7 @@ extension TopicConfigs {
         valueSubjectStrategy.definition,
         payloadSchemaValidation.definition,
         deleteRetentionMilliseconds.definition,
+        deletionProtectionEnable.definition,
         followerThrottledReplicas.definition,
         leaderThrottledReplicas.definition,
         indexIntervalBytes.definition,

@@ -46,6 +46,10 @@ extension TopicConfigs {
         "delete.retention.ms", .long, "86400000", .atLeast(0), broker: "log.cleaner.delete.retention.ms",
         "How long compaction keeps a tombstone (a record without a value, which deletes its key). A consumer must read the topic within this time to see every deletion."
     )
+    /// `.ofNode` for the same reason as ``archiveOrigin``.
+    package static let deletionProtectionEnable = key(
+        "deletion.protection.enable", .boolean, "false", .any, broker: nil, update: .ofNode, isListedOnlyWhenSet: true,
+        "Reject requests that delete this topic or its records, also from super users. Retention and compaction still apply.")
     package static let followerThrottledReplicas = key(
         "follower.replication.throttled.replicas", .list, "", .throttledReplicas, broker: nil,
         "The replicas that catch up at no more than their node's follower.replication.throttled.rate.")

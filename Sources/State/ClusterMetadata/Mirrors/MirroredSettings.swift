@@ -2,7 +2,7 @@
 package enum MirroredSettings {
     /// Replication, tiered storage and what else depends on this cluster.
     private static let localPrefixes = [
-        "archive.", "remote.", "local.", "seaweedmq.", "leader.", "follower.", "min.insync.", "unclean.",
+        "archive.", "remote.", "local.", "seaweedmq.", "leader.", "follower.", "min.insync.", "unclean.", "deletion.protection.",
     ]
 
     /// These decide which records a topic keeps and accepts, so they are copied even if they are only the source's defaults.

@@ -34,15 +34,20 @@ extension MetadataImage {
     package func deleteTopics(_ wanted: [TopicSelector]) -> MetadataDecision<[Result<TopicRecord, OperationError>]> {
         var commands: [MetadataCommand] = []
         let outcomes = wanted.map { selector -> Result<TopicRecord, OperationError> in
-            guard let topic = topic(selector) else { return .failure(unknown(selector)) }
+            guard let topic = topic(selector) else { return .failure(selector.unknownError) }
+            if DeletionProtection.covers(topic) {
+                return .failure(OperationError(.topicProtected, DeletionProtection.refusal(for: topic.name)))
+            }
             commands.append(.deleteTopic(id: topic.id))
             return .success(topic)
         }
         return MetadataDecision(commands, outcomes)
     }
+}
 
-    private func unknown(_ selector: TopicSelector) -> OperationError {
-        switch selector {
+extension TopicSelector {
+    fileprivate var unknownError: OperationError {
+        switch self {
         case .name(let name):
             OperationError(.unknownTopic, "This server does not host this topic-partition: the topic '\(name)' does not exist")
         case .id(let id): OperationError(.unknownTopicID, "This server does not host this topic ID, \(id)")

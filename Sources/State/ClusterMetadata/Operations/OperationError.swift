@@ -28,6 +28,8 @@ package struct OperationError: Error, Hashable, Sendable {
         case tooEarly
         /// `delete.topic.enable` is false.
         case deletionDisabled
+        /// The topic has `deletion.protection.enable`.
+        case topicProtected
         /// The operation would exceed a limit of the cluster.
         case limitExceeded
     }

@@ -189,6 +189,7 @@ struct LinkRemedies {
                 [FindingCode.topicRecreated.text, FindingCode.topicMissing.text].contains($0.code)
             }
             .map { MirrorFinding(.blocker, $0.code, $0.text, remedy: $0.remedy) }
+            findings += stopped.compactMap(\.deletionBlocker)
             guard admin.mayProceed("copy \(Phrase.list(names)) afresh", of: name, topics: names, findings, isDryRun: isDryRun) else {
                 return
             }
@@ -205,5 +206,13 @@ struct LinkRemedies {
                 }
             }
         }
+    }
+}
+
+extension LinkedTopic {
+    /// Nil unless the topic is protected from deletion.
+    var deletionBlocker: MirrorFinding? {
+        guard DeletionProtection.covers(record) else { return nil }
+        return MirrorFinding(.topicProtected, "topic \(name) is protected from deletion", remedy: DeletionProtection.remedy(for: name))
     }
 }

@@ -197,6 +197,7 @@ struct LinkSetup {
         } else if !context.gateway.cluster.allowsTopicDeletion {
             add(.topicsMirrored, "this cluster does not allow deleting topics", mirrors.map(\.name), "Promote them")
         }
+        if deletesTopics { findings += mirrors.compactMap(\.deletionBlocker) }
         let busy = topics.filter { topic in
             let state = topic.state
             return [.yielding, .draining].contains(state.phase)
@@ -218,7 +219,8 @@ struct LinkSetup {
             "the link \(name)" + (mirrors.isEmpty || !deletesTopics ? "" : " and \(Phrase.count(mirrors.count, "mirrored topic"))")
         guard admin.mayProceed("delete \(subject)", of: name, topics: mirrors.map(\.name), findings, isDryRun: isDryRun) else { return }
         admin.decide { image throws(MirrorReply) in
-            guard LinkedTopic.all(of: name, in: image).map(\.state) == topics.map(\.state) else {
+            let isProtected = mirrors.compactMap { image.topics[$0.name] }.contains(where: DeletionProtection.covers)
+            guard !isProtected, LinkedTopic.all(of: name, in: image).map(\.state) == topics.map(\.state) else {
                 throw MirrorReply(.requestTimedOut, "the link was changed meanwhile")
             }
             let ended = MirrorChange.setTopics(returning.map { ($0.record.id, $0.state.entering(.promoted)) })
