@@ -67,6 +67,14 @@ groups:
           summary: "The disk of node {{ $labels.affected_node }} is slow or stalled."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletClockSkew
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="clock_skew"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of node {{ $labels.affected_node }} differs from those of the other nodes."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletErasureOverdue
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="erasure_overdue"}) > 0
         for: 5m
@@ -203,7 +211,7 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|clock_skew|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -285,12 +293,13 @@ groups:
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",
-            kind!~"not_compacted|not_archived|clock_skew|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
+            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",
             kind!~"listener_waiting",
             kind!~"slow_disk",
+            kind!~"clock_skew",
             kind!~"out_of_files|writes_stalled|replica_stalled|transaction_stalled",
             kind!~"replica_falling_behind",
             kind!~"damaged_data|replica_offline",

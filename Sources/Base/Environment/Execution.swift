@@ -89,6 +89,14 @@ public enum LogLevel: Int, Sendable, Comparable, CaseIterable {
 public protocol Clock: Sendable {
     /// Monotonic time: deadlines and durations.
     var now: Instant { get }
-    /// Time of day: record timestamps, retention, expiry.
+    /// Time of day, for timestamps.
     var wallTime: WallTime { get }
+    /// Time of day, for deleting what has expired. Nil while it may be ahead of the clocks of most nodes: see `ClusterClock`.
+    var confirmedWallTime: WallTime? { get }
+}
+
+extension Clock {
+    public var confirmedWallTime: WallTime? { wallTime }
+    /// ``confirmedWallTime``, or else a time at which nothing has expired.
+    public var expiryTime: WallTime { confirmedWallTime ?? WallTime(milliseconds: 0) }
 }

@@ -107,8 +107,8 @@ extension NodeProblem.Kind {
     /// A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful stop waits for
     /// the disk; SIGKILL is safe. Alert: MartletSlowDisk.
     package static let slowDisk = Self("slow_disk", .degraded, mayStop: .affectedNode)
-    /// A majority of the nodes contradicts a node's clock. Remedy: Correct the node's clock, for example with NTP. Alert:
-    /// MartletBackgroundWorkFailing.
+    /// A node's clock is more than 30 s from those of the others. The node uses the majority's time and gives up leading. Without a
+    /// majority, it expires nothing. Remedy: Synchronise the clocks of all nodes, for example with NTP. Alert: MartletClockSkew.
     package static let clockSkew = Self("clock_skew", .degraded, mayStop: .affectedNode)
     /// A node has run out of file descriptors or inodes. Reads and writes that need another file wait, and other nodes lead. Remedy: Raise
     /// the open file limit, or free inodes. Alert: MartletStalled.

@@ -48,6 +48,8 @@ package final class Node: Sendable {
     let standing = Mutex<Void>(())
     let recovered: RecoveredGroups
     let hadEarlierLife: Bool
+    /// True from the start until ``ClockWatch`` has compared the clocks, so that a wrong one stamps no records.
+    let awaitsClocks = Atomic(false)
     private let progress = Mutex(Progress())
 
     private struct Progress {
@@ -264,6 +266,7 @@ package final class Node: Sendable {
         // Clients treat a failed authentication as fatal.
         if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
         if isFull || !needsLeaders { return nil }
+        if awaitsClocks.load(ordering: .acquiring) { return "this node has not compared its clock with those of the other nodes yet" }
         let groups = image.groups(on: configuration.id)
         let open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }

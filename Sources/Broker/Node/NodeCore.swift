@@ -21,6 +21,7 @@ package final class NodeCore: CoreBody {
     let secondCluster: SecondClusterWatch?
     let historyExchange: HistoryExchange?
     let brokenLinks: BrokenLinkWatch?
+    let clockWatch: ClockWatch?
     let historyRepair: HistoryRepair
     let clusterEpoch: ClusterEpoch
     let steering: ReplicaSteering
@@ -56,6 +57,7 @@ package final class NodeCore: CoreBody {
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil
         historyExchange = heartbeats.map { HistoryExchange(context, node: node, heartbeats: $0) }
         brokenLinks = heartbeats.map { BrokenLinkWatch(context, node: node, heartbeats: $0) }
+        clockWatch = heartbeats.flatMap { ClockWatch(context, node: node, heartbeats: $0) }
         secondCluster = isHome ? SecondClusterWatch(node) : nil
         historyRepair = HistoryRepair(context, node: node, leftovers: leftovers)
         diskWatch = isHome ? DiskWatch(context, node: node) : nil
@@ -99,6 +101,7 @@ package final class NodeCore: CoreBody {
                     context, nodes: node.nodes, leaders: node.gateway.leaders, health: node.gateway.health, gateways: node.gateway.inboxes,
                     heartbeats: $0)
             },
+            clockWatch,
             isHome ? ControllerTimerStep(context.gateway) : nil,
             steering,
             isHome ? ConditionWatch(context) : nil,

@@ -69,9 +69,10 @@ package struct Server {
         let readyFile = try options.readyFile.map { try ReadyFile($0) }
         let audit = try options.openAuditLog()
         let cores = EventLoopCores(count: options.cores ?? min(8, ContainerLimits.current().processors))
-        let store = options.archive?.openStore(clock: MachineClock())
+        let clock = ClusterClock(machine: MachineClock())
+        let store = options.archive?.openStore(clock: clock)
         let environment = MachineEnvironment(
-            disk: disk, cores: cores, logger: logger, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
+            disk: disk, cores: cores, logger: logger, clock: clock, archive: store, uploadsPerCore: options.node.limits.archive.uploadsMax,
             checkpointThreads: options.node.limits.disk.checkpointThreads)
         if let store { Self.visit(store, environment) }
         let tls = try NodeTLS(options)

@@ -235,6 +235,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         guard let due = nextDeadline, due <= now else { return nextDeadline }
         guard refusal(of: 0, onFullDisk: true) == nil else { return now + Self.refusedRetry }
         var decision = ShardDecision(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
+        decision.expiryTime = environment.clock.expiryTime
         logic.timePassed(topics: cluster, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline

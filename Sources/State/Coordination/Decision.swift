@@ -6,6 +6,8 @@ public struct Decision<Record, Effect> {
     public let now: Instant
     /// The wall-clock time, for timestamps in records.
     public let wallTime: WallTime
+    /// The time by which a timer expires state: see `Clock.expiryTime`.
+    public var expiryTime: WallTime
     /// The cluster's feature level. Records that require a higher level must not be logged yet.
     public let featureLevel: FeatureLevel
     /// To be replicated, in order, as one entry.
@@ -30,6 +32,7 @@ public struct Decision<Record, Effect> {
     public init(now: Instant, wallTime: WallTime, featureLevel: FeatureLevel = .first) {
         self.now = now
         self.wallTime = wallTime
+        expiryTime = wallTime
         self.featureLevel = featureLevel
     }
 

@@ -2,7 +2,6 @@
 
 import functools
 import pathlib
-import subprocess
 from collections.abc import Callable
 
 import pytest
@@ -15,7 +14,7 @@ from harness.cluster import Cluster
 from harness.durability import finish, start_loads
 from harness.health import commits, leaders
 from harness.load import ConfluentLoad, JavaLoad
-from harness.node import ROOT, binary
+from harness.preload import preload
 from harness.records import fresh
 from harness.waiting import until
 
@@ -28,14 +27,6 @@ static void hang(void) { while (access(FLAG, F_OK) == 0) usleep(10000); }
 int fdatasync(int file) { hang(); return syscall(SYS_fdatasync, file); }
 int fsync(int file) { hang(); return syscall(SYS_fsync, file); }
 """
-
-
-def dynamic_program() -> str:
-    """The shipped program is static and ignores LD_PRELOAD. The build also leaves the same code linked dynamically."""
-    with open(binary(), "rb") as program:
-        is_dynamic = b"/ld-linux" in program.read(4096)
-    return binary() if is_dynamic else str(ROOT / ".build/release/martlet")
-
 
 wait_until = functools.partial(until, timeout=60, pause=0.1)
 
@@ -54,11 +45,10 @@ def creates_topic(client: Confluent | Java) -> bool:
 @pytest.mark.timeout(300)
 def test_work_goes_on_while_one_disk_hangs(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
     """The disk hangs until all work is done, so the test needs no time limit to tell a takeover from a stall."""
-    flag, library = tmp_path / "hangs", tmp_path / "hanging-sync.so"
-    subprocess.run(["cc", "-shared", "-fPIC", f'-DFLAG="{flag}"', "-o", library, "-xc", "-"], input=HANGING_SYNC, text=True, check=True)
+    flag = tmp_path / "hangs"
     cluster = new_cluster(config={"limits.disk.recovery-ms": 1000}, start=False)
     sick = cluster.nodes[0]
-    sick.program, sick.environment = dynamic_program(), {"LD_PRELOAD": str(library)}
+    preload(sick, HANGING_SYNC, FLAG=flag)
     cluster.start()
     admins = Confluent(sick.address), Java(sick.address)
     loads = start_loads(cluster, [ConfluentLoad, JavaLoad], partitions=3)

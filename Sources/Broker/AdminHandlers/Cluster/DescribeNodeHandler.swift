@@ -37,7 +37,9 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
 
     private func describe(_ image: MetadataImage, in response: inout DescribeClusterResponse) {
         response.nodeId = localNode.id.rawValue
-        response.timeMs = localNode.environment.clock.wallTime.milliseconds
+        // `martlet doctor` checks the machine's own clock.
+        let clock = localNode.environment.clock
+        response.timeMs = ((clock as? ClusterClock)?.machine ?? clock).wallTime.milliseconds
         response.heardNodes = liveCluster.living.map(\.rawValue)
         response.shardsLacking = Int32(clamping: health.underReplicatedShards)
         response.certificates = health.certificates.ends.sorted { $0.key < $1.key }.map { file, end in

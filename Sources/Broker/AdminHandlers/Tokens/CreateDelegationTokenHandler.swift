@@ -63,8 +63,9 @@ struct CreateDelegationTokenHandler: RequestHandler {
             return (token, password)
         } done: { [owner] created, _ in
             let (token, password) = created
+            let expiryTime = runtime.environment.clock.expiryTime
             controllerClient.perform { image in
-                image.createToken(token)
+                image.createToken(token, expiryTime: expiryTime)
             } done: { result in
                 switch result {
                 case .failure(let error): refuse(ErrorCode(error))

@@ -48,6 +48,8 @@ struct PeerHandlers: Sendable {
         table.add(DiskReport.self, "the disk report") { noteDisk($0, from: $1) }
         table.add(FitnessReport.self) { report, peer in home.post { $0.diskWatch?.receive(report, from: peer) } }
         table.add(LinkReport.self) { report, peer in home.post { $0.brokenLinks?.receive(report, from: peer) } }
+        table.add(ClockProbe.self) { probe, peer in home.post { $0.clockWatch?.receive(probe, from: peer) } }
+        table.add(ClockReport.self) { report, peer in home.post { $0.clockWatch?.receive(report, from: peer) } }
         table.add(DiskSpaceReport.self) { report, peer in
             home.post { $0.context.liveCluster.conditionTable.note(report.disk, isCordoned: report.isCordoned, of: peer) }
         }

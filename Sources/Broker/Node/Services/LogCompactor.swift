@@ -38,7 +38,8 @@ final class LogCompactor: CoreService {
         guard !compacted.isEmpty else { return }
         reportProgress(compacted)
         guard settings[BrokerConfigs.logCleanerEnable] else { return }
-        let wall = context.environment.clock.wallTime
+        // A pass both dates and expires tombstones.
+        guard let wall = context.environment.clock.confirmedWallTime else { return state = .waiting(until: now + min(pause, .seconds(1))) }
         let budget = CompactionBudget(
             keyBytesMax: Int(settings[BrokerConfigs.logCleanerDedupeBufferSize]),
             freeBytesMin: 2 * context.limits.journal.freeBytesReserve)

@@ -82,6 +82,7 @@ final class LogRetention: CoreService {
 
     private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {
         let wall = context.environment.clock.wallTime
+        let confirmed = context.environment.clock.confirmedWallTime
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
@@ -91,7 +92,7 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         for group in groups {
             guard let partition = context.engine.partition(group) else { continue }
-            if isRetention || isPressed { partition.retention.enforce(at: wall, isPressed: isPressed) }
+            if isRetention || isPressed { partition.retention.enforce(at: confirmed, isPressed: isPressed) }
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound {
                 partition.producers.expire(silentFor: expiration)

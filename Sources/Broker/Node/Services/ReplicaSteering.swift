@@ -103,6 +103,12 @@ final class ReplicaSteering: CoreService {
         }
     }
 
+    /// Moves the leaderships away from these nodes in the next rounds, and back to those that are no longer among them.
+    func adopt(wrongClocks nodes: Set<NodeID>) {
+        LeaderChoice(context.replication).adopt(wrongClocks: nodes)
+        agenda.watchAll()
+    }
+
     private func renewedNodes(_ image: MetadataImage) -> Set<NodeID> {
         Set(context.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
     }

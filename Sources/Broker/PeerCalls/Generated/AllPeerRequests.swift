@@ -27,6 +27,8 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     DiskSpaceReport.self,  // 157
     ReplicaSizesCall.self,  // 158
     EndpointsCall.self,  // 160
+    ClockProbe.self,  // 161
+    ClockReport.self,  // 162
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
     ArchiveFlushCall.self,  // 180

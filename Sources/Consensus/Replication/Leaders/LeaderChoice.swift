@@ -23,6 +23,9 @@ public struct LeaderChoice {
     /// Sets the ranks that follow from the metadata. Steering acts on them gradually.
     public func adopt(configured ranks: [NodeID: LeaderRank]) { core.ranking.configured = ranks.filter { $0.value != .suited } }
 
+    /// Sets the nodes whose clocks are wrong. Steering acts on them gradually.
+    public func adopt(wrongClocks nodes: Set<NodeID>) { core.ranking.withWrongClock = nodes }
+
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
     /// - Parameter number: counts the calls.
     public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {

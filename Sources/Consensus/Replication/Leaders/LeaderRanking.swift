@@ -4,6 +4,8 @@ import Raft
 /// How fit a replica is to lead. The best comes first, and a replica has the worst rank that applies to it.
 public enum LeaderRank: Comparable, Sendable {
     case suited
+    /// Its machine's clock is wrong. The node works with the cluster's time, so every other defect is worse.
+    case wrongClock
     /// Its node has no link to another running node, so it can neither replicate to that node nor serve its calls.
     case brokenLink
     /// Clients of one of the cluster's listeners cannot reach its node.
@@ -28,13 +30,15 @@ struct LeaderRanking {
     var sick: [NodeID: LeaderRank] = [:]
     /// See ``BrokenLinks/unfit``.
     var withBrokenLink: Set<NodeID> = []
+    var withWrongClock: Set<NodeID> = []
     /// The nodes that were lost while they led a Raft group, and when, until it is known whether they have failed.
     var lostLeaders: [NodeID: Instant] = [:]
 
     func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
 
     func rankWithoutDisk(of node: NodeID) -> LeaderRank {
-        max(configured[node] ?? .suited, withBrokenLink.contains(node) ? .brokenLink : .suited)
+        let clock: LeaderRank = withWrongClock.contains(node) ? .wrongClock : .suited
+        return max(configured[node] ?? .suited, withBrokenLink.contains(node) ? .brokenLink : clock)
     }
 
     /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an

@@ -61,6 +61,7 @@ final class DeletedTopicSweeper {
         guard !isRunning, !isStopped, store.standing == .owned(epoch: ownerEpoch), let next = pending.first(where: { now >= $0.due }) else {
             return
         }
+        guard let time = context.environment.clock.confirmedWallTime else { return }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
         let store = store
         let epoch = ownerEpoch
@@ -68,11 +69,9 @@ final class DeletedTopicSweeper {
         let partitions = next.isSweptOnce ? 0 : next.topic.partitions
         let keep = context.limits.archive.keepInherited
         isRunning = true
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { environment -> Sweep in
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Sweep in
             do {
-                if let left = try store.inheritanceLeft(
-                    ofTopicID: topic.id, partitions: partitions, keep: keep, at: environment.clock.wallTime)
-                {
+                if let left = try store.inheritanceLeft(ofTopicID: topic.id, partitions: partitions, keep: keep, at: time) {
                     return .kept(for: left)
                 }
                 guard try store.confirmNow() == epoch else { return .failed("the archive has changed its owner") }

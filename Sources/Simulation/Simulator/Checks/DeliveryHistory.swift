@@ -20,7 +20,7 @@ final class DeliveryHistory {
             time = world.queue.now
             elections = world.committed(partition).electionCount
             clockJumps = world.wallJumps + [world.clockJumpedAt]
-            wallClocks = world.nodes.map(\.clock.wallTime.milliseconds)
+            wallClocks = world.nodes.map(\.wallTime.milliseconds)
         }
     }
 

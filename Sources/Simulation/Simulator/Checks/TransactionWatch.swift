@@ -69,6 +69,6 @@ struct TransactionWatch {
 }
 
 extension SimulatedWorld {
-    /// How far the time of day of each node has been set, in nanoseconds.
-    var wallJumps: [Int64] { nodes.map(\.clock.wallJump) }
+    /// How far the time of day of each node has been set, and how far the node corrects it. It changes when a node's time jumps.
+    var wallJumps: [Int64] { nodes.flatMap { [$0.clock.wallJump, $0.wallTime.milliseconds - $0.clock.wallTime.milliseconds] } }
 }

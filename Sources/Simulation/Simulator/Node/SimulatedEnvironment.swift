@@ -12,7 +12,7 @@ final class SimulatedEnvironment: NodeEnvironment {
     }
 
     let key: NodeKey
-    let simulatedClock: SimulatedClock
+    let clock: any Clock
     let simulatedDisk: SimulatedDisk
     let simulatedCores: SimulatedCores
     let journalLane: any Lane
@@ -37,7 +37,7 @@ final class SimulatedEnvironment: NodeEnvironment {
         self.key = key
         self.queue = queue
         self.trace = trace
-        simulatedClock = clock
+        self.clock = ClusterClock(machine: clock)
         simulatedDisk = disk
         simulatedCores = SimulatedCores(
             count: profile.cores, sharesOneThread: sharesOneThread, key: key, queue: queue, delayMax: profile.wakeMax, random: random.fork()
@@ -58,7 +58,6 @@ final class SimulatedEnvironment: NodeEnvironment {
         state = Mutex(State(random: random))
     }
 
-    var clock: any Clock { simulatedClock }
     var disk: any Disk { simulatedDisk }
     var cores: any CoreHost { simulatedCores }
 

@@ -88,6 +88,9 @@ final class SimulatedNode {
 
     var key: NodeKey { NodeKey(node: index, life: life) }
 
+    /// The time of day that the node's logic reads.
+    var wallTime: WallTime { alive?.environment.clock.wallTime ?? clock.wallTime }
+
     /// The node's current Raft identity.
     var voter: VoterID { VoterID(node: configuration.id, directory: configuration.newDirectoryID ?? 0) }
 

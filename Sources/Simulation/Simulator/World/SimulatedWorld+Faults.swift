@@ -77,7 +77,9 @@ extension SimulatedWorld {
         queue.isCalm = true
         trace.note("\(queue.now) calm")
         network.calm()
+        let medianJump = nodes.map(\.clock.wallJump).sorted()[nodes.count / 2]
         for node in nodes {
+            node.clock.setWall(by: medianJump - node.clock.wallJump)
             node.disk.faults = DiskFaults()
             release(node)
             if node.disk.isDead, node.alive != nil { end(node.index, power: true) }

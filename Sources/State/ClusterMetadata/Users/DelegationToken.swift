@@ -47,7 +47,8 @@ extension MetadataImage {
 
     /// Decides the creation of a token, and deletes the expired ones.
     /// - Returns: an error, or nil if the token is created.
-    package func createToken(_ token: DelegationToken) -> MetadataDecision<OperationError?> {
+    /// - Parameter expiryTime: the time by which other tokens have expired, if it is not the new token's time of issue.
+    package func createToken(_ token: DelegationToken, expiryTime: WallTime? = nil) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
             try require(FeatureLevel.tokens, toStore: "tokens")
             guard token.renewers.count <= Self.tokenRenewersMax else {
@@ -61,7 +62,11 @@ extension MetadataImage {
             var expired: [String] = []
             var own: Int = 0
             for other in tokens.unordered {
-                if other.expires < token.issued { expired.append(other.id) } else if other.requester == token.requester { own += 1 }
+                if other.expires < expiryTime ?? token.issued {
+                    expired.append(other.id)
+                } else if other.requester == token.requester {
+                    own += 1
+                }
             }
             let total = tokens.count - expired.count
             guard FairShare.allows(own: own + 1, total: total + 1, limit: Self.tokensMax) else {

@@ -12,14 +12,14 @@ extension OffsetCleaner {
             guard until <= decision.now else { return }
             origins.scheduleScan()
             queryUnknownTopics(in: topics, &decision)
-            expiry = .sweeping(groupsToExpire(at: decision.wallTime))
+            expiry = .sweeping(groupsToExpire(at: decision.expiryTime))
         }
         guard case .sweeping(var groups) = expiry else { return }
         while budget > 0, let group = groups.last {
-            let expired = expiredOffsets(of: group, at: decision.wallTime, atMost: budget)
+            let expired = expiredOffsets(of: group, at: decision.expiryTime, atMost: budget)
             history.noteRemoval(.expired, of: expired, from: group, &decision)
             if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
-            if isForgotten(group, at: decision.wallTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
+            if isForgotten(group, at: decision.expiryTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
             if expired.count < budget { groups.removeLast() }
             // A group with nothing to remove also uses budget, because scanning it takes time.
             budget -= max(expired.count, 1)

@@ -47,7 +47,7 @@ extension Transactions {
 
     func forgetIdle(_ decision: inout TransactionDecision) {
         guard expiryAt <= decision.now else { return }
-        let oldest = decision.wallTime.milliseconds - settings.expirationMilliseconds
+        let oldest = decision.expiryTime.milliseconds - settings.expirationMilliseconds
         func isIdle(_ name: String, _ transaction: TransactionImage) -> Bool {
             !isOpen(name, transaction) && transaction.endedAs == nil && transaction.changedAt.milliseconds < oldest
         }

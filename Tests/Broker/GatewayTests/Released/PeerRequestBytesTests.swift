@@ -258,6 +258,9 @@ import TransactionCoordinator
     @Test func diskReports() throws {
         try expectRequest(DiskReport(isSuspect: true, latency: .nanoseconds(258)), "96", "010000", "0000000000000102")
         try expectRequest(FitnessReport(canWrite: true), "9b", "01")
+        try expectRequest(ClockProbe(sentAt: 1), "a1", "0000000000000001")
+        let clocks = ClockReport(probeSentAt: 1, machineTime: 2, agreedTime: 3, isWrong: true)
+        try expectRequest(clocks, "a2", "0000000000000001", "0000000000000002", "01", "0000000000000003", "01")
         try expectRequest(LinkReport(heard: [NodeID(1)], unheard: [NodeID(2)]), "9c", "00000001", "00000001", "00000001", "00000002")
         let disk = DiskSpace(volumeBytes: 3, storedBytes: 1, roomBytes: 2)
         try expectRequest(

@@ -284,7 +284,7 @@ final class OffsetHistoryRecorder {
             let eventBytes = max(table.isEmpty ? 0 : Self.eventBytesMin, reserved, past.events.footprint / 2)
             log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: .max, bytesMax: eventBytes) : samples), of: group, &decision)
         }
-        let cutoff = WallTime(milliseconds: now.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
+        let cutoff = WallTime(milliseconds: decision.expiryTime.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
         log(.dropped(ids: history(of: group).expiredEntries(before: cutoff, hasOffsets: !table.isEmpty)), of: group, &decision)
     }
 

@@ -90,9 +90,12 @@ package struct PartitionRetention {
     }
 
     /// Proposes the deletions that the retention settings require now. The core calls it periodically.
-    /// - Parameter isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    package func enforce(at now: WallTime, isPressed: Bool) {
+    /// - Parameters:
+    ///   - time: nil if the clock is in doubt. Only the size limits apply then.
+    ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
+    package func enforce(at time: WallTime?, isPressed: Bool) {
         guard let leadership = partition.leadership, leadership.commands.areSettled else { return }
+        let now = time ?? WallTime(milliseconds: 0)
         let retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
@@ -102,7 +105,7 @@ package struct PartitionRetention {
             partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
         }
         partition.logArchive?.enforceLocalRetention(in: partition, retention, at: now, isPressed: isPressed)
-        if let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
+        if time != nil, let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
         }
     }
