@@ -49,6 +49,8 @@ package final class Node: Sendable {
     let standing = Mutex<Void>(())
     let recovered: RecoveredGroups
     let hadEarlierLife: Bool
+    /// True from the start until ``ClockWatch`` has compared the clocks, so that a wrong one stamps no records.
+    let awaitsClocks = Atomic(false)
     private let progress = Mutex(Progress())
 
     private struct Progress {
@@ -266,6 +268,7 @@ package final class Node: Sendable {
         // Clients treat a failed authentication as fatal.
         if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
         if isFull || !needsLeaders { return nil }
+        if awaitsClocks.load(ordering: .acquiring) { return "this node has not compared its clock with those of the other nodes yet" }
         // An offline replica waits for the operator, and must not keep the others out of service.
         let offline = journal.offlineGroups
         let groups = image.groups(on: configuration.id).filter { !offline.contains($0) }
