@@ -59,7 +59,10 @@ final class ClockWatch: CoreService {
     }
 
     func receive(_ report: ClockReport, from peer: NodeID) {
-        agreement.receive(report, from: peer, at: clock.now)
+        let now = clock.now
+        let sentAt = Instant(nanoseconds: report.probeSentAt)
+        if sentAt >= .origin, sentAt <= now { node.nodes.roundTrips.note(now - sentAt, to: peer) }
+        agreement.receive(report, from: peer, at: now)
         if !agreement.isSettled { decide() }
     }
 
