@@ -35,8 +35,9 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --no-create-home martlet \
     && install -d -o martlet -g martlet /tls /tls/ca
-COPY scripts/certs /martlet/scripts/
-COPY scripts/lib /martlet/scripts/lib/
+# In a clone with a strict umask, only their owner may read these files.
+COPY --chmod=755 scripts/certs /martlet/scripts/
+COPY --chmod=755 scripts/lib /martlet/scripts/lib/
 USER martlet
 ENTRYPOINT ["/martlet/scripts/certs", "/tls"]
 

@@ -19,7 +19,7 @@
 # With one HAProxy port for all nodes (127.0.0.1:9092): docker compose -f docker/compose.yaml -f docker/compose.haproxy.yaml up
 # With Prometheus and Grafana (http://127.0.0.1:3000): docker compose -f docker/compose.yaml --profile observe up
 #
-# All variables are optional. Set them in docker/.env, which every command reads. A variable set for one command does not apply to the next.
+# All variables are optional. Set them in docker/.env, which every command reads. A variable set for one docker/up does not apply to the next.
 #   MARTLET_IMAGE                  the image to run (default: martlet)
 #   MARTLET_BIND                   the address on which ports are published (default: 127.0.0.1; use 0.0.0.0 to accept remote clients)
 #   MARTLET_HOST                   the name or address advertised to clients outside Docker (default: 127.0.0.1)

@@ -9,7 +9,17 @@ source "$ROOT/scripts/lib/client-settings.sh"
 # Holds the CA certificate, the settings for clients, and a copy of the image's program.
 SETTINGS=$ROOT/.build/compose
 
+# docker/up records each start in this file, which a plain `docker compose` finds. An exported COMPOSE_FILE would also redirect the commands
+# for the user's other projects to this cluster.
+LAST_START=$ROOT/compose.yaml
+LAST_START_HEADER='# Written by docker/up. Do not edit.'
+
+# Fails if the user has put another file there.
+owns_last_start() { [ ! -e "$LAST_START" ] || grep -qxF "$LAST_START_HEADER" "$LAST_START"; }
+
 compose() { docker compose -f "$ROOT/docker/compose.yaml" "$@"; }
+
+project_name() { compose config | sed -n 's/^name: //p'; }
 
 need_compose() {
     docker compose version >/dev/null 2>&1 || die "this needs Docker with Compose v2; scripts/quickstart starts a cluster without them"
@@ -33,9 +43,10 @@ client_protocol() { sed -n 's/.*MARTLET_SET_listener_security_protocol_map[=:] *
 # Prints the nodes' addresses on listener $1, which is HOST or DOCKER.
 advertised() { sed -n "s#^MARTLET_ADVERTISED=.*$1://\([^,]*\).*#\1#p" <<<"$ENVIRONMENT" | sort | paste -s -d , -; }
 
-# Copies the CA certificate to $SETTINGS/ca.pem. Other commands may be reading the file.
+# Copies the CA certificate to $SETTINGS/ca.pem. Other commands may be reading the file, and containers may have mounted it.
 copy_ca() {
     mkdir -p "$SETTINGS"
     quietly docker cp "$CONTAINER:/etc/martlet/tls/ca.pem" "$SETTINGS/ca.pem.$$"
-    mv "$SETTINGS/ca.pem.$$" "$SETTINGS/ca.pem"
+    cmp -s "$SETTINGS/ca.pem.$$" "$SETTINGS/ca.pem" || mv "$SETTINGS/ca.pem.$$" "$SETTINGS/ca.pem"
+    rm -f "$SETTINGS/ca.pem.$$"
 }

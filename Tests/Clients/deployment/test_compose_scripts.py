@@ -99,6 +99,14 @@ def test_a_clone_builds_the_unoptimised_image_and_prints_how_to_switch_with_the_
     assert "not optimised" in said and "MARTLET_IMAGE=martlet docker/up -f docker/compose.plaintext.yaml\n" in said
 
 
+def test_only_the_compose_file_that_a_start_wrote_is_replaced_or_removed(tmp_path: Path) -> None:
+    checkout = Checkout(tmp_path)
+    checkout.run("docker/up -f docker/compose.plaintext.yaml && test -f compose.yaml && docker/down --remove && test ! -e compose.yaml")
+    (checkout.root / "compose.yaml").write_text("name: mine\n")
+    assert "keeping your" in checkout.run("docker/up -f docker/compose.plaintext.yaml && docker/down --remove")
+    assert (checkout.root / "compose.yaml").read_text() == "name: mine\n"
+
+
 @pytest.mark.parametrize("option", ["--group", "--share-group"])
 def test_a_container_commits_no_record_that_a_closed_pipe_did_not_get(tmp_path: Path, new_node: Callable[..., Node], option: str) -> None:
     node, name = new_node({"group.initial.rebalance.delay.ms": 0}), fresh("piped")
