@@ -170,16 +170,17 @@ Martlet is running. Kafka clients can connect to $(bootstrap)
 Web console (read-only): http://127.0.0.1:$(admin_port 1)/console/
 Schema registry: http$([ "$TLS" != only ] || echo s)://127.0.0.1:$(registry_port 1)
 
+The env file connects martlet and the programs of docs/start/clients.md to this cluster.
 Next steps, in this order:
-  source $(shell_path "$DIR/env")   # connects martlet and the programs of docs/start/clients.md to this cluster
+  source $(shell_path "$DIR/env")
   martlet topics create orders --partitions 6 --if-not-exists
   echo 'first order' | martlet produce orders
   martlet consume orders
 END
     if [ "$TLS" != no ] && command -v kcat >/dev/null; then
-        echo "  kcat -b localhost:$(tls_port 1) -X security.protocol=SSL -X ssl.ca.location=$ca -L   # another client, over TLS"
+        echo "  kcat -b localhost:$(tls_port 1) -X security.protocol=SSL -X ssl.ca.location=$ca -L"
     fi
     # A smaller cluster has no majority without one of its nodes.
-    [ "$NODES" -lt 3 ] || echo "  $(shell_path "$ROOT/cluster/failover") --dir $(shell_path "$DIR")   # kills a group's coordinator, and measures"
+    [ "$NODES" -lt 3 ] || echo "  $(shell_path "$ROOT/cluster/failover") --dir $(shell_path "$DIR")"
     echo "  $1"
 }

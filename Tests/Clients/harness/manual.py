@@ -20,6 +20,8 @@ FENCED = re.compile(r"^(?P<indent> *)```(?P<language>\w*)\n(?P<text>.*?)^(?P=ind
 NOT_RUN = re.compile(r"<!-- not run: \S.* -->")
 RUN_WITHOUT = re.compile(r"<!-- run without `(?P<command>[^`]+)`: \S.* -->")
 SHELL_LANGUAGES = ("sh", "bash", "shell", "console")
+# zsh parses pasted lines differently from a script, but only if it is interactive and reads them from its standard input.
+SHELLS = {"bash": ["bash"], "zsh": ["env", "PS1=", "PS2=", "zsh", "--no-rcs", "--no-bg-nice", "--prompt-subst", "-i"]}
 
 # scripts/build and scripts/test are absent, so a block that calls them fails.
 CHECKOUT = ("cluster", "docker", "scripts/lib", "scripts/certs", "scripts/quickstart")
@@ -53,6 +55,11 @@ def runnable_blocks(markdown: str) -> list[Block]:
     return blocks
 
 
+def commented_lines(commands: str) -> list[str]:
+    """An interactive zsh has no comments by default: it runs them, or passes them as arguments."""
+    return [line for line in commands.splitlines() if re.search(r"(^|\s)#", re.sub(r"'[^']*'|\"[^\"]*\"", "''", line))]
+
+
 @dataclasses.dataclass(frozen=True)
 class Transcript:
     status: int
@@ -71,7 +78,7 @@ def copy_checkout(checkout: pathlib.Path) -> None:
             shutil.copy(ROOT / name, checkout / name)
 
 
-def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500) -> Transcript:
+def run_blocks(blocks: list[Block], directory: pathlib.Path, shell: str = "bash", timeout: int = 500) -> Transcript:
     """Runs the blocks in a minimal checkout under `directory` and stops at the first command that fails.
 
     The shell has a network namespace of its own, so default ports are free and no other host is reachable. It is also the first process of a PID
@@ -82,14 +89,14 @@ def run_blocks(blocks: list[Block], directory: pathlib.Path, timeout: int = 500)
     programs.mkdir()
     (programs / "martlet").symlink_to(pathlib.Path(binary()).resolve())
 
-    script = directory / "blocks.sh"
     steps = "".join(f"PS4='+ block at line {block.line}, ${{SECONDS}} s: '\n{block.commands}" for block in blocks)
-    script.write_text(f"set -euxo pipefail\nip link set lo up\n{steps}")
+    # The braces keep the commands from reading the rest of the script as their input.
+    script = f"{{\nset -euxo pipefail\nip link set lo up\n{steps}exit\n}} </dev/null\n"
 
     namespaces = ["unshare", *(["--map-root-user"] if os.getuid() else []), "--net", "--pid", "--mount-proc", "--kill-child"]
-    command = ["timeout", "--signal=KILL", str(timeout), *namespaces, "bash", str(script)]
+    command = ["timeout", "--signal=KILL", str(timeout), *namespaces, "setsid", *SHELLS[shell]]
     environment = {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "HOME": str(directory), "LANG": "C.UTF-8"}
     # The namespace does not hide the socket of this machine's Docker engine.
     environment["DOCKER_HOST"] = f"unix://{directory}/no-engine"
-    done = subprocess.run(command, cwd=checkout, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    done = subprocess.run(command, cwd=checkout, env=environment, input=script, capture_output=True, text=True)
     return Transcript(done.returncode, done.stdout, done.stderr)

@@ -1,4 +1,4 @@
-"""An interactive Bash on a pseudo-terminal, in which a test types as a person does."""
+"""An interactive shell on a pseudo-terminal, in which a test types as a person does."""
 
 import os
 import pty
@@ -11,15 +11,19 @@ from pathlib import Path
 from harness.waiting import DEADLINE
 
 PROMPT = r"\[status (\d+)\] $"
+SHELLS = {
+    "bash": ["PS1=[status $?] ", "bash", "--norc", "--noediting"],
+    "zsh": ["PS1=[status %?] ", "zsh", "--no-rcs", "--no-zle", "--no-prompt-sp", "--no-bg-nice"],
+}
 
 
 class Terminal:
-    def __init__(self, directory: Path, environment: dict[str, str]) -> None:
+    def __init__(self, directory: Path, environment: dict[str, str], shell: str = "bash") -> None:
         self.keyboard, device = pty.openpty()
         self.unread = ""
-        variables = {**environment, "PS1": "[status $?] ", "TERM": "dumb", "HISTFILE": "/dev/null"}
+        variables = {**environment, "TERM": "dumb", "HISTFILE": "/dev/null"}
         # A test run that was started in the background ignores SIGINT, and the shell would pass that on.
-        command = ["env", "--default-signal", "setsid", "--ctty", "bash", "--norc", "--noediting", "-o", "pipefail", "-i"]
+        command = ["env", "--default-signal", "setsid", "--ctty", "env", *SHELLS[shell], "-o", "pipefail", "-i"]
         self.shell = subprocess.Popen(command, cwd=directory, env=variables, stdin=device, stdout=device, stderr=device)
         os.close(device)
         self.expect(PROMPT)

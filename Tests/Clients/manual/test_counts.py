@@ -71,7 +71,7 @@ def test_the_headline_figures_are_on_the_performance_page() -> None:
 
 @pytest.mark.parametrize("command", ["scripts/quickstart", "scripts/test"])
 def test_the_times_in_the_readme_are_the_measured_ones(command: str) -> None:
-    [minutes] = re.findall(rf"{command} .*about (\d+) minutes", page("README.md"))
+    [minutes] = re.findall(rf"{command}[ `].*about (\d+) minutes", page("README.md"))
     assert f"| `{command}` | {minutes} minutes |" in page("docs/internals/development.md")
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.manual import commented_lines
 from harness.node import ROOT, binary
 from harness.roots import run
 
@@ -28,6 +29,7 @@ def follow_steps(checkout: Path, working_directory: Path, cluster: Path, *start:
     environment = ["env", "-i", f"--chdir={working_directory}", "PATH=/usr/sbin:/usr/bin", f"MARTLET_BIN={checkout / 'martlet'}"]
     run(*environment, "unshare", "--net", "bash", "-ec", SESSION, sys.executable, cluster, checkout, *start)
     assert "<title>Martlet" in (working_directory / "console.html").read_text()
+    assert commented_lines((working_directory / "steps.sh").read_text()) == []
     output = (working_directory / "steps.txt").read_text()
     assert "first order" in output.splitlines() and "stopped the cluster" in output.splitlines()[-1]
     return output
