@@ -69,12 +69,18 @@ def test_the_headline_figures_are_on_the_performance_page() -> None:
             assert f", {unit} |" in header or (f"| {martlet} " in line and f"| {kafka} " in line)
 
 
+def test_the_recommended_timeouts_are_the_tested_ones() -> None:
+    settings = re.findall(r"\| (`[\w.]+=\d+`) \|", page("docs/operate/checklist.md"))
+    assert settings and all(setting in page("docs/reference/tested-clients.md") for setting in settings)
+
+
 @pytest.mark.parametrize("command", ["scripts/quickstart", "scripts/test"])
 def test_the_times_in_the_readme_are_the_measured_ones(command: str) -> None:
     [minutes] = re.findall(rf"{command}[ `].*about (\d+) minutes", page("README.md"))
     assert f"| `{command}` | {minutes} minutes |" in page("docs/internals/development.md")
 
 
-def test_the_readme_lists_every_page() -> None:
+def test_the_readme_and_the_index_of_the_reference_list_every_page() -> None:
     listed_pages = set(re.findall(r"\]\((docs/[\w/-]+\.md)", page("README.md").partition("## Documentation")[2]))
+    listed_pages |= {f"docs/reference/{name}" for name in re.findall(r"\]\(([\w-]+\.md)", page("docs/reference/README.md"))}
     assert listed_pages == {str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md")}

@@ -112,6 +112,7 @@ def write_tree(tree: Path, files: dict[str, str]) -> None:
         ({"PAGE/start/long.md": "word " * 2001}, "long.md: 2001 words"),
         ({f"PAGE/start/{number}.md": "word " * 2000 for number in range(20)}, "the guides: 40000 words"),
         ({"PAGE/reference/long.md": "word " * 30_000, "PAGE/internals/long.md": "word " * 2001}, "internals/long.md: 2001 words"),
+        ({"PAGE/reference/long.md": "word " * 110_000, "PAGE/start/short.md": "word"}, "the manual: 110001 words"),
         ({"CHANGELOG.md": "## 2.0\n" + "word " * 899 + "\n## 1.0\n" + "word " * 900}, "CHANGELOG.md, 1.0: 901 words"),
     ],
 )
