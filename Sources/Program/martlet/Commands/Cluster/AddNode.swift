@@ -17,7 +17,7 @@ struct AddNode: AsyncParsableCommand {
 
             EXAMPLES
               martlet cluster add-node 4
-              martlet cluster add-node 4 --no-spread          # only new topics use it
+              martlet cluster add-node 4 --no-spread
               martlet cluster add-node 4 --print --output json
             """)
 

@@ -29,7 +29,7 @@ struct RecoverGroups: AsyncParsableCommand {
             directory before you start any node. The nodes then fence the transactional producers and raise the leader epochs.
 
             EXAMPLES
-              martlet cluster recover                 # shows which partitions have no leader
+              martlet cluster recover
               martlet cluster recover --execute
               martlet cluster recover --execute --topic orders:3 --accept-loss --output json
               martlet cluster recover --execute --restored /var/lib/martlet

@@ -21,7 +21,7 @@ struct RemoveNode: AsyncParsableCommand {
               martlet cluster remove-node 4 --dry-run
               martlet cluster remove-node 4
               martlet cluster remove-node 7 8 9
-              martlet cluster remove-node 3 --allow-lower-fault-tolerance      # from three nodes to two
+              martlet cluster remove-node 3 --allow-lower-fault-tolerance
             """)
 
     @OptionGroup var cluster: ClusterOptions

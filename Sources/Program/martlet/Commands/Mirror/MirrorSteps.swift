@@ -19,7 +19,7 @@ struct PromoteMirror: AsyncParsableCommand {
             EXAMPLES
               martlet mirror promote old
               martlet mirror promote old --topics 'orders.*' --execute
-              martlet mirror promote east --force --execute      # the source is lost
+              martlet mirror promote east --force --execute
             """)
 
     @Argument(help: "The link.") var link: String

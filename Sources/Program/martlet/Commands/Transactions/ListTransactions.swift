@@ -8,7 +8,7 @@ struct ListTransactions: AsyncParsableCommand {
         discussion: """
             EXAMPLES
               martlet transactions list
-              martlet transactions list --open          # those that block consumers, and for how long
+              martlet transactions list --open
               martlet transactions list --state PrepareCommit --output json
             """)
 

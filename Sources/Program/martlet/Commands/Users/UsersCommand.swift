@@ -10,7 +10,7 @@ struct UsersCommand: ParsableCommand {
             Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners. See docs/operate/security.md.
 
             EXAMPLES
-              martlet users set alice                   # asks for the password
+              martlet users set alice
               martlet users set alice < password.txt
               martlet users list
               martlet users delete alice

@@ -19,7 +19,7 @@ struct UpgradeCluster: AsyncParsableCommand {
             EXAMPLES
               martlet cluster upgrade --ssh 'root@{host}' --install 'apt-get install -y /tmp/martlet.deb'
               martlet cluster upgrade --ssh 'admin@kafka-{id}' --sudo --node 1 --dry-run
-              martlet cluster upgrade --compose docker/compose.yaml --bootstrap SSL://127.0.0.1:9093 --tls-ca ca.pem
+              martlet cluster upgrade --compose compose.yaml --bootstrap SSL://127.0.0.1:9093 --tls-ca ca.pem
               martlet cluster upgrade --command 'cluster/stop {id}; cluster/start {id}'
             """)
 
