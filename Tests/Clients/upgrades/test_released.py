@@ -112,7 +112,7 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     def transactions() -> list[tuple[str, int, str]]:
         return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
 
-    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591, "0.5.0": 3134604555588380}[release.name]
+    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591, "0.5.0": 3134604555588380, "0.6.0": 2328658272052528}[release.name]
     assert transactions() == [("ledger-1", producer_id, "CompleteCommit")]
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
