@@ -64,7 +64,8 @@ IMAGE_PACKAGES=(busybox-static ca-certificates netcat-openbsd)
 QUICK_CLIENT_PACKAGES=(python3 python3-venv openssl iproute2 openjdk-17-jdk-headless)
 # shellcheck disable=SC2034
 CLIENT_PACKAGES=(kcat btrfs-progs gcc libc6-dev pkg-config libzstd-dev golang-go golang-github-shopify-sarama-dev
-    golang-github-segmentio-kafka-go-dev golang-github-xdg-go-scram-dev libjetty9-java postgresql chromium jq nftables zsh)
+    golang-github-segmentio-kafka-go-dev golang-github-xdg-go-scram-dev libjetty9-java postgresql chromium jq nftables
+    e2fsprogs xfsprogs sshfs openssh-sftp-server strace zsh)
 
 # with_fast_allocator COMMAND...: the compiler needs an eighth less time with mimalloc and large pages than with glibc's allocator.
 with_fast_allocator() {
