@@ -16,7 +16,7 @@ pytestmark = pytest.mark.computes
 
 ROTATING = ("archive", "groups", "mirror")
 # The budget has room for the first part and one other.
-ROTATION = "# part, seconds, what it tests\nupgrades 700 always\n\n" + "".join(f"{name} 300 Sources/{name}\n" for name in ROTATING)
+ROTATION = "# part, seconds, what it tests\nupgrades 900 always\n\n" + "".join(f"{name} 300 Sources/{name}\n" for name in ROTATING)
 
 
 def git(checkout: Path, *arguments: str) -> None:
@@ -114,6 +114,7 @@ def test_a_part_that_can_never_fit_is_an_error(checkout: Path) -> None:
 def test_the_parts_that_guard_data_always_run_and_have_client_tests_of_every_kind() -> None:
     """A step without tests fails."""
     always = [line.split()[0] for line in (ROOT / "Tests/rotation.txt").read_text().splitlines() if line.endswith(" always")]
-    assert {"Tests/Clients/replication", "Tests/Clients/upgrades", "scripts/suites/behaviour"} <= set(always) - set(left_out(ROOT).split())
+    guards = {"Tests/Clients/replication", "Tests/Clients/upgrades", "Tests/Clients/filesystems", "scripts/suites/behaviour"}
+    assert guards <= set(always) - set(left_out(ROOT).split())
     code = "".join(file.read_text() for part in always for file in (ROOT / part).glob("test_*.py"))
     assert [kind for kind in KINDS if f"pytest.mark.{kind}" not in code] == []
