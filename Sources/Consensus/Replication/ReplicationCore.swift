@@ -236,7 +236,7 @@ public final class ReplicationCore {
         if ready.committed.contains(where: { $0.kind == .configuration }) { announcements.unreached.insert(replica.group) }
         announceRole(replica, replica.raft.look(), at: now)
         for read in ready.reads { replica.finishRead(read) }
-        if let offer = ready.offer { take(offer, for: replica, at: now) }
+        if let offer = ready.offer, replica.halt?.isCausedByEntry != false { take(offer, for: replica, at: now) }
         let after = replica.raft.look()
         ticker.update(replica, after)
         if after.hasReady { markDirty(replica) }

@@ -22,6 +22,8 @@ public final class HaltedReplicas {
     private var skipped: [RaftGroupID: LogIndex] = [:]
     /// For the replicas that may skip their entry: since when all voters have been online, and none has led or sent a snapshot.
     private var stuckSince: [RaftGroupID: Instant] = [:]
+    /// Those that have given their whole log to all voters.
+    private var replicated: Set<RaftGroupID> = []
     private var snapshotRequests: [RaftGroupID: Int] = [:]
     /// Sorted.
     public private(set) var groups: [RaftGroupID] = []
@@ -55,7 +57,7 @@ public final class HaltedReplicas {
         guard replica.applied < halt.index else { return resume(replica) }
         let group = replica.group
         let hasWaited = stuckSince[group].map { now - $0 >= Self.leaderlessMin } ?? false
-        if hasWaited, replica.raft.role == .leader { return skip(halt, in: replica, at: now) }
+        if hasWaited, replica.raft.role == .leader { return lead(replica, halt, at: now) }
         let hasConsent = acceptsLoss && halt.isCausedByEntry && halt.index <= replica.lastAtOpening
         stuckSince[group] = hasConsent && isStuck(replica) ? stuckSince[group] ?? now : nil
         if hasWaited, stuckSince[group] != nil {
@@ -64,7 +66,16 @@ public final class HaltedReplicas {
             replica.raft.abstain(in: .zero)
             core.markDirty(replica)
         }
-        requestSnapshot(for: replica, including: halt.index)
+        if halt.isCausedByEntry { requestSnapshot(for: replica, including: halt.index) }
+    }
+
+    /// The first leadership only makes the logs equal. A voter that can apply the entry then wins the election that follows.
+    private func lead(_ replica: Replica, _ halt: ReplicaHalt, at now: Instant) {
+        let others = replica.members.filter(\.isVoter)
+        guard others.allSatisfy({ $0.match == replica.last }) else { return }
+        if others.isEmpty || replicated.contains(replica.group) { return skip(halt, in: replica, at: now) }
+        replicated.insert(replica.group)
+        stuckSince[replica.group] = nil
     }
 
     /// Skipping an entry that another replica applies would make the two differ.
@@ -89,6 +100,7 @@ public final class HaltedReplicas {
     private func resume(_ replica: Replica) {
         replica.halt = nil
         stuckSince[replica.group] = nil
+        replicated.remove(replica.group)
         snapshotRequests[replica.group] = nil
         allowCampaigns(of: replica)
     }

@@ -55,7 +55,7 @@ private final class BrokenPartition: PartitionScript {
         try damage(try #require(cluster.disks[node]))
         cluster.acceptingLoss = acceptingLoss ? [node] : []
         try cluster.start(node)
-        try cluster.advance(by: .seconds(acceptingLoss ? 15 : 5))
+        try cluster.advance(by: .seconds(acceptingLoss ? 25 : 5))
     }
 
     func awaitService() throws {
