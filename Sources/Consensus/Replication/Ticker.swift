@@ -79,8 +79,9 @@ final class Ticker {
             + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
-        let slack = Int32((core.nodes.roundTrips.allowance(for: living) * 2 / Self.interval).rounded())
+        let hasDistantPeer = Self.slack(for: living, on: core) > 0
         for replica in ticked {
+            let slack = hasDistantPeer ? Self.slack(for: replica.configuration.voters.map(\.node).filter(living.contains), on: core) : 0
             // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
             replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition, slack: slack)
             letSleep(replica, living)
@@ -93,6 +94,11 @@ final class Ticker {
     /// end of each turn.
     func resume(at now: Instant) {
         if next == nil, queues.contains(where: { !$0.isEmpty }) { next = now + Self.interval }
+    }
+
+    /// The ticks of two round trips to the farthest of these nodes.
+    private static func slack(for nodes: some Sequence<NodeID>, on core: ReplicationCore) -> Int32 {
+        Int32((core.nodes.roundTrips.allowance(for: nodes) * 2 / interval).rounded())
     }
 
     /// The rounds between two ticks of a partition, if so many are awake.

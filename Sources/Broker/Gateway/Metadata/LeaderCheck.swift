@@ -17,6 +17,8 @@ final class LeaderCheck {
     private let done: () -> Void
     /// The node that has confirmed each group, in any round.
     private var confirmed: [RaftGroupID: NodeID] = [:]
+    /// When each node was last sent a call that it has not responded to.
+    private var awaitedSince: [NodeID: Instant] = [:]
     private var cancellations: [() -> Void] = []
     private var nextRound: Timers.ID?
     private var isDone = false
@@ -53,6 +55,8 @@ final class LeaderCheck {
         }
         guard !led.isEmpty, runtime.now < deadline else { return finish() }
         for (node, groups) in led.sorted(by: { $0.key < $1.key }) {
+            if let since = awaitedSince[node], runtime.now - since < Self.interval { continue }
+            awaitedSince[node] = runtime.now
             cancellations.append(
                 runtime.ask({ peerClient.send(LedGroupsCall(groups: groups), to: node, done: $0) }) { [self] led in
                     // A node whose release does not know the call is assumed to lead still.
@@ -67,6 +71,8 @@ final class LeaderCheck {
     }
 
     private func heard(_ led: [RaftGroupID], of requested: [RaftGroupID], from node: NodeID) {
+        awaitedSince[node] = nil
+        for group in requested where confirmed[group] == node { confirmed[group] = nil }
         for group in led { confirmed[group] = node }
         if zip(groups, liveCluster.leaders(of: groups)).allSatisfy({ isConfirmed($1?.node, for: $0) }) { return finish() }
         if !requested.allSatisfy(led.contains) { scheduleRound(after: Self.retry) }

@@ -86,6 +86,7 @@ extension RaftGroup {
 
 extension Progress {
     fileprivate func status(in configuration: Configuration) -> ReplicaStatus {
-        ReplicaStatus(id: id, isVoter: configuration.isVoter(id), state: state, match: match, isActive: isActive)
+        let state = state == .replicate && isUnproven ? .probe : state
+        return ReplicaStatus(id: id, isVoter: configuration.isVoter(id), state: state, match: match, isActive: isActive)
     }
 }

@@ -27,6 +27,7 @@ extension RaftGroup {
             leading.progress[i].isPaused = true
             // Each heartbeat repeats the probe, even while the last one still waits in a queue.
             sendAppend(i, &shared, withEntries: !leading.progress[i].wasProbed, into: &outbox)
+            leading.progress[i].isUnproven = leading.progress[i].wasProbed
             leading.progress[i].wasProbed = true
         case .replicate:
             while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits) {
@@ -103,6 +104,7 @@ extension RaftGroup {
 
     private mutating func receiveAccepted(_ i: Int, _ match: LogIndex) {
         let isNew = leading.progress[i].accept(match)
+        if match == log.last.index || isNew && leading.progress[i].state != .probe { leading.progress[i].isUnproven = false }
         switch leading.progress[i].state {
         case .probe:
             // Even if `match` did not advance: the logs agree at `next - 1`, which is all that a probe checks.

@@ -20,7 +20,8 @@ struct Progress: Sendable {
     var isPoked = false
     /// Probe state: a probe has been sent before. Only the first has entries, because it usually fits and they are the leader's newest.
     var wasProbed = false
-    /// Replicate state: the member has stored nothing since it was probed. It may be dropping entries, so one append is in flight at most.
+    /// The member lacks entries, and has stored none since an empty probe. It may be dropping them, so at most one append is in flight,
+    /// and the host still sees it as being probed.
     var isUnproven = false
     /// `match` at the member's last heartbeat response.
     var matchAtHeartbeat: LogIndex = .zero
@@ -39,7 +40,6 @@ struct Progress: Sendable {
         // The commit index that they carried may be lost too.
         sentCommit = min(sentCommit, match)
         state = .probe
-        isUnproven = true
         isPaused = false
         inFlight.removeAll(keepingCapacity: true)
     }
@@ -69,10 +69,7 @@ struct Progress: Sendable {
     /// - Returns: whether `match` advanced.
     mutating func accept(_ index: LogIndex) -> Bool {
         let isNew = index > match
-        if isNew {
-            match = index
-            isUnproven = false
-        }
+        if isNew { match = index }
         if next <= match { next = match.next }
         var answered = 0
         while answered < inFlight.count && inFlight[answered] <= index { answered += 1 }

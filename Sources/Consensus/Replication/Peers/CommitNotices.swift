@@ -29,7 +29,9 @@ struct CommitNotices {
         guard group != .metadata else { return false }
         let key = Key(group: group, node: message.to.node)
         switch message.kind {
-        case .append(let append) where append.entries.isEmpty:
+        // An empty append that follows an older term or precedes the commit is a probe, and entries wait for its response.
+        case .append(let append)
+        where append.entries.isEmpty && append.previous.term == message.term && append.previous.index >= append.commit:
             held[key] = message
             return true
         case .append: held[key] = nil
