@@ -267,8 +267,10 @@ package final class Node: Sendable {
         }
         // Clients treat a failed authentication as fatal.
         if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
+        if hasCaughtUp, awaitsClocks.load(ordering: .acquiring) {
+            return "this node has not compared its clock with those of the other nodes yet"
+        }
         if isFull || !needsLeaders { return nil }
-        if awaitsClocks.load(ordering: .acquiring) { return "this node has not compared its clock with those of the other nodes yet" }
         // An offline replica waits for the operator, and must not keep the others out of service.
         let offline = journal.offlineGroups
         let groups = image.groups(on: configuration.id).filter { !offline.contains($0) }

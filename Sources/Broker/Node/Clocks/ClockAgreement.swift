@@ -72,7 +72,8 @@ struct ClockAgreement {
         let bounds = majorityBounds(nodes: peers.count + 1)
         if let bounds { agree(within: bounds) }
         isSettled = bounds != nil && agreed != nil
-        let time = agreed ?? machine
+        // In a tie, the later clock stamps. A stamp that is too early would hasten an expiry.
+        let time = agreed ?? bounds?.upperBound ?? machine
         let lead = bounds.map { time - $0.lowerBound }
         // Without a majority, a confirmation lasts while the monotonic clock makes no leap.
         let isConfirmed = lead.map { $0 <= Self.tolerance } ?? (now < calibration.confirmedUntil)
@@ -82,7 +83,7 @@ struct ClockAgreement {
             confirmedUntil: isConfirmed ? now + Self.tolerance : Instant.origin)
         if peers.isEmpty { calibration = .trustingMachine }
 
-        if isMachineOff {
+        if isMachineOff, agreed != nil {
             suspect(.wrong(ahead: machine - time), at: now)
         } else if let lead, !isConfirmed {
             suspect(.disputed(ahead: lead), at: now)

@@ -109,7 +109,7 @@ extension ClockAgreement.Finding {
             let difference = ahead > .zero ? "\(Self.rounded(ahead)) ahead of" : "\(Self.rounded(.zero - ahead)) behind"
             return "the clock is \(difference) the cluster's time, so the node ignores it, and leads only where no other node can"
         case .disputed(let ahead):
-            return "the clock is \(Self.rounded(ahead)) ahead of another node's, and no majority decides between them, "
+            return "the clocks of the nodes are \(Self.rounded(ahead)) apart, and no majority decides between them, "
                 + "so the node expires and compacts nothing"
         }
     }

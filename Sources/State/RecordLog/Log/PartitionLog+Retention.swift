@@ -47,6 +47,8 @@ extension PartitionLog {
         package var oldBelow: Int64
         /// A segment that ends past this offset is always retained.
         package var endMax = Int64.max
+        /// The timestamps are the nodes' own, so none can rightly be later than its record's arrival.
+        package var hasAppendTimes = false
         /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
         package var arrival: (_ endOffset: Int64) -> Int64?
 
@@ -61,7 +63,8 @@ extension PartitionLog {
         /// - Parameter newest: its largest timestamp; -1 for none.
         package func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
             guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return false }
-            let (age, overflow) = now.milliseconds.subtractingReportingOverflow(newest)
+            let written = hasAppendTimes ? min(newest, arrival(endOffset) ?? newest) : newest
+            let (age, overflow) = now.milliseconds.subtractingReportingOverflow(written)
             return !overflow && age > time.milliseconds
         }
     }
@@ -86,6 +89,9 @@ extension PartitionLog {
 
     /// The end offset of the last segment without any timestamp; nil if there is no such segment.
     package var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
+
+    /// The end offset of the last segment with a later timestamp; nil if there is no such segment.
+    package func end(ofSegmentsAfter time: Int64) -> Int64? { segments.last { $0.maxTimestamp > time }?.endOffset }
 
     /// Rolls an active segment without timestamps if it is older than `segment.ms`. Other segments roll by their timestamps.
     /// - Parameter arrival: see ``Retention/arrival``.

@@ -25,7 +25,7 @@ extension Transactions {
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
             if deadline.isInherited, known.phase == .ongoing {
-                watch(name, for: known.timeLeft(at: decision.wallTime), at: decision.now)
+                watch(name, for: known.timeLeft(at: decision.expiryTime), at: decision.now)
             } else if deadline.at > decision.now {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)

@@ -40,13 +40,14 @@ import Testing
         #expect(node.agreement.finding == .wrong(ahead: .seconds(900)))
     }
 
-    @Test func inATieOnlyTheEarlierClockExpiresAnything() {
+    @Test func inATieTheLaterClockStampsAndNothingExpires() {
         var later = Observer()
         later.compare(own: 900, with: [0, nil])
         #expect(!later.isConfirmed && later.agreement.finding == .disputed(ahead: .seconds(900)))
         var earlier = Observer()
         earlier.compare(own: 0, with: [900, nil])
-        #expect(earlier.isConfirmed && earlier.agreement.finding == nil)
+        #expect(!earlier.isConfirmed && earlier.agreement.finding == .disputed(ahead: .seconds(900)))
+        #expect(earlier.secondsAhead == 900 && later.secondsAhead == 900)
     }
 
     @Test func aNodeThatIsCutOffStaysConfirmedUntilItsMonotonicClockLeaps() {

@@ -129,9 +129,25 @@ import Testing
             try cluster.run(until: "node 1 leads again") { cluster.leader(among: [1]) == 1 && coordinator(in: cluster) == 1 }
         }
         #expect(try survivors(in: cluster) == ["record", "offset"])
-        #expect(reporters(in: cluster) == [1] && hasRightTime(1, in: cluster) != doBothRestart)
+        #expect(reporters(in: cluster) == (doBothRestart ? [1, 2] : [1]) && hasRightTime(1, in: cluster) != doBothRestart)
         moveClocks(of: [1], days: -30, in: cluster)
         try cluster.run(until: "the problem ends") { reporters(in: cluster).isEmpty && hasRightTime(1, in: cluster) }
+    }
+
+    /// Only a producer can mean a timestamp in the future.
+    @Test(arguments: ["LogAppendTime", "CreateTime"]) func aStoredStampInTheFutureDoesNotBlockRetention(type: String) throws {
+        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.recordLog.retentionInterval = .milliseconds(100) }
+        try cluster.createPartition(on: [1], configs: ["message.timestamp.type": type, "retention.ms": "604800000"])
+        moveClocks(of: [1], days: -30, in: cluster)
+        try cluster.run(for: .seconds(3))
+        _ = try cluster.append(.record(), on: 1).get()
+        var starts: [Int64?] = []
+        for days: Int64 in [0, 6, 2] {
+            moveClocks(of: [1], days: days, in: cluster)
+            try cluster.run(for: .seconds(3))
+            starts.append(cluster.replica(on: 1)?.logStart)
+        }
+        #expect(starts == [0, 0, type == "LogAppendTime" ? 1 : 0])
     }
 
     @Test func aNodeThatIsCutOffIgnoresAJump() throws {

@@ -53,6 +53,9 @@ package struct PartitionRetention {
         mutating func noteRestored(upTo end: Int64, _: LocalLog.WriteKey) { checkedEnd = end }
     }
 
+    /// The clocks of two healthy nodes differ by less than this.
+    private static let stampLeadMax: Duration = .seconds(60)
+
     let partition: PartitionState
 
     private var log: PartitionLog { partition.log }
@@ -97,9 +100,11 @@ package struct PartitionRetention {
     package func enforce(at time: WallTime?, isPressed: Bool) {
         guard let leadership = partition.leadership, leadership.commands.areSettled else { return }
         let now = time ?? WallTime(milliseconds: 0)
-        let retention = PartitionLog.Retention(
+        var retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
+        retention.hasAppendTimes = partition.settings.hasAppendTimes
+        if let time, retention.hasAppendTimes { boundFutureStamps(at: time) }
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
@@ -109,6 +114,16 @@ package struct PartitionRetention {
         if time != nil, let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
         }
+    }
+
+    /// Logs by when the records had arrived that a wrong clock has stamped, so that they do not block retention. Their segment would not
+    /// roll by time either.
+    private func boundFutureStamps(at now: WallTime) {
+        guard partition.replica.featureLevel >= FeatureLevel.clockReports,
+            let end = log.end(ofSegmentsAfter: now.milliseconds + Self.stampLeadMax.milliseconds), end > partition.image.arrivals.endOffset
+        else { return }
+        partition.proposeQuietly(RetentionCommand.rollSegment)
+        partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
     }
 
     /// - Returns: nil if nothing is to be deleted.
