@@ -8,6 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from harness.batches import batch
+from harness.cluster import Cluster
 from harness.mounts import FILE_SYSTEMS, on_loop_device, on_sshfs
 from harness.node import Node
 from harness.racks import report
@@ -62,6 +63,32 @@ def test_a_response_that_waits_in_a_socket_outlives_its_segment(new_node: Callab
         responses = [wire.receive()[1].data for wire in wires]
         zeros = {offset: response.count(0) for offset, response in enumerate(responses) if values[offset] not in response}
         assert not zeros, f"responses have changed; their zero bytes by offset: {zeros}"
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
+def test_pages_that_wait_in_a_socket_outlive_a_kill_and_a_restart(new_cluster: Callable[..., Cluster], kind: str) -> None:
+    """The second record is in the page where the checkpoint ends. Without a majority, the restarted node cannot replay it."""
+    cluster = new_cluster(start=False)
+    node = cluster.nodes[0]
+    with on_loop_device(node, kind):
+        cluster.start()
+        node.martlet("topics", "create", "t", "--partitions", "1")
+        node.martlet("produce", "t", stdin="checkpointed")
+        [segment] = until("the node has the record", lambda: list(node.directory.glob("data/partitions/*/*.log")))
+        assert node.stop() == 0
+        node.start()
+        node.martlet("produce", "t", stdin="served")
+        until("the node has the record", lambda: b"served" in segment.read_bytes())
+        # The node would send so recent a record from memory. Its page is queued here as the node queues it later.
+        sender, receiver = socket.socketpair()
+        with sender, receiver, segment.open("rb") as file:
+            queued = sender.sendfile(file)
+            for victim in cluster.nodes:
+                victim.kill()
+            node.log.unlink()
+            node.launch()
+            assert node.says("accepting clients")
+            assert b"served" in receiver.recv(queued, socket.MSG_WAITALL)
 
 
 def test_a_segment_outlives_its_journal_link_where_link_counts_are_wrong(new_node: Callable[..., Node]) -> None:
