@@ -24,11 +24,8 @@ extension RaftGroup {
         case .snapshot: break
         case .probe:
             if leading.progress[i].isPaused { return }
-            leading.progress[i].isPaused = true
-            // Each heartbeat repeats the probe, even while the last one still waits in a queue.
-            sendAppend(i, &shared, withEntries: !leading.progress[i].wasProbed, into: &outbox)
-            leading.progress[i].isUnproven = leading.progress[i].wasProbed
-            leading.progress[i].wasProbed = true
+            let hasEntries = leading.progress[i].beginProbe()
+            sendAppend(i, &shared, withEntries: hasEntries, into: &outbox)
         case .replicate:
             while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits) {
                 leading.progress[i].isPoked = false

@@ -34,6 +34,15 @@ struct Progress: Sendable {
 
     func hasRoom(_ limits: MemberLimits) -> Bool { inFlight.count < (isUnproven ? 1 : max(1, limits.inFlightAppendsMax)) }
 
+    /// Each heartbeat repeats a probe, even while the last one still waits in a queue.
+    /// - Returns: whether this probe may have entries.
+    mutating func beginProbe() -> Bool {
+        isPaused = true
+        isUnproven = wasProbed
+        wasProbed = true
+        return !isUnproven
+    }
+
     mutating func becomeProbe() {
         // Pipelined appends may be lost, so resume after the last acknowledged entry.
         next = match.next

@@ -36,6 +36,9 @@ final class Reservations {
 
     func contains(_ id: SegmentID) -> Bool { files.contains { $0.id == id } }
 
+    /// Whether a new segment continues in the file that has its name.
+    func reuses(_ id: SegmentID) -> Bool { reusesKeptFiles && contains(id) }
+
     /// The files that the log has kept for its next segments.
     var kept: [SegmentID] { files.filter { !$0.isInLog }.map(\.id) }
 

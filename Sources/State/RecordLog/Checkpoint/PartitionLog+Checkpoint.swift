@@ -22,7 +22,9 @@ extension PartitionLog {
             if segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
             job.sizes.append((segment.id, segment.size))
             // Skip a clean segment whose index is not loaded: it has an index file already, or is not being read.
-            if segment.index != nil || segment.isDirty, wantsIndexFile(segment) { job.unindexed.append(SegmentReader(segment, of: self)) }
+            if segment.index != nil || segment.isDirty, segment.wantsIndexFile(isActive: segment === segments.last) {
+                job.unindexed.append(SegmentReader(segment, of: self))
+            }
         }
         WritePlanner(self).abandonPassedFiles()
         job.obsolete = obsolete
@@ -58,11 +60,5 @@ extension PartitionLog {
             applied: applied, startOffset: startOffset, endOffset: endOffset,
             segments: segments.map(Manifest.SegmentEntry.init),
             epochs: epochs, marks: marks, ownerState: Array(ownerState.readableBytesView), cleanedUpTo: cleanedUpTo, hasHoles: hasHoles)
-    }
-
-    /// A sealed segment's index is written once. The active segment's index is written when scanning the unindexed part would be slow.
-    private func wantsIndexFile(_ segment: Segment) -> Bool {
-        let fresh = segment.size - segment.indexFileCovers
-        return segment === segments.last ? fresh >= Segment.indexFileLagMax : fresh > 0
     }
 }

@@ -121,11 +121,8 @@ extension PartitionLog {
             if !hasDirectory { try disk.createDirectory(directory) }
             hasDirectory = true
             var file = try disk.createPromptly(path(SegmentFiles.log(segment.id)))
-            if let reservations, reservations.reusesKeptFiles, reservations.contains(segment.id) {
-                segment.inheritedSize = try file.size()
-            } else {
-                file = try disk.ensureEmpty(file)
-            }
+            if reservations?.reuses(segment.id) != true { file = try disk.ensureEmpty(file) }
+            segment.inheritedSize = try file.size()
             segment.keep(file, in: openSegments)
             return file
         }

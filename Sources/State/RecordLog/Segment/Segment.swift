@@ -98,6 +98,9 @@ final class Segment {
         endOffset = batch.lastOffset + 1
     }
 
+    /// A sealed segment's index is written once. The active segment's index is written when scanning the unindexed part would be slow.
+    func wantsIndexFile(isActive: Bool) -> Bool { isActive ? size - indexFileCovers >= Self.indexFileLagMax : size > indexFileCovers }
+
     func forgetIndexFile() {
         indexFileCovers = 0
         mayHaveIndexFile = false
