@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import sys
 import warnings
 from collections.abc import Iterator
@@ -18,15 +19,17 @@ from confluent_kafka.admin import AdminClient
 from harness import containers
 from harness.containers import docker, succeeds
 from harness.examples import PREPARE, example
-from harness.manual import FENCED, copy_checkout, runnable_blocks
+from harness.manual import FENCED, commented_lines, copy_checkout, runnable_blocks
 from harness.node import ROOT
 from harness.terminal import Terminal
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.computes(seconds=220)
+pytestmark = pytest.mark.computes(seconds=300)
 
 IMAGE = "martlet-test:7.0.0"
 """For KRaft, Testcontainers takes the tag for Confluent's version."""
+NODES = [f"martlet-martlet-{node}-1" for node in (1, 2, 3)]
+AWAIT_HEALTH = "until martlet cluster status --may-stop any; do sleep 1; done"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -48,12 +51,24 @@ def certs_image(scratch: Path) -> None:
 
 
 @pytest.fixture
-def terminal(certs_image: None, tmp_path: Path) -> Iterator[Terminal]:
-    """A reader's terminal, in a checkout whose path needs quoting. The image stands in for the one that docker/up would compile."""
+def checkout(tmp_path: Path) -> Path:
+    """A clone whose path needs quoting. docker/up builds its image there, but the first stage copies the program under test instead of compiling."""
     checkout = tmp_path / "my checkout"
     copy_checkout(checkout)
+    for name in ("Package.swift", ".dockerignore"):
+        shutil.copy(ROOT / name, checkout)
+    dockerfile = checkout / "docker/Dockerfile"
+    text, stages = re.subn(r"(?ms)^FROM swift.*?(?=^FROM )", f"FROM scratch AS build\nCOPY --from={IMAGE} / /out\n", dockerfile.read_text())
+    assert stages == 1
+    dockerfile.write_text(text)
+    return checkout
+
+
+@pytest.fixture
+def terminal(certs_image: None, checkout: Path, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Terminal]:
+    """A reader's terminal, with Bash unless the test names another shell."""
     variables = {name: value for name, value in os.environ.items() if not name.startswith(("MARTLET_", "XDG_"))}
-    terminal = Terminal(checkout, variables | {"MARTLET_IMAGE": IMAGE, "SEAWEEDFS_VERSION": "test", "HOME": str(tmp_path)})
+    terminal = Terminal(checkout, variables | {"SEAWEEDFS_VERSION": "test", "HOME": str(tmp_path)}, getattr(request, "param", "bash"))
     try:
         yield terminal
     finally:
@@ -69,6 +84,13 @@ def blocks(page: str, language: str = "sh") -> list[str]:
 
 def runnable(page: str) -> list[str]:
     return [block.commands for block in runnable_blocks((ROOT / page).read_text())]
+
+
+def quoted_commands(page: str, start: str) -> list[str]:
+    """The commands in a page's sentences and tables."""
+    commands = re.findall(rf"`({start}[^`]*)`", (ROOT / page).read_text())
+    assert commands
+    return commands
 
 
 def run_example(terminal: Terminal, language: str, directory: Path, secure: bool = False) -> None:
@@ -144,9 +166,11 @@ def produce(settings: dict[str, str], values: range) -> None:
     assert errors == [None] * len(values)
 
 
+@pytest.mark.parametrize("terminal", ["zsh"], indirect=True)
 def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Terminal, tmp_path: Path) -> None:
     start, record, failover, stop = blocks("README.md")
     started = terminal.run(start)
+    assert commented_lines(started.partition("Next steps")[2]) == []
     assert "first order" in terminal.run(record).splitlines()
     for language in PREPARE:
         run_example(terminal, language, tmp_path / language)
@@ -187,6 +211,84 @@ def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Te
     assert docker("ps", "--quiet") == ""
 
 
+def test_the_command_works_after_a_second_start_and_without_the_image_id_of_the_containers(terminal: Terminal) -> None:
+    consume = "martlet consume orders\nMARTLET_IN_CONTAINER=1 martlet consume orders"
+    terminal.run("".join(blocks("README.md")[:2]))
+    terminal.run("docker/down\ndocker/up")
+    assert terminal.run(consume).splitlines().count("first order") == 2
+
+    # With the containerd image store, every build replaces the image's id, and Compose keeps the containers. This has that effect on any engine.
+    terminal.run("docker/down")
+    image = docker("inspect", "--format", "{{.Image}}", NODES[0])
+    docker("tag", IMAGE, "martlet:unoptimised")
+    docker("rmi", "--force", image)
+    assert not succeeds("image", "inspect", image)
+    docker("start", *NODES)
+    terminal.run(AWAIT_HEALTH)
+    assert terminal.run(consume).splitlines().count("first order") == 2
+
+
+def test_the_manuals_compose_commands_keep_the_image_files_and_variables_of_the_start(terminal: Terminal, checkout: Path) -> None:
+    def nodes() -> list[tuple[object, ...]]:
+        inspected = json.loads(docker("inspect", *NODES))
+        return [(node["State"]["Status"], node["Config"]["Image"], sorted(node["Config"]["Env"]), node["HostConfig"]["PortBindings"]) for node in inspected]
+
+    terminal.run("(cd docker && MARTLET_PORT_3=9213 ./up -f compose.plaintext.yaml)\nsource .build/compose/env\n" + blocks("README.md")[1])
+    before = nodes()
+    for command in quoted_commands("docs/operate/cluster.md", "docker compose"):
+        terminal.run(command)
+        if " up " in command:
+            assert nodes() == before
+            terminal.run(AWAIT_HEALTH)
+    terminal.run(quoted_commands("docs/operate/deploy.md", "docker compose up")[0])
+    terminal.run("martlet topics create audited")
+    [logs] = quoted_commands("docs/reference/audit-log.md", "docker compose")
+    until("the audit log has the topic", lambda: '"action":"CreateTopics"' in terminal.run(logs))
+
+    (checkout / "docker/.env").write_text(f"MARTLET_IMAGE={IMAGE}\n")
+    [upgrade] = [line for line in blocks("docs/operate/upgrade.md")[0].splitlines() if "--compose" in line]
+    terminal.run(f"{upgrade} --node 3 --settle 1")
+    assert nodes() == [*before[:2], ("running", IMAGE, *before[2][2:])]
+    assert "first order" in terminal.run("martlet consume orders").splitlines()
+
+
+def test_the_command_in_a_container_reaches_the_printed_addresses_and_its_own_node(terminal: Terminal) -> None:
+    started = terminal.run(f"export MARTLET_IMAGE={IMAGE} MARTLET_IN_CONTAINER=1\n" + "".join(blocks("README.md")[:2]))
+    [registry] = re.findall(r"Schema registry: (\S+)", started)
+    for options in (
+        '-b SSL://$KAFKA_BOOTSTRAP_SERVERS --tls-ca "$KAFKA_CA_FILE"',
+        '-b SSL://martlet-1:9092 --tls-ca "$KAFKA_CA_FILE"',
+        "--command-config .build/compose/client.properties",
+    ):
+        assert "first order" in terminal.run(f"martlet consume orders {options}").splitlines()
+    terminal.run(f'martlet schemas list --schema-registry {registry} --schema-registry-ca "$KAFKA_CA_FILE"')
+    terminal.run("until martlet health; do sleep 1; done\ndocker/down")
+
+    terminal.run(runnable("docs/start/schemas.md")[0])
+    terminal.run("martlet topics list -b 127.0.0.1:9092")
+    assert "127.0.0.1:9092" in terminal.run("ss -ltn"), "the image's default would expose the node to the network"
+    terminal.run("kill $! && wait")
+    until("the node has stopped", lambda: docker("ps", "--quiet") == "")
+
+
+def test_a_clone_with_a_strict_umask_serves_an_application_in_its_own_compose_project(terminal: Terminal, checkout: Path, tmp_path: Path) -> None:
+    terminal.run("umask 077\nchmod -R go= .\n" + "".join(blocks("README.md")[:2]))
+    for name in re.findall(r'"\./([^:]+):', "".join(file.read_text() for file in checkout.glob("docker/compose*.yaml"))):
+        docker("run", "--rm", "--volume", f"{checkout}/docker/{name}:/mounted:ro", IMAGE, "sh", "-c", "cp -r /mounted /tmp")
+
+    application = tmp_path / "shop"
+    application.mkdir()
+    (application / "compose.yaml").write_text(blocks("docs/operate/deploy.md", "yaml")[0])
+    (application / "Dockerfile").write_text(f"FROM {IMAGE}\nENTRYPOINT martlet consume orders -b SSL://$KAFKA_BOOTSTRAP_SERVERS --tls-ca $KAFKA_CA_FILE\n")
+    assert "first order" in terminal.run(f"cd {application}\ndocker compose up --exit-code-from app\ndocker compose down --volumes")
+    assert "first order" in terminal.run("martlet consume orders"), "the application's commands leave the cluster alone"
+
+
+def test_a_start_that_fails_before_the_nodes_shows_why(terminal: Terminal, checkout: Path) -> None:
+    (checkout / "full.yaml").write_text('services: { certs: { command: ["echo no space for certificates; exit 1"] } }\n')
+    assert "no space for certificates" in terminal.run("docker/up -f full.yaml", status=1)
+
+
 def test_the_cluster_of_the_readme_drops_tls_and_gains_passwords_but_never_loses_them(terminal: Terminal, tmp_path: Path) -> None:
     terminal.run("".join(blocks("README.md")[:2]))
     steps = terminal.run("docker/up -f docker/compose.plaintext.yaml").partition("Next steps, in this order:\n")[2].splitlines()
@@ -198,6 +300,7 @@ def test_the_cluster_of_the_readme_drops_tls_and_gains_passwords_but_never_loses
     terminal.run(secure)
     run_example(terminal, "python", tmp_path / "python", secure=True)
     assert published_ports() == {f"127.0.0.1:{port}" for port in (9093, 9103, 9113, 9096, 9106, 9116)}
+    assert re.fullmatch(r"[0-9a-f]{32}\n", terminal.run(quoted_commands("docs/operate/security.md", "docker exec")[0]))
     assert "add -f docker/compose.secure.yaml" in terminal.run("docker/up", status=1)
     assert "first order" in terminal.run("martlet consume orders").splitlines()
 
