@@ -18,7 +18,7 @@ import sys
 from collections.abc import Iterable
 
 BUDGET_SECONDS = 22 * 60
-"""What remains of 73 minutes on two slow cores, after the builds, scripts/test and the slow Swift tests (about 46), and 5 to spare."""
+"""What remains of 70 minutes on two slow cores, after the builds, scripts/test and the slow Swift tests (about 46), and 2 to spare."""
 
 RECENT_COMMITS = 100
 """A fresh clone does not say which commits are new. A push of this many, with all its merged branches, is covered."""
