@@ -33,8 +33,12 @@ def table(header: list[str], rows: list[list[str]]) -> str:
     return "\n".join([lines[0], "|---" * len(header) + "|", *lines[1:]])
 
 
+def link(command: Command, label: str) -> str:
+    return f"[`{label}`](#{command.name.replace(' ', '-')})"
+
+
 def command_table(commands: list[Command]) -> str:
-    return table(["Command", "Description"], [[f"[`{command.name}`](#{command.name.replace(' ', '-')})", inline(command.abstract)] for command in commands])
+    return table(["Command", "Description"], [[link(command, command.name), inline(command.abstract)] for command in commands])
 
 
 def argument_table(arguments: list[Argument]) -> str:
@@ -54,7 +58,7 @@ def discussion(command: Command) -> Iterator[str]:
     for paragraph in command.paragraphs:
         title, _, rest = paragraph.partition("\n")
         if title == "EXAMPLES":
-            yield f"Examples:\n\n```sh\n{textwrap.dedent(rest).rstrip()}\n```"
+            yield f"```sh\n{textwrap.dedent(rest).rstrip()}\n```"
         elif command_help.is_preformatted(paragraph):
             yield f"```text\n{paragraph.rstrip()}\n```"
         else:
@@ -69,7 +73,21 @@ def connection_options(root: Command) -> list[Argument]:
     return [argument for argument, count in counts.items() if count >= 0.9 * len(connecting)]
 
 
-def section(command: Command, shared: list[Argument]) -> Iterator[str]:
+def long_name(option: Argument) -> str:
+    return re.findall(r"--[\w-]+", option.spelling)[0]
+
+
+def common_options(root: Command, shared: list[Argument]) -> list[Argument]:
+    """The other options that several commands have with the same description. A name with several meanings is listed with its most frequent one."""
+    counts = collections.Counter(argument for command in root.descendants() for argument in command.arguments)
+    by_name: dict[str, Argument] = {}
+    for argument, count in counts.most_common():
+        if count >= 5 and not argument.is_positional and argument not in shared:
+            by_name.setdefault(long_name(argument), argument)
+    return [by_name[name] for name in sorted(by_name)]
+
+
+def section(command: Command, shared: list[Argument], common: list[Argument]) -> Iterator[str]:
     yield f"{'#' * len(command.name.split())} {command.name}"
     yield inline(command.abstract)
     if not command.subcommands:
@@ -78,20 +96,25 @@ def section(command: Command, shared: list[Argument]) -> Iterator[str]:
         yield f"Usage: `{' '.join([command.name, *options, *positional])}`"
     yield from discussion(command)
     if command.subcommands:
-        yield command_table(command.subcommands)
+        yield "Subcommands: " + ", ".join(link(child, child.name.split()[-1]) for child in command.subcommands) + "."
     connects = all(argument in command.arguments for argument in shared)
-    if own := [argument for argument in command.arguments if not (connects and argument in shared)]:
+    if own := [argument for argument in command.arguments if argument not in common and not (connects and argument in shared)]:
         yield argument_table(own)
+    accepted = [f"[`{long_name(option)}`](#common-options)" for option in common if option in command.arguments]
     if connects:
-        yield "Accepts the [connection options](#connection-options)."
+        accepted.append("the [connection options](#connection-options)")
+    if accepted:
+        yield f"Accepts {', '.join(accepted)}."
 
 
 def blocks(root: Command) -> Iterator[str]:
     shared = connection_options(root)
     yield from (INTRODUCTION, command_table(root.subcommands))
     yield from ("## Connection options", "The commands that connect to a cluster accept these options.", argument_table(shared))
+    common = common_options(root, shared)
+    yield from ("## Common options", "A command's section names those that it accepts.", argument_table(common))
     for command in root.descendants():
-        yield from section(command, shared)
+        yield from section(command, shared, common)
 
 
 if __name__ == "__main__":

@@ -41,7 +41,9 @@ def test_the_command_reference_lists_the_options_that_help_prints() -> None:
         printed = set(re.findall(r"^  (?:-\w, )?(--[\w-]+)", options, re.MULTILINE))
         printed |= set(re.findall(r"/(--no-[\w-]+)", options))
         assert len(printed) > 5
-        assert set(re.findall(r"^\| `(?:-\w, )?(--[\w-]+)", section, re.MULTILINE)) == printed - {"--help", "--version"}
+        common = set(re.findall(r"\[`(--[\w-]+)`\]\(#common-options\)", section))
+        assert all(option in sections["Common options"] for option in common)
+        assert common | set(re.findall(r"^\| `(?:-\w, )?(--[\w-]+)", section, re.MULTILINE)) == printed - {"--help", "--version"}
 
 
 def test_a_negated_flag_does_not_have_the_description_of_its_opposite() -> None:
