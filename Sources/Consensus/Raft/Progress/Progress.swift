@@ -18,7 +18,7 @@ struct Progress: Sendable {
     var isPaused = false
     /// Replicate state: send an append even if there are no new entries, so that the member can reject it if it lacks some.
     var isPoked = false
-    /// Probe state: a probe has been sent before. Only the first has entries, because it usually fits and they are the leader's newest.
+    /// Probe state: the entries from `next` on may be on their way already, so the next probe has none.
     var wasProbed = false
     /// The member lacks entries, and has stored none since an empty probe. It may be dropping them, so at most one append is in flight,
     /// and the host still sees it as being probed.
@@ -95,6 +95,7 @@ struct Progress: Sendable {
             becomeProbe()
         case .probe:
             if next.previous != previous { return false }
+            wasProbed = false
         case .snapshot:
             return false
         }
