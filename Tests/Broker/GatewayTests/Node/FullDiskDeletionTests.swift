@@ -33,6 +33,7 @@ import Testing
         }
         try script.cluster.stop(1, checkpoints: false)
         try script.cluster.start(1)
+        try script.cluster.run(until: "the partition is open") { script.partition(on: 1) != nil }
         #expect(script.partition(on: 1)?.logStart == 2 && script.partition(on: 1)?.isDamaged == false)
 
         let restarted = try #require(script.cluster.members[1]).environment.simulatedDisk
