@@ -46,7 +46,10 @@ def test_a_super_user_deletes_neither_the_topic_nor_its_records(new_node: Callab
     refusal(lambda: client.delete_records(topic, 0, 1))
     message = refusal(lambda: client.delete_topic(topic))
     assert client.watermarks(topic, 0) == (0, 1)
-    follow_remedy(node, message)
+    if kind is Java:
+        follow_remedy(node, message)
+    else:  # librdkafka's version of DeleteTopics has no error message.
+        client.change_configs(topic, {}, [SETTING])
     client.delete_records(topic, 0, 1)
     client.delete_topic(topic)
 
