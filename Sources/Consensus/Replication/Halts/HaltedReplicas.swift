@@ -66,6 +66,8 @@ public final class HaltedReplicas {
             replica.raft.abstain(in: .zero)
             core.markDirty(replica)
         }
+        // No successor replaces a leader that has halted too, so this node would go on advertising it.
+        if replica.leader == nil, let former = core.leaders.leader(of: group) { core.leaders.resign(group, from: former.node) }
         if halt.isCausedByEntry { requestSnapshot(for: replica, including: halt.index) }
     }
 

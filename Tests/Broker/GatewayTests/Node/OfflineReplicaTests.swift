@@ -1,4 +1,5 @@
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -82,7 +83,7 @@ private final class BrokenPartition: PartitionScript {
         #expect(script.problem(on: 1)?.text.contains(isInPartition ? "partition kv-0" : "coordinator shard 1") == true)
         try script.restart(1)
         try script.awaitHalts()
-        #expect(script.cluster.members.values.allSatisfy { $0.node.isReady })
+        #expect(script.cluster.members.values.allSatisfy { $0.node.isReady && $0.node.gateway.leaders.leader(of: group) == nil })
 
         for node in 1...nodes where script.problem(on: node) != nil { try script.restart(node, acceptingLoss: true) }
         try script.awaitService()
