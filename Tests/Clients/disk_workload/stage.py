@@ -45,6 +45,7 @@ class Stage:
         self.links = {node: [stack.enter_context(contextlib.closing(SlowLink(self.flowing))) for _ in range(2)] for node in cluster.nodes}
         for node, (plaintext, tls) in self.links.items():
             node.environment = VARIABLES
+            node.arguments += ["--peer-security", "plaintext"]
             node.arguments += ["--listen", f"SLOW://127.0.0.1:{plaintext.node_port},SLOWTLS://127.0.0.1:{tls.node_port},{node.listen}"]
             node.arguments += ["--advertised", f"SLOW://127.0.0.1:{plaintext.port},SLOWTLS://127.0.0.1:{tls.port}"]
         slow_addresses = [",".join(f"127.0.0.1:{link.port}" for link in links) for links in zip(*self.links.values())]
