@@ -103,8 +103,7 @@ def on_sshfs(node: Node) -> Iterator[pathlib.Path]:
         pytest.skip("FUSE is not allowed here")
     served, place = node.directory / "served", node.directory / "sshfs"
     served.mkdir()
-    # With its caches, sshfs reports an old size under a file's second name for up to 20 s.
-    commands = [["/usr/lib/openssh/sftp-server"], ["sshfs", "-f", "-o", "passive,dir_cache=no,attr_timeout=0", f":{served}", str(place)]]
+    commands = [["/usr/lib/openssh/sftp-server"], ["sshfs", "-f", "-o", "passive", f":{served}", str(place)]]
     with mount_point(place), contextlib.ExitStack() as stack:
         for end, command in zip(socket.socketpair(), commands):
             with end:

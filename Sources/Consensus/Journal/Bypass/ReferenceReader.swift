@@ -25,7 +25,12 @@ struct ReferenceReader {
         head.moveReaderIndex(forwardBy: reference.headOffset)
         if reference.length == 0 { return .success(head) }
         do throws(DiskError) {
-            if let payload = try read(reference, after: head) { return .success(payload) }
+            if let payload = try Self.read(reference, after: head, from: file(of: reference)) { return .success(payload) }
+            // sshfs caches a size for each name, so the link can look shorter than the file.
+            if try disk.exists(reference.path), let payload = try Self.read(reference, after: head, from: disk.open(reference.path, .read))
+            {
+                return .success(payload)
+            }
             return .failure(Unreadable(reason: "\(reference.path) is damaged at offset \(reference.position)"))
         } catch {
             guard error.isReadFailure || error.kind == .notFound else { throw error }
@@ -43,8 +48,8 @@ struct ReferenceReader {
     }
 
     /// - Returns: nil if the file does not have the referenced bytes.
-    private mutating func read(_ reference: EntryReference, after head: ByteBuffer) throws(DiskError) -> ByteBuffer? {
-        let file = try file(of: reference)
+    private static func read(_ reference: EntryReference, after head: ByteBuffer, from file: any DiskFile) throws(DiskError) -> ByteBuffer?
+    {
         var payload = ByteBufferAllocator().buffer(capacity: head.readableBytes + reference.length)
         payload.writeImmutableBuffer(head)
         var failure: DiskError?
