@@ -17,7 +17,7 @@ public final class Replica {
     /// Counts the changes of `tickQueue`.
     var tickSerial: UInt32 = 0
     /// Committed entries that are not applied yet, because the disk is full, a snapshot is being installed, or the replica has halted.
-    var stalled: [LogEntry] = []
+    public internal(set) var stalled: [LogEntry] = []
     /// Nil unless the replica is one of the ``HaltedReplicas``.
     public internal(set) var halt: ReplicaHalt?
     /// The last entry that the log had when the replica was opened.

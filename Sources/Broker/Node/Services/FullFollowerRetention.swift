@@ -21,6 +21,9 @@ final class FullFollowerRetention {
         defer { wasFull = isFull }
         // A disk that is full only briefly gets the deletions from the log.
         guard isFull, wasFull else { return }
+        // A leader can be stuck too, with a deletion that is committed after batches which do not fit.
+        for partition in context.engine.all { partition.retention.deleteAhead() }
+        context.replication.checkpoint(context.engine.all.filter(\.hasFilesToRemove).map(\.group), always: true)
         let groups = Dictionary(grouping: context.replication.groups) { context.engine.partition($0)?.leader }
         for leader in context.liveCluster.living {
             guard let led = groups[leader] else { continue }

@@ -12,12 +12,6 @@ extension Partition: StateMachine {
     // MARK: - Replay
 
     package func replay(_ entries: [LogEntry], at now: Instant) -> Int {
-        let applied = apply(entries, at: now)
-        if applied < entries.count, replica.halt == nil { retention.deleteAhead(of: entries[applied...]) }
-        return applied
-    }
-
-    private func apply(_ entries: [LogEntry], at now: Instant) -> Int {
         // A fetch that follows a producer's response must find the record, and another core may send that response before this returns.
         state.waiters.wakeWatchers()
         // The callbacks of the entries may start new watches.

@@ -140,9 +140,10 @@ package struct PartitionRetention {
     }
 
     /// Deletes what the committed entries that wait for disk space will delete. The batches before a deletion may need the space it frees.
-    func deleteAhead(of waiting: ArraySlice<LogEntry>) {
-        guard !partition.usesArchive else { return }
-        for entry in waiting where entry.kind == .normal {
+    package func deleteAhead() {
+        let replica: Replica = partition.replica
+        guard !partition.usesArchive, !replica.isBusyWithSnapshot, replica.halt == nil else { return }
+        for entry in replica.stalled where entry.kind == .normal {
             guard case .retention(.advanceLogStart(let offset)) = PartitionEntry(decoding: entry.payload, sections: partition.sections)
             else { continue }
             log.advanceLogStart(to: offset)
