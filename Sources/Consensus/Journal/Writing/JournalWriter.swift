@@ -60,7 +60,8 @@ struct JournalWriter: Sendable {
         if recovery.loss != nil { reappendPause = 1 }
         spares = recovery.spares.map { [directory] in directory + "/" + SegmentName.spare($0) }
         do throws(DiskError) {
-            try Self.makeDirectory(directory, on: disk)
+            try disk.createDirectory(directory)
+            try disk.syncPath(directory.split(separator: "/").dropLast().joined(separator: "/"))
             // A segment that was created but never used could later be mistaken for a continuation of the log.
             for number in recovery.unused {
                 let spare = directory + "/" + SegmentName.spare(number)
@@ -98,16 +99,6 @@ struct JournalWriter: Sendable {
         } catch { throw JournalError(error) }
         durable = recovery.lastFlush.map { ($0.segment, $0.range.upperBound) } ?? (0, 0)
         updateStatistics()
-    }
-
-    private static func makeDirectory(_ directory: String, on disk: any Disk) throws(DiskError) {
-        try disk.createDirectory(directory)
-        var parent = directory[...]
-        while let slash = parent.lastIndex(of: "/") {
-            parent = parent[..<slash]
-            try disk.syncDirectory(String(parent))
-        }
-        try disk.syncDirectory("")
     }
 
     private static func rewrite(_ file: any DiskFile, _ range: Range<Int64>) throws(DiskError) {
