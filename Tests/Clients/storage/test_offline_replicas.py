@@ -95,6 +95,8 @@ def test_a_lost_manifest_costs_only_its_partition(new_node: Callable[..., Node],
     create(node, "scratch", VALUES)
     [directory] = (node.directory / "data/partitions").iterdir()
     create(node, "payments", [b"payment"])
+    with Wire(node.host, node.port) as wire:
+        assert wire.commit("readers", "scratch", {0: len(VALUES)}) == [0]
     assert node.stop() == 0
     with (directory / "manifest").open("r+b") as manifest:
         manifest.seek(30)
@@ -116,6 +118,9 @@ def test_a_lost_manifest_costs_only_its_partition(new_node: Callable[..., Node],
         write(node.address, "scratch", [b"late"])
         if remedy == "rebuild":
             expect(node.address, "scratch", [*VALUES, b"late"])
+        else:
+            node.martlet("groups", "reset-offsets", "readers", "--topic", "scratch", "--to-earliest", "--execute")
+        assert "late" in node.martlet("consume", "scratch", "--group", "readers")
     wait_for_healthy_status(node)
 
 

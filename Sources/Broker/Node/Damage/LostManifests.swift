@@ -44,21 +44,24 @@ final class LostManifests {
         self.link = link
     }
 
-    func add(_ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause: RecordLogError) {
+    func add(_ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause error: RecordLogError) {
+        var cause = error.description
+        if case .notReplayable(let directory, 1, _) = error { cause = "\(directory) or its manifest is missing" }
         context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause.description, released: journaled.released)
+        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause, released: journaled.released)
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
 
     var problem: NodeProblem? {
-        guard let first = lost.min(by: { $0.key < $1.key })?.value else { return nil }
+        let all: [Lost] = lost.sorted { $0.key < $1.key }.map(\.value)
+        guard let first = all.first(where: \.isOnlyReplica) ?? all.first else { return nil }
+        let name = "\(first.topic)-\(first.partition)"
+        let others = all.map { "\($0.topic)-\($0.partition)" }.filter { $0 != name }
         return NodeProblem(
             first.isOnlyReplica ? .replicaOffline : .damagedData,
-            "the replica of partition \(first.topic)-\(first.partition) is offline (\(first.cause))"
-                + (lost.count > 1 ? ", and so are \(lost.count - 1) more" : ""),
-            remedy: remedy(for: first))
+            "the replica of partition \(name) is offline (\(first.cause))" + OfflineReplicas.mention(others), remedy: remedy(for: first))
     }
 
     private func remedy(for entry: Lost) -> String {
@@ -71,8 +74,9 @@ final class LostManifests {
                 + "archived records, so restore those into another cluster first"
         }
         if context.configuration.acceptsDataLoss { return "wait: the node is rebuilding the partition from its segment files" }
-        return "there is no other replica: restart this node once with --accept-data-loss to rebuild the partition from its segment "
-            + "files, or delete the topic"
+        return "there is no other replica: put back any files that were moved and restart, or delete the topic. Or copy the data "
+            + "directory and restart this node once with --accept-data-loss, which rebuilds all such partitions from their segment files. "
+            + "One without files restarts empty and may reuse offsets: then run `martlet groups reset-offsets` for its groups"
     }
 
     /// - Returns: when the next request is due.

@@ -1,5 +1,7 @@
 import Environment
+import Gateway
 import Journal
+import PeerCalls
 import Raft
 import Replication
 import Storage
@@ -7,22 +9,27 @@ import Storage
 /// Keeps a core's partitions closed that cannot be opened, and reports them and its ``HaltedReplicas``. The node serves all others.
 /// ``LostManifests`` reports the closed replicas that it may repair.
 final class OfflineReplicas: CoreService {
+    private typealias Finding = (name: String, problem: NodeProblem)
+
     private let context: CoreContext
     private let journal: Journal
     private let unopened: RecoveredGroups
     private let halted: HaltedReplicas
-    private var closed: [RaftGroupID: NodeProblem] = [:]
+    private var closed: [RaftGroupID: Finding] = [:]
     private var reportedHalts: [RaftGroupID: ReplicaHalt] = [:]
     /// The replicas that the journal knows to be offline.
     private var marked: Set<RaftGroupID> = []
     private var nextReport = Instant.origin
+    private var nextDisclaimer: Instant
 
     private static let reportInterval: Duration = .milliseconds(200)
+    private static let disclaimerInterval: Duration = .seconds(3)
 
     init(_ context: CoreContext, journal: Journal, unopened: RecoveredGroups) {
         self.context = context
         self.journal = journal
         self.unopened = unopened
+        nextDisclaimer = context.environment.clock.now + Self.disclaimerInterval
         halted = context.replication.halted
         halted.acceptsLoss = context.configuration.acceptsDataLoss
     }
@@ -32,12 +39,13 @@ final class OfflineReplicas: CoreService {
     func keepClosed(
         _ group: RaftGroupID, with settings: PartitionSettings, _ journaled: RecoveredGroup, cause: String, remedy: String? = nil
     ) {
-        let text = "the replica of partition \(settings.topicName)-\(settings.index) is offline (\(cause))"
+        let name = "partition \(settings.topicName)-\(settings.index)"
+        let text = "the replica of \(name) is offline (\(cause))"
         let general =
             "remove the cause and restart this node, or delete the topic. If another replica is healthy, you can also stop this node and "
             + "move \(PartitionHost.directory(of: group)) out of its data directory: it then copies the partition"
         context.environment.log(.error, "\(text): \(remedy ?? general)")
-        closed[group] = NodeProblem(.replicaOffline, text, remedy: remedy ?? general)
+        closed[group] = (name, NodeProblem(.replicaOffline, text, remedy: remedy ?? general))
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
@@ -48,6 +56,10 @@ final class OfflineReplicas: CoreService {
         if now >= nextReport {
             nextReport = now + Self.reportInterval
             report()
+        }
+        if now >= nextDisclaimer {
+            nextDisclaimer = now + Self.disclaimerInterval
+            disclaimLeaderships()
         }
         return Instant.earliest(due, nextReport)
     }
@@ -61,10 +73,28 @@ final class OfflineReplicas: CoreService {
         let offline = Set(halted.groups).union(context.replication.closedReplicas.keys)
         for group in offline.symmetricDifference(marked) { journal.setOffline(group, offline.contains(group)) }
         marked = offline
-        let problems: [NodeProblem] = describeHalts() + closed.sorted { $0.key < $1.key }.map(\.value)
-        var first = problems.first
-        if problems.count > 1 { first?.text += ", and so are \(problems.count - 1) more, which the log names" }
+        let findings: [Finding] = describeHalts() + closed.sorted { $0.key < $1.key }.map(\.value)
+        var first = findings.first?.problem
+        first?.text += Self.mention(findings.dropFirst().map(\.name))
         context.problems.set("offline-\(context.index)", first)
+    }
+
+    /// Continues the description of one offline replica with the names of others.
+    static func mention(_ others: [String]) -> String {
+        guard !others.isEmpty else { return "" }
+        let named = others.prefix(10)
+        let rest = others.count > named.count ? " and \(others.count - named.count) more, which the log names" : ""
+        return "; also offline: " + named.joined(separator: ", ") + rest
+    }
+
+    /// A partition without a successor keeps its last leader in the other nodes' tables. This call makes them forget it.
+    private func disclaimLeaderships() {
+        let call = ReplicaHistoriesCall(sender: context.voter, groups: context.replication.closedReplicas.keys.sorted())
+        guard !call.groups.isEmpty, context.replication.featureLevel >= FeatureLevel.journalWitnesses else { return }
+        for node in context.liveCluster.living {
+            let stopWaiting = context.peerClient.send(call, to: node) { _ in }
+            stopWaiting()
+        }
     }
 
     private static func remedy(for halt: ReplicaHalt) -> String {
@@ -74,15 +104,16 @@ final class OfflineReplicas: CoreService {
     }
 
     /// Logs the new ones.
-    private func describeHalts() -> [NodeProblem] {
+    private func describeHalts() -> [Finding] {
         let known = exchange(&reportedHalts, with: [:])
-        return halted.groups.compactMap { group -> NodeProblem? in
+        return halted.groups.compactMap { group -> Finding? in
             guard let halt = context.replication.replica(group)?.halt else { return nil }
-            let text = "the replica of \(context.names(of: [group])) is offline (entry \(halt.index) cannot be applied: \(halt.reason))"
+            let name = context.names(of: [group])
+            let text = "the replica of \(name) is offline (entry \(halt.index) cannot be applied: \(halt.reason))"
             let remedy = Self.remedy(for: halt) + (group.isPartition ? ", or delete the topic" : "")
             if known[group] != halt { context.environment.log(.error, "\(text): \(remedy)") }
             reportedHalts[group] = halt
-            return NodeProblem(.replicaOffline, text, remedy: remedy)
+            return (name, NodeProblem(.replicaOffline, text, remedy: remedy))
         }
     }
 }

@@ -11,6 +11,8 @@ final class LogRetention: CoreService {
     /// The time between two rounds over all partitions. With very many it is longer: see `roundStretch`.
     static let roundInterval: Duration = .seconds(10)
     private static let partitionsPerInterval = 10_000
+    /// How long retention runs in every round after the disk was full.
+    private static let eagerTime: Duration = .seconds(300)
     /// As in Kafka, the first check comes soon after the start. Otherwise a node that restarts often would never apply retention.
     private static let firstRetention: Duration = .seconds(30)
 
@@ -24,6 +26,7 @@ final class LogRetention: CoreService {
     private let retentionInterval: Duration
     private var nextRound: Instant
     private var nextRetention: Instant
+    private var eagerUntil = Instant.origin
     private var pass: Pass?
 
     private struct Pass {
@@ -90,8 +93,12 @@ final class LogRetention: CoreService {
     private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {
         let wall = context.environment.clock.wallTime
         let confirmed = context.environment.clock.confirmedWallTime
+        let now = context.environment.clock.now
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
+        // The first deletion often frees just enough, while the operator is still shortening the retention of other topics.
+        if isPressed { eagerUntil = now + Self.eagerTime }
+        let isEager = isRound && now < eagerUntil
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
         let reserve = context.limits.journal.freeBytesReserve
         let isNearlyFull = isPressed || isRound && featuresCanFreeSpace && health.diskRoomBytes ?? .max < reserve / 2
@@ -99,7 +106,7 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         for group in groups {
             guard let partition = context.engine.partition(group) else { continue }
-            if isRetention || isPressed { partition.retention.enforce(at: confirmed, isPressed: isPressed) }
+            if isRetention || isEager { partition.retention.enforce(at: confirmed, isPressed: isPressed) }
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound {
                 partition.producers.expire(silentFor: expiration)

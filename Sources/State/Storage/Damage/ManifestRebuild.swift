@@ -45,11 +45,14 @@ package struct ManifestRebuild: Sendable {
         ownerState.writeImmutableBuffer(image.encoded(at: featureLevel))
         try onDisk { () throws(DiskError) in try salvage.install(applied: AppliedPosition(released), ownerState: ownerState) }
         let offsets = salvage.offsets
-        let found = offsets.isEmpty ? "no records" : "offsets \(offsets.lowerBound) to \(offsets.upperBound - 1)"
+        let found =
+            offsets.isEmpty
+            ? "found no records in its files, so it continues at offset \(offsets.upperBound): reset the offsets of its consumer groups"
+            : "rebuilt the manifest with offsets \(offsets.lowerBound) to \(offsets.upperBound - 1) from the segment files"
         let losses = salvage.damaged.map {
             "; the records from a damaged header on are lost, and stay in \($0)\(SegmentSalvage.damagedSuffix)"
         }
-        return "rebuilt the manifest with \(found) from the segment files" + losses.joined()
+        return found + losses.joined()
     }
 
     /// A damaged marker counts as an abort, so that `read_committed` consumers get no record that may have been aborted.

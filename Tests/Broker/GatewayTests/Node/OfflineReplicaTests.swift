@@ -160,6 +160,7 @@ private final class BrokenPartition: PartitionScript {
         try script.restart(1, checkpoints: false) { $0.damage("partitions/\(script.group)/manifest", at: 30, xor: 1) }
         #expect(script.problem(on: 1)?.remedy.contains("--accept-data-loss") == true)
         #expect(script.partition(on: 1) == nil && script.cluster.members[1]?.node.isReady == true)
+        #expect(script.cluster.members.values.allSatisfy { $0.node.gateway.leaders.leader(of: script.group) == nil })
 
         try script.restart(1, acceptingLoss: true)
         try script.awaitService()
