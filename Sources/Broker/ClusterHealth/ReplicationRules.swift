@@ -55,8 +55,10 @@ struct ReplicationRules {
     }
 
     private var unavailable: [HealthProblem] {
+        let hasOfflineReplica = facts.nodes.contains { $0.report?.problems.contains { $0.kind == .replicaOffline } ?? false }
+        let first = hasOfflineReplica ? "first follow the advice for the offline replicas. If this problem remains, " : ""
         let remedy =
-            "start the nodes that are down, and check the network between the nodes. If the disks of a majority are lost, "
+            "\(first)start the nodes that are down, and check the network between the nodes. If the disks of a majority are lost, "
             + "run `martlet cluster recover`"
         var found: [(kind: HealthProblem.Kind, text: String)] = []
         if !facts.hasController { found.append((.noController, "the cluster has no controller: topics cannot be created or changed now")) }

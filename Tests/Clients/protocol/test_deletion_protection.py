@@ -66,7 +66,7 @@ def test_a_client_that_replaces_all_settings_keeps_the_protection(martlet: Node)
     refusal(lambda: client.delete_topic(topic))
 
 
-@pytest.mark.parametrize("command", ["delete --execute", "delete-records --all --execute"])
+@pytest.mark.parametrize("command", ["delete --execute", "delete --dry-run", "delete-records --all --execute"])
 def test_a_command_says_how_to_end_the_protection(martlet: Node, command: str) -> None:
     words = ["topics", *command.split(), create_protected(martlet)]
     follow_remedy(martlet, martlet.martlet(*words, status=1))

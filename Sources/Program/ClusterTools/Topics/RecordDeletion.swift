@@ -74,17 +74,23 @@ package struct RecordDeletion: Sendable {
         }
     }
 
-    private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {
+    /// - Returns: the topic's settings; none if the user may not read them.
+    @discardableResult
+    package static func requireUnprotected(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) -> [String: String] {
         var configs: [String: String] = [:]
         do throws(KafkaClientError) {
             for config in try await client.topicConfigs(topic) { configs[config.name] = config.value }
         } catch {
             // Deleting needs no permission to read the settings, and the leader checks the policy too.
             guard error.code == .topicAuthorizationFailed else { throw error }
-            return
         }
         // The response to DeleteRecords has no field for a message.
         if configs[TopicConfigs.deletionProtectionEnable.name] == "true" { throw .invalid(DeletionProtection.refusal(for: topic)) }
+        return configs
+    }
+
+    private static func requireDeletePolicy(_ topic: String, _ client: KafkaClient) async throws(KafkaClientError) {
+        let configs = try await requireUnprotected(topic, client)
         guard let policy = configs[TopicConfigs.cleanupPolicy.name], policy.contains("compact"), !policy.contains("delete") else { return }
         if topic == OffsetsTopic.name { throw .invalid("topic \(topic) is read-only: delete groups or their offsets instead") }
         throw .invalid(

@@ -39,7 +39,7 @@ struct DeleteTopics: AsyncParsableCommand {
             case .table: Console.line(exists ? "\(topic.name) would be deleted" : "\(topic.name) does not exist")
             }
         }
-        Console.note("nothing was changed. The cluster checks ACLs and protected topics only when it deletes")
+        Console.note("nothing was changed. The cluster checks ACLs and internal topics only when it deletes")
     }
 
     func run() async throws {
@@ -51,6 +51,7 @@ struct DeleteTopics: AsyncParsableCommand {
                 for topic in view.topics where topic.error != .leaderNotAvailable && !(ifExists && topic.error == .unknownTopicOrPartition)
                 {
                     try topic.error.require("topic \(topic.name)", nil)
+                    try await RecordDeletion.requireUnprotected(topic.name, client)
                 }
                 if confirmation.dryRun { return try preview(view) }
                 let existing = view.topics.filter { $0.error != .unknownTopicOrPartition }.map(\.name).joined(separator: ", ")
