@@ -379,7 +379,9 @@ public final class ReplicationCore {
             }
             if case .timeoutNow = message.kind { replica.giver = (message.from.node, environment.clock.now) }
             let leadsSickSender = ranking.sick[message.from.node] != nil && replica.raft.role == .leader
-            replica.raft.step(message, resends: replica.group == .metadata || !slowDisks.stalled.contains(message.from.node))
+            replica.raft.step(
+                message, resends: replica.group == .metadata || !slowDisks.stalled.contains(message.from.node),
+                isEager: replica.group == .metadata && slowDisks.slow.contains(message.from.node))
             if leadsSickSender { LeaderChoice(self).campaignIfDeposed(replica, by: message.from.node) }
             markDirty(replica)
         }

@@ -117,7 +117,7 @@ extension RaftGroup {
         if role == .leader { continueTransfer(member) }
     }
 
-    mutating func receiveHeartbeatResponse(_ readRound: UInt64, from sender: VoterID, resends: Bool) {
+    mutating func receiveHeartbeatResponse(_ readRound: UInt64, from sender: VoterID, resends: Bool, isEager: Bool) {
         guard let i = leading.progressIndex(sender) else { return }
         leading.progress[i].isActive = true
         if readRound > leading.progress[i].readRound && readRound <= leading.readRound {
@@ -125,7 +125,7 @@ extension RaftGroup {
             finishReads()
         }
         guard resends else { return }
-        leading.progress[i].isPaused = false
+        leading.progress[i].resume(isEager: isEager, limits)
         let match = leading.progress[i].match
         if match < log.last.index || leading.progress[i].state == .probe { leading.wantsFlush = true }
         if leading.progress[i].state == .replicate, match < log.last.index, match == leading.progress[i].matchAtHeartbeat {

@@ -4,7 +4,8 @@ import Environment
 extension RaftGroup {
     /// Handles a message. No input can cause a trap: a misaddressed or malformed message is dropped.
     /// - Parameter resends: false if the sender cannot store entries now. Its heartbeat response then shows only that it is alive.
-    public mutating func step(_ message: RaftMessage, resends: Bool = true) {
+    /// - Parameter isEager: the sender uses entries before it can acknowledge them. Each heartbeat response then gets it another append.
+    public mutating func step(_ message: RaftMessage, resends: Bool = true, isEager: Bool = false) {
         guard violation == nil, message.to == id, message.from != id, message.term < .limit else { return }
         if leaseRefuses(message) { return }
         switch message.kind {
@@ -18,10 +19,10 @@ extension RaftGroup {
         }
         if message.term < term { return refuseOldTerm(message) }
         if message.term > term { becomeFollower(message.term, leader: nil) }
-        stepInTerm(message, resends: resends)
+        stepInTerm(message, resends: resends, isEager: isEager)
     }
 
-    private mutating func stepInTerm(_ message: RaftMessage, resends: Bool) {
+    private mutating func stepInTerm(_ message: RaftMessage, resends: Bool, isEager: Bool) {
         switch message.kind {
         case .preVote: break
         case .preVoteResponse(let granted):
@@ -45,7 +46,7 @@ extension RaftGroup {
         case .appendResponse(let response):
             if role == .leader { receiveAppendResponse(response, from: message.from) }
         case .heartbeatResponse(let readRound):
-            if role == .leader { receiveHeartbeatResponse(readRound, from: message.from, resends: resends) }
+            if role == .leader { receiveHeartbeatResponse(readRound, from: message.from, resends: resends, isEager: isEager) }
         case .snapshotResponse(let progress):
             if role == .leader { receiveSnapshotResponse(progress, from: message.from) }
         case .timeoutNow:

@@ -43,6 +43,15 @@ struct Progress: Sendable {
         return !isUnproven
     }
 
+    /// Allows the next probe.
+    /// - Parameter isEager: also allow one append with entries, whatever is in flight.
+    mutating func resume(isEager: Bool, _ limits: MemberLimits) {
+        isPaused = false
+        guard isEager else { return }
+        if state == .probe { wasProbed = false }
+        if !hasRoom(limits) { inFlight.removeFirst() }
+    }
+
     mutating func becomeProbe() {
         // Pipelined appends may be lost, so resume after the last acknowledged entry.
         next = match.next

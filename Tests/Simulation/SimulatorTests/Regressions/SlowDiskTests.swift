@@ -160,6 +160,8 @@ import Testing
     @Test(arguments: [[1], [1, 2]])
     func aPartitionWithoutAHealthyMajorityKeepsItsLeader(replicas: [Int]) throws {
         let cluster = try cluster(replicas: replicas)
+        // A flush that is already queued keeps its speed, and would take the append with it.
+        try cluster.run(until: "the journal is idle") { cluster.node(1)?.journalWaitingBytes == 0 }
         cluster.slowDown(1, for: .seconds(4))
         let pending = try cluster.beginAppend(.record(), on: 1)
         try cluster.run(for: .seconds(3))
