@@ -32,7 +32,7 @@ final class ScriptedCluster {
         world.queue.post(after: 1, .dials)
         let running = (1...nodes).filter { !down.contains($0) }
         for id in running { start(id) }
-        try run(until: "the nodes are ready") { running.allSatisfy { node($0)?.isReady ?? false } }
+        try run(until: "the nodes are ready") { running.allSatisfy { node($0)?.isReady == true && isOpen($0) } }
     }
 
     deinit { world.end() }
@@ -42,6 +42,9 @@ final class ScriptedCluster {
     var nodeIDs: [Int] { world.nodes.map { $0.index + 1 } }
 
     func node(_ id: Int) -> Node? { world.nodes[id - 1].alive?.node }
+
+    /// A simulated node that is found ready once keeps accepting connections, also while some Raft group has no leader.
+    private func isOpen(_ id: Int) -> Bool { world.nodes[id - 1].alive?.isOpen ?? false }
 
     /// The first core. With 1, 2, 4 or 8 cores it has both the metadata and ``partition``.
     func core(_ id: Int) -> NodeCore? { world.nodes[id - 1].alive?.cores.first }
