@@ -64,3 +64,19 @@ def test_deleting_records_needs_no_free_block(new_node: Callable[..., Node], kin
                 assert wire.list_offset(topic, 0, -2)[2] == BATCHES
                 until("the node accepts records", lambda: wire.produce(topic, 0, batch([b"late"])) == (0, BATCHES))
         assert not node.says("cannot be read", timeout=0)
+
+
+def test_a_shorter_retention_applies_soon_on_a_disk_that_is_just_above_its_reserve(new_node: Callable[..., Node]) -> None:
+    reserve = 16 << 20
+    node = new_node({"limits.journal.free-bytes-reserve": reserve}, start=False)
+    with on_loop_device(node, "xfs") as disk:
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            for topic, retention in (("first", "1"), ("second", "-1")):
+                assert wire.create_topic(topic, configs={"retention.ms": retention}) == 0
+                assert wire.produce(topic, 0, batch([b"old"])) == (0, 0)
+            until("the check after the start has run", lambda: wire.list_offset("first", 0, -2)[2] == 1, 60)
+            with (disk.place / "other").open("wb") as file:
+                os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk.place).free - reserve * 5 // 4)
+            node.martlet("topics", "alter", "second", "--config", "retention.ms=1")
+            until("retention runs before its interval of five minutes", lambda: wire.list_offset("second", 0, -2)[2] == 1)

@@ -97,10 +97,11 @@ final class LogRetention: CoreService {
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
         // The first deletion often frees just enough, while the operator is still shortening the retention of other topics.
-        if isPressed { eagerUntil = now + Self.eagerTime }
+        // It may have done so before any round of this core has seen the disk full.
+        let reserve = context.limits.journal.freeBytesReserve
+        if isPressed || isRound && health.diskRoomBytes ?? .max < reserve { eagerUntil = now + Self.eagerTime }
         let isEager = isRound && now < eagerUntil
         // A follower stops above the reserve, as soon as the leader's next entries do not fit.
-        let reserve = context.limits.journal.freeBytesReserve
         let isNearlyFull = isPressed || isRound && featuresCanFreeSpace && health.diskRoomBytes ?? .max < reserve / 2
         let expiration = producerExpiration
         var withFiles: [RaftGroupID] = []
