@@ -2,7 +2,8 @@ import KafkaProtocol
 import NIOCore
 import Raft
 
-// Primitive types. Numbers are big-endian and fixed-width. Lengths and counts are unsigned varints of the value plus one (KIP-482).
+// Primitive types. Lengths and counts are unsigned varints of the value plus one (KIP-482). Numbers are big-endian and fixed-width,
+// except that version 2 writes ids, terms and indexes as zigzag varints: they are most of a small message.
 
 extension Int16: PeerCoded {
     init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = try reader.int16() }
@@ -10,8 +11,8 @@ extension Int16: PeerCoded {
 }
 
 extension Int32: PeerCoded {
-    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = try reader.int32() }
-    func write(to writer: inout WireWriter, version: Int16) { writer.int32(self) }
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = try version < 2 ? reader.int32() : reader.varint() }
+    func write(to writer: inout WireWriter, version: Int16) { if version < 2 { writer.int32(self) } else { writer.varint(self) } }
 }
 
 extension Int64: PeerCoded {
@@ -20,8 +21,12 @@ extension Int64: PeerCoded {
 }
 
 extension UInt64: PeerCoded {
-    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) { self = UInt64(bitPattern: try reader.int64()) }
-    func write(to writer: inout WireWriter, version: Int16) { writer.int64(Int64(bitPattern: self)) }
+    init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+        self = UInt64(bitPattern: try version < 2 ? reader.int64() : reader.varlong())
+    }
+    func write(to writer: inout WireWriter, version: Int16) {
+        if version < 2 { writer.int64(Int64(bitPattern: self)) } else { writer.varlong(Int64(bitPattern: self)) }
+    }
 }
 
 /// A count or a position in memory: never negative.

@@ -19,6 +19,13 @@ import Testing
         #expect(Texts.hex(try PeerMessage.frame(frame).bytes(version: 1)) == hex("00", expected))
     }
 
+    @Test func version2HasVarints() throws {
+        let message = RaftMessage(from: Self.one, to: Self.two, term: Term(2), kind: .appendResponse(.accepted(match: LogIndex(6))))
+        let frame = PeerFrame(messages: [.init(group: RaftGroupID(4096), message: message)])
+        let expected = hex("00", "00", "02", "8040", "020e", "0410", "04", "05", "00", "0c", "01", "01")
+        #expect(Texts.hex(try PeerMessage.frame(frame).bytes(version: 2)) == expected)
+    }
+
     @Test func messagesOfRaft() throws {
         let entry = LogEntry(index: LogIndex(6), term: Term(2), kind: .normal, payload: Self.bytes)
         let kinds: [(RaftMessage.Kind, String)] = [

@@ -10,11 +10,13 @@ import Testing
 @Suite struct PeerMessageTests {
     static let version = PeerMessage.versions.upperBound
 
+    private func version(for seed: UInt64) -> Int16 { PeerMessage.versions.lowerBound + Int16(seed % UInt64(PeerMessage.versions.count)) }
+
     @Test(.slow, arguments: 0..<400 as Range<UInt64>) func messagesRoundTrip(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         for _ in 0..<10 {
             let message = frames.message()
-            let read = try PeerMessage(decoding: try message.bytes(), version: Self.version)
+            let read = try PeerMessage(decoding: try message.bytes(version: version(for: seed)), version: version(for: seed))
             #expect(Texts.text(read) == Texts.text(message))
             guard case .frame(let frame) = message, case .frame(let again) = read else { continue }
             #expect(again.messages.map(\.message) == frame.messages.map(\.message))
@@ -23,11 +25,11 @@ import Testing
 
     @Test(.slow, arguments: 0..<40 as Range<UInt64>) func everyTruncationIsAnError(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
-        let bytes = try frames.message().bytes()
+        let bytes = try frames.message().bytes(version: version(for: seed))
         for length in 0..<min(bytes.readableBytes, 2000) {
             let part = try #require(bytes.getSlice(at: bytes.readerIndex, length: length))
             #expect(throws: ProtocolError.self, "\(length) of \(bytes.readableBytes) bytes, seed \(seed)") {
-                try PeerMessage(decoding: part, version: Self.version)
+                try PeerMessage(decoding: part, version: version(for: seed))
             }
         }
     }
@@ -37,7 +39,7 @@ import Testing
         var frames = RandomFrames(seed: seed)
         var random = SeededRandom(seed: seed)
         for _ in 0..<40 {
-            var bytes = Array(try frames.message().bytes().readableBytesView)
+            var bytes = Array(try frames.message().bytes(version: version(for: seed)).readableBytesView)
             for _ in 0..<Int.random(in: 1...3, using: &random) where !bytes.isEmpty {
                 let at = Int.random(in: 0..<min(bytes.count, 300), using: &random)
                 switch Int.random(in: 0..<4, using: &random) {
@@ -49,7 +51,7 @@ import Testing
             }
             let message: PeerMessage
             do throws(ProtocolError) {
-                message = try PeerMessage(decoding: ByteBuffer(bytes: bytes), version: Self.version)
+                message = try PeerMessage(decoding: ByteBuffer(bytes: bytes), version: version(for: seed))
             } catch {
                 continue
             }
