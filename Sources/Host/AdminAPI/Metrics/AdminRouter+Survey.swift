@@ -3,6 +3,7 @@ import NIOCore
 import Node
 import PeerCalls
 import RecordLog
+import Replication
 import Storage
 
 // Reads the committed offsets, then the log end offsets, then the timestamps of the first unread records. The order matters: if the end
@@ -126,7 +127,8 @@ extension AdminRouter {
     where Call.Response == [Element] {
         let response = loop.makePromise(of: [Element].self)
         let cancel = node.peerClient.send(call, to: peer) { response.succeed($0 ?? []) }
-        let timeout = loop.scheduleTask(in: Self.peerMax) {
+        let roundTrip = TimeAmount.nanoseconds(node.nodes.roundTrips.allowance(for: [peer]).nanosecondsSaturating)
+        let timeout = loop.scheduleTask(in: Self.peerMax + roundTrip) {
             cancel()
             response.succeed([])
         }
