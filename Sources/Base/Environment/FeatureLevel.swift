@@ -126,4 +126,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let clockReports = FeatureLevel(18)
     /// All nodes refuse to delete a protected topic or its records.
     public static let deletionProtection = FeatureLevel(18)
+    /// Nodes confirm received bytes, serve several pieces of a snapshot at once, and let rarely written partitions sleep sooner.
+    public static let distantPeers = FeatureLevel(18)
 }

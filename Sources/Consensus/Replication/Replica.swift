@@ -28,6 +28,10 @@ public final class Replica {
     var hasLoggedCheckpoint = false
     /// The ``Ticker``'s round in which the replica last applied an entry.
     var idleSinceRound = 0
+    /// The last proposal followed a pause, so the partition sleeps again as soon as all members have it.
+    var isRarelyWritten = false
+    /// When the last sampled proposal was applied.
+    private var lastTimedAt = Instant.origin
     /// The term of the last applied entry. A leader serves once this is its own term.
     var appliedTerm = Term.zero
     /// For diagnostics: how many terms' leaders this replica has known. `ledTerm` is the newest such term.
@@ -100,7 +104,7 @@ public final class Replica {
     public var members: [ReplicaStatus] { peek { $0.replicas } }
     /// The other voters that are in sync and have healthy disks. Empty unless this replica is the leader.
     public var membersInSync: [ReplicaStatus] {
-        raft.replicas.filter { $0.isVoter && core.isClose($0, in: self) && core.ranking.sick[$0.id.node] == nil }
+        raft.replicas.filter { $0.isVoter && isInSync($0) && core.ranking.sick[$0.id.node] == nil }
     }
     /// Whether this node's disk is much slower than those of the other nodes, or cannot be written.
     public var hasSickDisk: Bool { core.ranking.sick[node] != nil }
@@ -132,12 +136,21 @@ public final class Replica {
         do throws(ProposeError) {
             let index = try raft.propose(payload, isAdmitted: isAdmitted)
             proposedBytes &+= payload.readableBytes
-            if timed == nil { timed = (index, core.environment.clock.now) }
+            time(index)
             core.markDirty(self)
             return index
         } catch {
             throw .raft(error)
         }
+    }
+
+    /// Samples a proposal, unless the last sampled one is still uncommitted.
+    private func time(_ index: LogIndex) {
+        isRarelyWritten = false
+        guard timed == nil else { return }
+        let now = core.environment.clock.now
+        isRarelyWritten = group.isPartition && now - lastTimedAt >= Ticker.rareWritePause && core.featureLevel >= .distantPeers
+        timed = (index, now)
     }
 
     /// Throws if an entry of this size would be rejected now. Call it before a decision that is expensive to undo.
@@ -186,7 +199,8 @@ public final class Replica {
     func finishTimed(through index: LogIndex) -> Duration? {
         guard let (timedIndex, since) = timed, timedIndex <= index else { return nil }
         timed = nil
-        return core.environment.clock.now - since
+        lastTimedAt = core.environment.clock.now
+        return lastTimedAt - since
     }
 
     /// Updates `leaderlessSince` and the election count.

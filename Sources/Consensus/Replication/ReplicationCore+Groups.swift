@@ -27,7 +27,8 @@ extension ReplicationCore {
         guard replica.raft.look().needsTicks else { return applied }
         let little = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
         guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return little }
-        let limit = replica.group.isPartition ? 16 * count : .max
+        // A snapshot takes several round trips, and the entries that were written meanwhile must still be here.
+        let limit = replica.group.isPartition ? 16 * count * (1 + ticker.slackMax) : .max
         let lacked = max(matched.byThoseHere, replica.raft.cut(keepingApplied: limit, bytesMax: .max))
         return min(applied, max(matched.byAll, min(little, lacked)))
     }

@@ -53,6 +53,8 @@ public final class ReplicationCore {
     let checkpointer: Checkpointer
     public private(set) lazy var quarantine = Quarantine(self)
     public private(set) lazy var halted = HaltedReplicas(self)
+    private(set) lazy var windows = PeerWindows(self)
+    private(set) lazy var snapshotServer = SnapshotServer(self)
     private let replayGuard: ReplayGuard
     public private(set) var entryMemory: EntryMemory
     /// For metrics.
@@ -65,9 +67,6 @@ public final class ReplicationCore {
     /// The counter that numbers snapshot requests and fetches.
     var nextRequestNumber: UInt64 = 0
     public let throttle: CatchUpThrottle
-    var heads: SnapshotHeads
-    /// The number of disk reads in progress for snapshots that other nodes fetch.
-    var snapshotReads = 0
     /// Reads that replicas wait for.
     var reads = Tickets()
 
@@ -111,7 +110,6 @@ public final class ReplicationCore {
         self.replayGuard = ReplayGuard(environment.replayWitness)
         self.ticker = Ticker(limits.raft)
         self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched)
-        self.heads = SnapshotHeads(limits.snapshots)
         self.entryMemory = EntryMemory(entries ?? SharedLimit(limits.memory.entries, cores: 1))
     }
 
@@ -147,7 +145,7 @@ public final class ReplicationCore {
         ticker.remove(replica)
         entryMemory.forget(replica)
         releaseFetch(of: replica)
-        heads.forget(group)
+        snapshotServer.forget(group)
         if !livesOn { leaders.forget(group) }
         replica.remove(at: now)
         // Delete the files only after the journal has dropped the group. Otherwise a restart would find entries without their files.
@@ -194,13 +192,14 @@ public final class ReplicationCore {
         for round in 0..<Self.roundsMax where !dirty.isEmpty {
             if round == 0 || environment.clock.now < now + Self.roundsTime { processDirty(at: now) }
         }
+        let nextWindow = windows.turn(at: now)
         relieveMemory()
         submit(at: now)
         isBeforeItsPart = false
         if !dirty.isEmpty { scheduleNextTurn() }
         ticker.resume(at: now)
         announceLeaders(at: now)
-        let nextSend = Instant.earliest(outbound.send(by: peers, at: now), announcements.due)
+        let nextSend = Instant.earliest(outbound.send(by: peers, at: now), Instant.earliest(announcements.due, nextWindow))
         let nextRetry = Instant.earliest(Instant.earliest(stalledUntil, fetchDue), throttle.nextRelease)
         return Instant.earliest(Instant.earliest(ticker.next, nextSend), Instant.earliest(nextRetry, progress.turn(of: self, at: now)))
     }
@@ -213,22 +212,22 @@ public final class ReplicationCore {
             // A removed replica must not write to the journal again.
             guard replicas[replica.group] === replica else { continue }
             process(replica, at: now)
-            entryMemory.count(replica)
         }
     }
 
-    private func process(_ replica: Replica, at now: Instant) {
+    func process(_ replica: Replica, at now: Instant) {
+        defer { entryMemory.count(replica) }
         adaptToSickDisk(replica)
         let before = replica.raft.look()
         guard before.hasReady else {
             ticker.update(replica, before)
             return announceRole(replica, before, at: now)
         }
-        replica.raft.takeReady(into: &ready)
+        replica.raft.takeReady(into: &ready, gate: windows.gate(for: replica.group))
         if replica.waits == nil { progress.watch(replica) }
         if let violation = ready.violation { return quarantine.handle(violation, of: replica.group) }
         if let observer, let leadership = ready.leadership { observer.changed(leadership, of: replica.group) }
-        route(&ready.messages, of: replica.group)
+        route(&ready.messages, of: replica)
         if ready.installed != nil { replica.installedToken = ready.token }
         if let token = ready.token { submissions.add(replica, token: token, from: &ready) }
         if !ready.committed.isEmpty { apply(ready.committed, to: replica, at: now) }
@@ -237,6 +236,7 @@ public final class ReplicationCore {
         announceRole(replica, replica.raft.look(), at: now)
         for read in ready.reads { replica.finishRead(read) }
         if let offer = ready.offer, replica.halt?.isCausedByEntry != false { take(offer, for: replica, at: now) }
+        if replica.isRarelyWritten { ticker.sleepAfterRareWrite(replica) }
         let after = replica.raft.look()
         ticker.update(replica, after)
         if after.hasReady { markDirty(replica) }
@@ -344,7 +344,7 @@ public final class ReplicationCore {
         for batch in batches {
             submissions.complete(batch) { replica, token, messages in
                 guard replicas[replica.group] === replica else { return }
-                route(&messages, of: replica.group)
+                route(&messages, of: replica)
                 replica.raft.persisted(token)
                 if let installed = replica.installedToken, token >= installed {
                     replica.installedToken = nil
@@ -387,9 +387,11 @@ public final class ReplicationCore {
         }
     }
 
-    private func route(_ messages: inout [RaftMessage], of group: RaftGroupID) {
+    private func route(_ messages: inout [RaftMessage], of replica: Replica) {
         // Drop messages to the voter that this node was before it lost its disk. That voter no longer exists.
-        for message in messages where message.to.node != voter.node { outbound.add(message, of: group) }
+        for message in messages where message.to.node != voter.node {
+            outbound.add(message, of: replica.group, sleepsSoon: replica.isRarelyWritten)
+        }
         messages.removeAll(keepingCapacity: true)
     }
 }

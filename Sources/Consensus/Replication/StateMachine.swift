@@ -43,6 +43,9 @@ public protocol StateMachine: AnyObject {
     /// compacted log may have gaps between the batches.
     func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords
 
+    /// The offset after the records of a piece. Nil if it is empty or cannot be decoded.
+    func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64?
+
     /// Starts to receive a snapshot, given the result of another member's ``snapshot(at:)``.
     /// - Parameter previous: an unfinished intake whose records may be reused.
     /// - Returns: nil if the bytes cannot be decoded (the machine has logged why), or if the machine is not ready. The head is then
@@ -89,6 +92,7 @@ extension StateMachine {
     public func noteSkippedEntry() {}
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
+    public func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { nil }
     public var isDamaged: Bool { false }
 
     /// A machine that restarts an interrupted snapshot from the beginning.

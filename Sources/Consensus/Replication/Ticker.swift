@@ -29,12 +29,16 @@ final class Ticker {
     private static let interval: Duration = .milliseconds(50)
     /// A group that applied nothing for so many rounds goes to sleep.
     private static let idleRoundsMax = 20
+    /// With this much time between its writes, a partition sends less if it sleeps after each than if it stays awake.
+    static let rareWritePause: Duration = .milliseconds(200)
 
     private let ticksMax: Int
     private var queues = Queue.allCases.map { _ in Deque<Entry>() }
     /// The entries of each queue that are not void.
     private var counts = Queue.allCases.map { _ in 0 }
     private(set) var round = 0
+    /// The ticks of two round trips to the farthest live node.
+    private(set) var slackMax = 0
     /// When the next round is due. Nil while all groups sleep.
     private(set) var next: Instant?
 
@@ -79,12 +83,12 @@ final class Ticker {
             + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
-        let hasDistantPeer = Self.slack(for: living, on: core) > 0
+        slackMax = Int(Self.slack(for: living, on: core))
         for replica in ticked {
-            let slack = hasDistantPeer ? Self.slack(for: replica.configuration.voters.map(\.node).filter(living.contains), on: core) : 0
+            let slack = slackMax > 0 ? Self.slack(for: replica.configuration.voters.map(\.node).filter(living.contains), on: core) : 0
             // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
             replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition, slack: slack)
-            letSleep(replica, living)
+            if round - replica.idleSinceRound >= Self.idleRoundsMax { letSleep(replica, living) }
             let raft = replica.raft.look()
             if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.ranking.sick.isEmpty { core.markDirty(replica) }
         }
@@ -118,7 +122,7 @@ final class Ticker {
 
     /// Lets an idle leader sleep if the nodes of all voters are alive. The nodes monitor each other, which replaces the group's heartbeats.
     private func letSleep(_ replica: Replica, _ living: Set<NodeID>) {
-        guard case .leader = replica.announcedRole, round - replica.idleSinceRound >= Self.idleRoundsMax else { return }
+        guard case .leader = replica.announcedRole else { return }
         let own = replica.core.voter
         let last = replica.last
         guard replica.configuration.voters.allSatisfy({ $0 == own || living.contains($0.node) }),
@@ -126,6 +130,12 @@ final class Ticker {
             replica.members.allSatisfy({ $0.match == last })
         else { return }
         replica.raft.quiesce()
+        // Whatever wakes the group next gets the full idle time.
+        if replica.raft.isQuiescent { replica.isRarelyWritten = false }
+    }
+
+    func sleepAfterRareWrite(_ replica: Replica) {
+        if replica.tickQueue != nil { letSleep(replica, replica.core.presence.living) }
     }
 
     /// Wakes the groups led here that have a member on `node`. That node may have restarted, and then waits to hear from the leaders.

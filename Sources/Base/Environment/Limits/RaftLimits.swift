@@ -16,8 +16,9 @@ public struct RaftLimits: Sendable {
     public var appliedEntriesKept = 256
     /// Bytes of the applied entries kept for members that are away or may follow this one next. The newest is kept whatever its size.
     public var appliedBytesKept = 4 << 20
-    /// How long a follower may lack an entry and still be in sync (Kafka: `replica.lag.time.max.ms`).
-    public var lagTimeMax: Duration = .seconds(30)
+    /// How long a follower may lack an entry and still be in sync (Kafka: `replica.lag.time.max.ms`). Kafka's 30 s would be too long:
+    /// commits do not wait for this follower, so writes would stall for that time when another replica stops.
+    public var lagTimeMax: Duration = .seconds(5)
     /// How long writes may wait or be rejected. At the limit the node reports a health problem.
     public var writeWaitMax: Duration = .seconds(10)
     /// Ticks between a leader's heartbeats.

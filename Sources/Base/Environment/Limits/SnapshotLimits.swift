@@ -2,7 +2,7 @@
 public struct SnapshotLimits: Sendable {
     /// Bytes of one piece. A record batch that is larger goes whole, as a piece of its own.
     public var pieceBytesMax = 1 << 20
-    /// Replicas of one core that are brought up to date at a time, each with one piece on its way. Further ones wait for their turn.
+    /// Replicas of one core that are brought up to date at a time. Further ones wait for their turn.
     public var fetchesMax = 4
     /// Pieces that one core reads from its disk for others at a time. Beyond it a request is dropped; it is asked again.
     public var readsMax = 8
@@ -14,7 +14,7 @@ public struct SnapshotLimits: Sendable {
     public var headsMax = 4
     /// Bytes of one image or manifest. A longer one is refused before it is taken into memory.
     public var headBytesMax = 1 << 30
-    /// How long an answer is waited for before it is asked again.
+    /// How long a response may take before the replica checks whether it was lost.
     public var answerMax: Duration = .milliseconds(500)
     /// Questions without an answer after which the leader is asked to name a source again.
     public var attemptsMax = 6

@@ -37,7 +37,7 @@ extension RaftGroup {
     @discardableResult
     mutating func appendOwn(_ kind: LogEntry.Kind, _ payload: ByteBuffer) -> LogIndex {
         invariant(role == .leader, "only a leader may append proposals")
-        wakeIfAsleep()
+        wake(sendsHeartbeat: false)
         let entry = LogEntry(index: log.last.index.next, term: term, kind: kind, payload: payload)
         leading.uncommittedBytes += entry.cost
         appendToLog(entry)

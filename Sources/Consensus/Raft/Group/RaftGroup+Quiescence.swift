@@ -27,14 +27,15 @@ extension RaftGroup {
     }
 
     /// Resumes heartbeats and election timeouts. A proposal or a read wakes a sleeping leader automatically.
-    public mutating func wake() {
+    /// - Parameter sendsHeartbeat: false if an append follows, which wakes the followers too.
+    public mutating func wake(sendsHeartbeat: Bool = true) {
         guard isQuiescent else { return }
         isQuiescent = false
         electionElapsed = 0
         guard role == .leader else { return }
         // No heartbeats were sent during the sleep, so silence must not fail the quorum check.
         for i in leading.progress.indices { leading.progress[i].isActive = true }
-        broadcastHeartbeat()
+        if sendsHeartbeat { broadcastHeartbeat() }
     }
 
     mutating func wakeIfAsleep() {

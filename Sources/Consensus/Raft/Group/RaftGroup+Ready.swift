@@ -12,7 +12,7 @@ extension RaftGroup {
     }
 
     /// Clears `ready` and fills it with the pending work. Each item is returned once.
-    public mutating func takeReady(into ready: inout Ready) {
+    public mutating func takeReady(into ready: inout Ready, gate: (any AppendGate)? = nil) {
         ready.clear()
         if let violation {
             ready.violation = violation
@@ -20,7 +20,7 @@ extension RaftGroup {
         }
         if role == .leader {
             startReadRound()
-            flushAppends(into: &ready.messages)
+            flushAppends(into: &ready.messages, gate: gate)
         }
         if leadership != reported {
             reported = leadership

@@ -4,13 +4,16 @@ public import Environment
 extension RaftGroup {
     // MARK: Sending
 
+    /// Reports that the ``AppendGate`` may now admit entries that it has held back.
+    public mutating func resumeAppends() { leading.wantsFlush = role == .leader }
+
     /// Sends each member the appends that flow control allows.
-    mutating func flushAppends(into outbox: inout [RaftMessage]) {
+    mutating func flushAppends(into outbox: inout [RaftMessage], gate: (any AppendGate)? = nil) {
         guard role == .leader, leading.wantsFlush else { return }
         leading.wantsFlush = false
         // Members with the same next index share one copy of the entries.
         var shared = SharedSlice()
-        for i in leading.progress.indices { flush(i, &shared, into: &outbox) }
+        for i in leading.progress.indices { flush(i, &shared, gate, into: &outbox) }
         if commit >= configurationIndex, leading.progress.contains(where: \.isLeaving) { leading.progress.removeAll(where: \.isLeaving) }
     }
 
@@ -19,26 +22,30 @@ extension RaftGroup {
         var entries: [LogEntry] = []
     }
 
-    private mutating func flush(_ i: Int, _ shared: inout SharedSlice, into outbox: inout [RaftMessage]) {
+    private mutating func flush(_ i: Int, _ shared: inout SharedSlice, _ gate: (any AppendGate)?, into outbox: inout [RaftMessage]) {
+        let member = leading.progress[i].id
         switch leading.progress[i].state {
         case .snapshot: break
         case .probe:
-            if leading.progress[i].isPaused { return }
+            if leading.progress[i].isPaused || !leading.progress[i].wasProbed && gate?.admitsEntries(to: member) == false { return }
             let hasEntries = leading.progress[i].beginProbe()
-            sendAppend(i, &shared, withEntries: hasEntries, into: &outbox)
+            sendAppend(i, &shared, gate, withEntries: hasEntries, into: &outbox)
         case .replicate:
-            while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits) {
+            while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits), gate?.admitsEntries(to: member) != false
+            {
                 leading.progress[i].isPoked = false
-                sendAppend(i, &shared, into: &outbox)
+                sendAppend(i, &shared, gate, into: &outbox)
                 if leading.progress[i].state != .replicate { return }
             }
             let isBehind = leading.progress[i].sentCommit < min(commit, leading.progress[i].next.previous)
-            if isBehind || leading.progress[i].isPoked { sendAppend(i, &shared, withEntries: false, into: &outbox) }
+            if isBehind || leading.progress[i].isPoked { sendAppend(i, &shared, gate, withEntries: false, into: &outbox) }
             leading.progress[i].isPoked = false
         }
     }
 
-    private mutating func sendAppend(_ i: Int, _ shared: inout SharedSlice, withEntries: Bool = true, into outbox: inout [RaftMessage]) {
+    private mutating func sendAppend(
+        _ i: Int, _ shared: inout SharedSlice, _ gate: (any AppendGate)?, withEntries: Bool = true, into outbox: inout [RaftMessage]
+    ) {
         let first = leading.progress[i].next
         guard let term = log.term(at: first.previous) else { return sendOffer(i, into: &outbox) }
         var entries: [LogEntry] = []
@@ -47,6 +54,7 @@ extension RaftGroup {
                 shared = SharedSlice(first: first, entries: log.slice(from: first, bytesMax: limits.appendBytesMax))
             }
             entries = shared.entries
+            gate?.noteSent(bytes: entries.reduce(0) { $0 + $1.cost }, to: leading.progress[i].id)
         }
         let through = entries.last?.index ?? first.previous
         let append = Append(previous: LogPosition(index: first.previous, term: term), commit: commit, entries: entries)
@@ -102,15 +110,7 @@ extension RaftGroup {
     private mutating func receiveAccepted(_ i: Int, _ match: LogIndex) {
         let isNew = leading.progress[i].accept(match)
         if match == log.last.index || isNew && leading.progress[i].state != .probe { leading.progress[i].isUnproven = false }
-        switch leading.progress[i].state {
-        case .probe:
-            // Even if `match` did not advance: the logs agree at `next - 1`, which is all that a probe checks.
-            if match.next >= leading.progress[i].next { leading.progress[i].becomeReplicate() }
-        case .snapshot:
-            // The member can continue from the log again, whether through this snapshot, an older one or appends that were in flight.
-            if match >= log.start.index { leading.progress[i].becomeReplicate() }
-        case .replicate: break
-        }
+        leading.progress[i].replicateIfMatched(at: match, logStart: log.start.index)
         leading.wantsFlush = true
         let member = leading.progress[i].id
         if isNew { advanceLeaderCommit() }
@@ -124,16 +124,7 @@ extension RaftGroup {
             leading.progress[i].readRound = readRound
             finishReads()
         }
-        guard resends else { return }
-        leading.progress[i].resume(isEager: isEager, limits)
-        let match = leading.progress[i].match
-        if match < log.last.index || leading.progress[i].state == .probe { leading.wantsFlush = true }
-        if leading.progress[i].state == .replicate, match < log.last.index, match == leading.progress[i].matchAtHeartbeat {
-            // No progress since the last heartbeat, so the appends in flight may be lost. The response to an empty append either
-            // acknowledges them all, or shows the gap.
-            leading.progress[i].isPoked = true
-        }
-        leading.progress[i].matchAtHeartbeat = match
+        if resends, leading.progress[i].resume(last: log.last.index, isEager: isEager, limits) { leading.wantsFlush = true }
     }
 
     mutating func receiveSnapshotResponse(_ progress: SnapshotProgress, from sender: VoterID) {

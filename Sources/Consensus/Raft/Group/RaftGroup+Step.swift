@@ -34,7 +34,8 @@ extension RaftGroup {
             if role == .candidate { receiveBallot(from: message.from, granted: granted) }
         case .append(let append):
             guard append.isWellFormed(term: message.term), follow(message.from) else { return }
-            isQuiescent = false
+            // An append that tells nothing new may have been overtaken by the heartbeat that put this member to sleep.
+            if !append.entries.isEmpty || append.previous.index > commit { isQuiescent = false }
             receiveAppend(append, from: message.from)
         case .heartbeat(let heartbeat):
             guard follow(message.from) else { return }

@@ -43,13 +43,31 @@ struct Progress: Sendable {
         return !isUnproven
     }
 
-    /// Allows the next probe.
+    /// Handles a heartbeat response, which allows the next probe.
     /// - Parameter isEager: also allow one append with entries, whatever is in flight.
-    mutating func resume(isEager: Bool, _ limits: MemberLimits) {
+    /// - Returns: whether there may be something to send.
+    mutating func resume(last: LogIndex, isEager: Bool, _ limits: MemberLimits) -> Bool {
         isPaused = false
-        guard isEager else { return }
-        if state == .probe { wasProbed = false }
-        if !hasRoom(limits) { inFlight.removeFirst() }
+        if isEager, state == .probe { wasProbed = false }
+        if isEager, !hasRoom(limits) { inFlight.removeFirst() }
+        // No progress since the last heartbeat, so the appends in flight may be lost. The response to an empty append either acknowledges
+        // them all, or shows the gap.
+        if state == .replicate, match.next < next, match == matchAtHeartbeat { isPoked = true }
+        matchAtHeartbeat = match
+        return match < last || state == .probe
+    }
+
+    /// Begins to pipeline appends if an acknowledgement of `index` allows it.
+    mutating func replicateIfMatched(at index: LogIndex, logStart: LogIndex) {
+        switch state {
+        case .probe:
+            // Even if `match` did not advance: the logs agree at `next - 1`, which is all that a probe checks.
+            if index.next >= next { becomeReplicate() }
+        case .snapshot:
+            // The member can continue from the log again, whether through this snapshot, an older one or appends that were in flight.
+            if index >= logStart { becomeReplicate() }
+        case .replicate: break
+        }
     }
 
     mutating func becomeProbe() {

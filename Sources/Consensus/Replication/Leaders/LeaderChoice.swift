@@ -9,8 +9,6 @@ public struct LeaderChoice {
     /// How long a leadership is not returned to the node that it came from. A stopping node gives away all its leaderships, and then stays
     /// up briefly to redirect its clients.
     private static let returnMin: Duration = .seconds(5)
-    /// A transfer stops all writes until its target has caught up, so the target must lag by less than this.
-    private static let targetLagMax: Duration = .seconds(1)
     /// A node that is heard again sooner than this after its loss may only have been overloaded.
     private static let outageMin: Duration = .seconds(1)
 
@@ -125,6 +123,8 @@ public struct LeaderChoice {
         // Whether a sick disk is a reason to transfer depends on the majority: see `leaveSickNode`.
         let own = core.ranking.rankWithoutDisk(of: core.voter.node)
         guard own > .suited || preferred.map({ $0 != core.voter.node }) ?? false else { return false }
+        // A transfer stops the writes until its target has them all, so a mere preference waits while the link is full.
+        if own == .suited, let preferred, core.windows.hasWaitingEntries(for: preferred) { return false }
         let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + Self.returnMin ? $0.node : nil }
         let heirs = fittest(of: readyVoters(of: replica).filter { $0.id.node != giver }, in: replica)
         guard let best = heirs.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
@@ -183,7 +183,7 @@ public struct LeaderChoice {
     private func readyVoters(of replica: Replica) -> [ReplicaStatus] {
         let configuration = replica.configuration
         return replica.members.filter {
-            configuration.voters.contains($0.id) && core.isClose($0, in: replica) && replica.lagTime(of: $0) < Self.targetLagMax
+            configuration.voters.contains($0.id) && replica.isUpToDate($0)
                 && !core.ranking.shuns($0.id.node, in: configuration, core.presence)
         }
     }

@@ -30,9 +30,6 @@ public enum Steering: Sendable {
 }
 
 extension ReplicationCore {
-    /// A learner is promoted to voter once it lags by at most this many entries.
-    static let lagMax: UInt64 = 256
-
     /// Takes one step toward the target members, if this node leads the group and the previous step is complete.
     /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
     public func steer(_ group: RaftGroupID, toward wanted: WantedMembers, renewed: Set<NodeID>) -> Steering {
@@ -48,7 +45,9 @@ extension ReplicationCore {
             // New voters start as learners, so that commits do not wait for them. Target learners are added in the same step: a target
             // voter may be permanently lost, and only the node that replaces it can report that.
             change(replica, voters: current.voters, learners: current.learners + strangers)
-        } else if newcomers.allSatisfy({ isClose($0, in: replica) && hasHeardThatItBelongs($0, in: replica) }),
+        } else if newcomers.allSatisfy({
+            replica.raft.replica($0).map(replica.isUpToDate) == true && hasHeardThatItBelongs($0, in: replica)
+        }),
             areMostHere(goal.voters, renewed: renewed), !dropsRepairSource(goal.voters, of: replica)
         {
             change(replica, voters: goal.voters, learners: goal.learners)
@@ -82,23 +81,13 @@ extension ReplicationCore {
         let absent = wanted.filter {
             $0 != voter
                 && (renewed.contains($0.node) || !voters.contains($0)
-                    || !(isClose($0, in: replica) || replica.isStarting($0, lagMax: Self.lagMax)))
+                    || !(replica.isInSync($0) || replica.isStarting($0)))
         }
         if !absent.isEmpty { lacking[group] = absent.map(\.node) }
     }
 
     /// Clears the record of a group's missing replicas before it is checked again.
     public func forgetLacking(of group: RaftGroupID) { lacking[group] = nil }
-
-    /// Whether the member is in sync. Ignores `isActive`: the quorum check resets that as often as groups are steered, maybe just before.
-    func isClose(_ member: ReplicaStatus, in replica: Replica) -> Bool {
-        member.state == .replicate && presence.isHere(member.id.node) && member.match.rawValue + Self.lagMax >= replica.last.rawValue
-            && replica.lagTime(of: member) < limits.raft.lagTimeMax
-    }
-
-    private func isClose(_ member: VoterID, in replica: Replica) -> Bool {
-        replica.peek { $0.replica(member) }.map { isClose($0, in: replica) } ?? false
-    }
 
     /// Until the member has the configuration entry, its node may still delete the replica as obsolete: see ``isDispensable(_:)``.
     private func hasHeardThatItBelongs(_ member: VoterID, in replica: Replica) -> Bool {

@@ -16,6 +16,8 @@ struct CommitNotices {
     private let interval: Duration
     private var held: [Key: RaftMessage] = [:]
     private var next = Instant.origin
+    /// Whether the first held notice is to wait for an interval, even after a quiet one.
+    private var startsWait = false
 
     init(interval: Duration) { self.interval = interval }
 
@@ -24,7 +26,7 @@ struct CommitNotices {
 
     /// Notes an outgoing message. An append replaces the notice that is held for the same member.
     /// - Returns: whether the message is held.
-    mutating func holds(_ message: RaftMessage, of group: RaftGroupID) -> Bool {
+    mutating func holds(_ message: RaftMessage, of group: RaftGroupID, sleepsSoon: Bool = false) -> Bool {
         // Every node acts on the metadata that it has applied, so clients do wait for these notices.
         guard group != .metadata else { return false }
         let key = Key(group: group, node: message.to.node)
@@ -32,6 +34,7 @@ struct CommitNotices {
         // An empty append that follows an older term or precedes the commit is a probe, and entries wait for its response.
         case .append(let append)
         where append.entries.isEmpty && append.previous.term == message.term && append.previous.index >= append.commit:
+            if held.isEmpty { startsWait = sleepsSoon }
             held[key] = message
             return true
         case .append: held[key] = nil
@@ -44,6 +47,8 @@ struct CommitNotices {
 
     /// Takes the notices if they are due. After a quiet interval they are due at once.
     mutating func take(at now: Instant) -> [PeerFrame.Message] {
+        if startsWait, !held.isEmpty { next = now + interval }
+        startsWait = false
         guard let due, due <= now else { return [] }
         next = now.nextMultiple(of: interval)
         defer { held = [:] }

@@ -14,8 +14,9 @@ struct Outbound {
         shardNotices = CommitNotices(interval: limits.commitNoticeInterval * 5)
     }
 
-    mutating func add(_ message: RaftMessage, of group: RaftGroupID) {
-        let isHeld = group.isPartition ? notices.holds(message, of: group) : shardNotices.holds(message, of: group)
+    /// - Parameter sleepsSoon: the heartbeat that puts the group to sleep will probably replace a commit notice.
+    mutating func add(_ message: RaftMessage, of group: RaftGroupID, sleepsSoon: Bool = false) {
+        let isHeld = group.isPartition ? notices.holds(message, of: group, sleepsSoon: sleepsSoon) : shardNotices.holds(message, of: group)
         if isHeld { return }
         add(PeerFrame.Message(group: group, message: message))
     }
@@ -29,8 +30,8 @@ struct Outbound {
         frames[place].frame.messages.append(framed)
     }
 
-    mutating func add(_ message: SnapshotMessage) {
-        let place = place(of: .bulk, to: message.to.node)
+    mutating func add(_ message: SnapshotMessage, on lane: PeerFrame.Lane) {
+        let place = place(of: lane, to: message.to.node)
         frames[place].frame.snapshots.append(message)
     }
 

@@ -27,7 +27,7 @@ public struct PeerFrame: Sendable {
     public var lane: Lane
     /// In sending order.
     public var messages: [Message]
-    /// Snapshot requests and responses. Bulk only.
+    /// Snapshot requests and responses, and echoes.
     public var snapshots: [SnapshotMessage]
     /// Node-level messages. Control only, except for ``PeerNote/forwarded(_:)``.
     public var notes: [PeerNote]

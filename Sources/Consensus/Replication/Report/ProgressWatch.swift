@@ -29,7 +29,7 @@ public final class ProgressWatch {
     private var next: Instant?
 
     func watch(_ replica: Replica) {
-        replica.waits = ReplicaWaits()
+        replica.waits = ReplicaWaits(commit: replica.peek { $0.commit })
         watched.append(replica.group)
     }
 
@@ -92,14 +92,24 @@ final class ReplicaWaits {
     fileprivate var sinceRejection = ReplicaWaits.retryMax
     fileprivate var followers: [(id: VoterID, wait: LogWait)] = []
 
+    /// The commit index at the last sample.
+    fileprivate var commit: LogIndex
+    /// The members that were in sync at the last sample.
+    fileprivate var inSync: [VoterID] = []
+
+    init(commit: LogIndex) { self.commit = commit }
+
     fileprivate var isEmpty: Bool { applying == nil && rejecting == nil && followers.isEmpty }
 
     fileprivate func sample(_ replica: Replica) -> ProgressWatch.Stall? {
         let (isLeader, applied, commit, last) = replica.peek { ($0.role == .leader, $0.applied, $0.commit, $0.last.index) }
         // A member that is offline is out of sync in any case.
-        followers = replica.members.filter { $0.isVoter && replica.core.presence.isHere($0.id.node) }.compactMap { member in
+        let online = replica.members.filter { replica.core.presence.isHere($0.id.node) }
+        followers = online.compactMap { member in
             LogWait(after: followers.first { $0.id == member.id }?.wait, position: member.match, end: last).map { (member.id, $0) }
         }
+        inSync = online.filter(replica.isInSync).map(\.id)
+        self.commit = commit
         applying = LogWait(after: applying, position: applied, end: isLeader ? last : commit)
         rejecting = isLeader && sinceRejection < Self.retryMax ? LogWait(after: rejecting, position: last, end: last.next) : nil
         sinceRejection += ProgressWatch.interval
@@ -111,15 +121,31 @@ final class ReplicaWaits {
 }
 
 extension Replica {
-    /// For how long a voter has lacked an entry of this leader, in whole seconds.
+    /// Whether a member of this leader is in sync. It joins when it holds all that was committed at the last sample, at most a second ago.
+    /// As in Kafka, it then stays until it goes offline, or has lacked an entry for ``RaftLimits/lagTimeMax``.
+    func isInSync(_ member: ReplicaStatus) -> Bool {
+        guard member.state == .replicate, core.presence.isHere(member.id.node), lagTime(of: member) < core.limits.raft.lagTimeMax else {
+            return false
+        }
+        return member.match >= recentCommit || waits?.inSync.contains(member.id) == true
+    }
+
+    func isInSync(_ member: VoterID) -> Bool { peek { $0.replica(member) }.map(isInSync) ?? false }
+
+    /// Whether writes may be made to wait for the member, by a transfer to it or by its promotion to a voter.
+    func isUpToDate(_ member: ReplicaStatus) -> Bool { isInSync(member) && lagTime(of: member) == .zero }
+
+    private var recentCommit: LogIndex { waits?.commit ?? peek { $0.commit } }
+
+    /// For how long a member has lacked an entry of this leader, in whole seconds.
     func lagTime(of member: ReplicaStatus) -> Duration {
         guard let follower = waits?.followers.first(where: { $0.id == member.id }), member.match < last else { return .zero }
         return follower.wait.time
     }
 
     /// Whether the group is new, and a live member's first response is not overdue. As in Kafka, a new partition starts fully replicated.
-    func isStarting(_ member: VoterID, lagMax: UInt64) -> Bool {
-        guard last.rawValue <= lagMax, let status = peek({ $0.isFirstLeader ? $0.replica(member) : nil }) else { return false }
+    func isStarting(_ member: VoterID) -> Bool {
+        guard recentCommit <= LogIndex.zero.next, let status = peek({ $0.isFirstLeader ? $0.replica(member) : nil }) else { return false }
         return status.match == .zero && core.presence.isHere(member.node) && lagTime(of: status) == .zero
     }
 }

@@ -93,9 +93,9 @@ extension ReplicationCore {
         if !replica.stalled.isEmpty { return "\(replica.stalled.count) committed entries are waiting for disk space" }
         if group.snapshot != nil { return "it is receiving a snapshot, because the leader's log no longer has the entries that it needs" }
         if group.votersBefore != nil { return "a membership change is in progress" }
-        for follower in group.followers {
+        for (follower, member) in zip(group.followers, replica.members) {
             if !follower.isHeard { return "node \(follower.node) is unresponsive" }
-            if follower.lag > Self.lagMax { return "node \(follower.node) lags by \(follower.lag) entries" }
+            if follower.lag > 0, !replica.isInSync(member) { return "node \(follower.node) lags by \(follower.lag) entries" }
         }
         return nil
     }

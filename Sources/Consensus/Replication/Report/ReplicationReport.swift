@@ -85,14 +85,14 @@ extension ReplicationReport {
     }
 
     /// Updates each node's `lag` from a group that is led here.
-    /// - Returns: whether a voter is unreachable or out of sync.
+    /// - Returns: whether a voter is unreachable.
     private mutating func noteLag(of replica: Replica, lost: Set<NodeID>) -> Bool {
         let last = replica.last.rawValue
         var isBehind = false
         for member in replica.members {
             let lacks = last - min(last, member.match.rawValue)
             lag[member.id.node] = max(lag[member.id.node] ?? 0, lacks)
-            if member.isVoter, lost.contains(member.id.node) || lacks > ReplicationCore.lagMax { isBehind = true }
+            if member.isVoter, lost.contains(member.id.node) { isBehind = true }
         }
         return isBehind
     }

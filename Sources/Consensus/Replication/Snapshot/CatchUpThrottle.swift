@@ -66,8 +66,14 @@ public final class CatchUpThrottle {
     func nextRequest(of replica: Replica, at now: Instant) -> Instant? {
         if let quota = followerQuota(of: replica), let due = quota.debt.nextCheck(rate: quota.rate, at: now) { return due }
         guard let due = debt.nextCheck(rate: rate, at: now) else { return nil }
-        let pending = replica.core.fetching.values.count { $0.fetch?.asked != nil }
+        let pending = replica.core.fetching.values.reduce(0) { $0 + ($1.fetch?.asked?.pending ?? 0) }
         return ledger.hasCredit(for: replica.group, besides: pending) ? nil : due
+    }
+
+    /// Whether the replica may request pieces before the earlier ones have arrived: the rate will allow them by the time they come.
+    func allowsRequestAhead(of replica: Replica, roundTrip: Duration, at now: Instant) -> Bool {
+        guard !applies(to: replica) else { return false }
+        return debt.add(0, rate: rate, at: now) <= Double(rate) * (roundTrip / .seconds(1)) || nextRequest(of: replica, at: now) == nil
     }
 
     func noteFetched(_ bytes: Int, of replica: Replica, at now: Instant) {

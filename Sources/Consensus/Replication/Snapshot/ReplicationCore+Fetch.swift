@@ -35,6 +35,7 @@ extension ReplicationCore {
         nextRequestNumber += 1
         replica.fetch = fetch
         replica.fetch?.serial = nextRequestNumber
+        replica.fetch?.headNumber = nextRequestNumber
         replica.fetch?.turn = nextRequestNumber
         fetching[replica.group] = replica
     }
@@ -100,12 +101,16 @@ extension ReplicationCore {
 
     private func overdue(_ replica: Replica, at now: Instant) {
         replica.fetch?.due = nil
-        if replica.fetch?.asked != nil {
-            replica.fetch?.asked = nil
-            replica.fetch?.attempts += 1
-        }
+        // The link to a leader that is still heard is probably only slow, and a new offer would name the same source.
+        let patience = replica.fetch?.source == replica.leader ? limits.snapshots.answerMax * 20 : .zero
+        if let asked = replica.fetch?.asked, asked.silence(at: now) >= patience { replica.fetch?.attempts += 1 }
         if let fetch = replica.fetch, fetch.attempts >= limits.snapshots.attemptsMax { return giveUpSource(of: replica) }
-        proceed(replica, at: now)
+        guard let asked = replica.fetch?.asked else { return proceed(replica, at: now) }
+        // The piece may be waiting in a queue. It is requested again only if the response to this arrives first.
+        nextRequestNumber += 1
+        let echo = asked.echo ?? nextRequestNumber
+        replica.fetch?.asked?.echo = echo
+        send(.echo, number: echo, for: replica, at: now)
     }
 
     /// Asks the leader for a new offer, and keeps the data received so far.
@@ -139,7 +144,7 @@ extension ReplicationCore {
             if intake.mark.index <= replica.raft.applied { return endFetch(of: replica) }
             if intake.needs == nil { return install(intake, of: replica, at: now) }
         }
-        guard let source = fetch.source else { return }
+        guard fetch.source != nil else { return }
         // Do not request a piece that would not fit on the disk. The slot goes to a snapshot that may free space.
         guard hasSpace(for: limits.snapshots.pieceBytesMax) || SpaceFreeingSnapshot(for: replica).mayUseReserve else {
             if fetch.isActive { wantsFetchRound = true }
@@ -152,10 +157,30 @@ extension ReplicationCore {
             replica.fetch?.due = due
             return
         }
-        replica.fetch?.due = now + limits.snapshots.answerMax * fetch.timeoutFactor
         nextRequestNumber += 1
-        replica.fetch?.asked = nextRequestNumber
-        sendSnapshotMessage(.ask(fetch.request), number: nextRequestNumber, of: replica.group, to: source)
+        replica.fetch?.asked = SnapshotRequests(number: nextRequestNumber, at: now)
+        send(fetch.request, number: nextRequestNumber, for: replica, at: now)
+    }
+
+    /// Requests use the control connection, so that they do not wait behind this node's own entries.
+    private func send(_ request: SnapshotMessage.Request, number: UInt64, for replica: Replica, at now: Instant) {
+        guard let source = replica.fetch?.source else { return }
+        replica.fetch?.due = now + limits.snapshots.answerMax
+        outbound.add(SnapshotMessage(group: replica.group, from: voter, to: source, number: number, content: .ask(request)), on: .control)
+    }
+
+    /// Keeps several pieces in flight, after one of them has arrived.
+    private func extend(_ requests: SnapshotRequests, of replica: Replica, at now: Instant) {
+        guard featureLevel >= .distantPeers, let source = replica.fetch?.source else { return }
+        var requests = requests
+        requests.notePiece(at: now)
+        let roundTrip = nodes.roundTrips.allowance(for: [source.node])
+        if throttle.allowsRequestAhead(of: replica, roundTrip: roundTrip, at: now), hasSpace(for: limits.snapshots.pieceBytesMax) {
+            for _ in 0..<requests.fill(roundTrip: roundTrip, at: now) { send(.nextRecords, number: requests.number, for: replica, at: now) }
+        }
+        guard requests.pending > 0 else { return }
+        replica.fetch?.asked = requests
+        replica.fetch?.due = now + limits.snapshots.answerMax
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {
@@ -169,13 +194,28 @@ extension ReplicationCore {
 
     // MARK: - Responses
 
-    func receive(_ response: SnapshotMessage.Answer, _ message: SnapshotMessage, for replica: Replica, at now: Instant) {
-        guard replica.fetch?.accept(response, message) == true, let fetch = replica.fetch else { return }
+    func receive(_ message: SnapshotMessage, at now: Instant) {
+        switch message.content {
+        case .ask(let request): snapshotServer.serve(request, message, at: now)
+        case .answer where PeerWindows.isConfirmation(message): windows.receive(confirmation: message, at: now)
+        case .answer(let response):
+            guard message.to == voter, let replica = replicas[message.group], replica.fetch?.source == message.from else { return }
+            receive(response, number: message.number, for: replica, at: now)
+        }
+    }
+
+    private func receive(_ response: SnapshotMessage.Answer, number: UInt64, for replica: Replica, at now: Instant) {
+        guard let fetch = replica.fetch, fetch.awaits(response, number: number) else { return }
+        replica.fetch?.asked = nil
         switch (response, fetch.phase) {
+        case _ where number == fetch.asked?.echo:
+            replica.fetch?.attempts += 1
+            overdue(replica, at: now)
         case (.head(let mark, let from, let total, let bytes), .head(let head)):
+            replica.fetch?.headNumber = number
             takeHead(mark, from: from, total: total, bytes, after: head, for: replica, at: now)
         case (.records(let from, let bytes), .records(let intake)):
-            takeRecords(bytes, from: from, into: intake, of: replica, at: now)
+            takeRecords(bytes, from: from, requests: fetch.asked?.number == number ? fetch.asked : nil, into: intake, of: replica, at: now)
         case (.gone, _):
             // The head's records were deleted. Require a newer head: the old one would fail again, and each request keeps it cached.
             if case .records(let intake) = fetch.phase {
@@ -235,7 +275,9 @@ extension ReplicationCore {
         proceed(replica, at: now)
     }
 
-    private func takeRecords(_ bytes: ByteBuffer, from: Int64, into intake: any SnapshotIntake, of replica: Replica, at now: Instant) {
+    private func takeRecords(
+        _ bytes: ByteBuffer, from: Int64, requests: SnapshotRequests?, into intake: any SnapshotIntake, of replica: Replica, at now: Instant
+    ) {
         // The replica may have applied these entries since it sent the request.
         guard intake.mark.index > replica.raft.applied else { return endFetch(of: replica) }
         guard intake.needs?.lowerBound == from else { return proceed(replica, at: now) }
@@ -251,6 +293,7 @@ extension ReplicationCore {
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
         throttle.noteFetched(bytes.readableBytes, of: replica, at: now)
+        if let requests, intake.needs != nil { extend(requests, of: replica, at: now) }
         proceed(replica, at: now)
     }
 

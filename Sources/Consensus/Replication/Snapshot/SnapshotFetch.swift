@@ -35,12 +35,10 @@ struct SnapshotFetch {
     var turn: UInt64 = 0
     /// Whether the fetch holds one of the ``SnapshotLimits/fetchesMax`` slots.
     var isActive = false
-    /// The number of the outstanding request, if any.
-    var asked: UInt64?
-    /// Late responses up to this request number say nothing about the current timeout.
-    private var judged: UInt64 = 0
-    /// The multiple of ``SnapshotLimits/answerMax`` that a request waits for its response.
-    private(set) var timeoutFactor = 1
+    /// The outstanding requests, if any.
+    var asked: SnapshotRequests?
+    /// The number of the request that completed the head. Earlier requests were for the records of another snapshot.
+    var headNumber: UInt64 = 0
     /// When to retry or continue if no response arrives.
     var due: Instant?
     /// Consecutive requests without a useful response.
@@ -56,26 +54,13 @@ struct SnapshotFetch {
     /// Whether a leader has offered a snapshot. If not, the log may still bring the replica up to date.
     var isOffered = false
 
-    private static let timeoutFactorMax = 16
-    /// A smaller piece is not late for lack of bandwidth.
-    private static let largePieceBytes = 256 << 10
-
-    /// Whether the response is for the outstanding request, which it then ends.
-    ///
-    /// A large piece that arrives after its timeout doubles the timeout. The fetches of all cores share the network, and if each piece took
-    /// longer than a fixed timeout, none would ever be accepted.
-    mutating func accept(_ response: SnapshotMessage.Answer, _ message: SnapshotMessage) -> Bool {
-        guard source == message.from else { return false }
-        if asked == message.number {
-            asked = nil
-            judged = message.number
-            return true
+    /// Whether a response from the source is of use. The next records are, even if their request was given up.
+    func awaits(_ response: SnapshotMessage.Answer, number: UInt64) -> Bool {
+        if number == asked?.number || number == asked?.echo { return true }
+        guard isActive, number > headNumber, case .records(let from, let bytes) = response, case .records(let intake) = phase else {
+            return false
         }
-        if case .records(_, let bytes) = response, bytes.readableBytes >= Self.largePieceBytes, message.number > max(judged, serial) {
-            timeoutFactor = min(2 * timeoutFactor, Self.timeoutFactorMax)
-            judged = asked ?? message.number
-        }
-        return false
+        return bytes.readableBytes > 0 && intake.needs?.lowerBound == from
     }
 
     var intake: (any SnapshotIntake)? {

@@ -68,6 +68,11 @@ struct SnapshotHeads {
         heads.append(Head(group: group, mark: mark, bytes: bytes, used: now))
     }
 
+    /// A member still waits for a part, so the heads of the group that are being fetched are not idle.
+    mutating func keep(_ group: RaftGroupID, at now: Instant) {
+        for place in heads.indices where heads[place].group == group && heads[place].isBeingFetched { heads[place].used = now }
+    }
+
     /// Drops the heads that have been idle for `idleMax`.
     mutating func tidy(at now: Instant) { heads.removeAll { $0.used + idleMax <= now } }
 

@@ -2,7 +2,7 @@ public import Environment
 public import NIOCore
 public import Raft
 
-/// A message of a snapshot transfer. The lagging member sends one request at a time. Any member can respond, because committed state never
+/// A message of a snapshot transfer. The lagging member requests each piece. Any member can respond, because committed state never
 /// changes. Like all messages, it may be lost, duplicated, delayed or reordered.
 public struct SnapshotMessage: Sendable {
     public var group: RaftGroupID
@@ -17,13 +17,19 @@ public struct SnapshotMessage: Sendable {
         case answer(Answer)
     }
 
-    public enum Request: Sendable {
+    public enum Request: Equatable, Sendable {
         /// Requests the first part of a head at this index or later.
         case head(atLeast: LogIndex)
         /// Requests more of the head at this position, starting at byte `from`.
         case headPart(LogPosition, from: Int)
         /// Requests the complete record batches in `from..<upTo`.
         case records(from: Int64, upTo: Int64)
+
+        /// Requests the piece after the last one that was requested with this number. From ``FeatureLevel/distantPeers`` on.
+        static let nextRecords = Request.records(from: -1, upTo: -1)
+        /// Requests nothing but a response, which shows that a connection has delivered or lost what was sent on it before. No head has
+        /// this position, so every release responds with ``Answer/gone``.
+        static let echo = Request.headPart(.zero, from: 0)
     }
 
     public enum Answer: Sendable {

@@ -166,6 +166,8 @@ extension Partition: StateMachine {
         snapshotter.records(in: range, bytesMax: bytesMax)
     }
 
+    package func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { PartitionSnapshotter.endOffset(of: piece) }
+
     package func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
         snapshotter.beginIntake(mark, head, after: previous as? PartitionIntake)
     }

@@ -1,4 +1,5 @@
 import Environment
+import KafkaRecords
 import NIOCore
 import Raft
 import RecordLog
@@ -73,6 +74,23 @@ struct PartitionSnapshotter {
                 throw DiskError(.io(5), operation: "read records (\(error)) of", path: file)
             }
         }
+    }
+
+    /// See ``StateMachine/endOffset(ofSnapshotPiece:)``.
+    static func endOffset(of piece: ByteBuffer) -> Int64? {
+        var rest = piece
+        var end: Int64?
+        while rest.readableBytes > 0 {
+            do throws(RecordsError) {
+                let header = try RecordBatch(parsing: rest).header
+                end = header.nextOffset
+                rest.moveReaderIndex(forwardBy: header.sizeInBytes)
+            } catch {
+                // The receiver rejects such a piece, and logs why.
+                return nil
+            }
+        }
+        return end
     }
 
     // MARK: - Receiving
