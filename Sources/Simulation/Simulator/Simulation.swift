@@ -19,6 +19,8 @@ package struct Simulation: Sendable {
 
     /// From this seed on, one in four combines features. The runs of the earlier ones stay the same.
     static let firstCombinedSeed: UInt64 = 100_000
+    /// From this seed on, ten in twenty have a ``Distance``.
+    static let firstDistantSeed: UInt64 = 200_000
 
     package init(seed: UInt64) { self.seed = seed }
 
@@ -65,11 +67,15 @@ package struct Simulation: Sendable {
             if seed > 2000, seed % 29 < 4, mutant == nil, profile.traffic.carrying == .never { profile.hasOffsetsTopic = true }
             if seed > 2000, seed % 23 == 1, mutant == nil { StreamsGroupWorkload.adjust(&profile) }
             if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
+            // Small send windows.
+            if seed > 100, seed % 31 < 8, mutant == nil { profile.limits.peers.socketBytesMax = 1000 }
+            if seed >= Self.firstDistantSeed, seed % 20 < 10, mutant == nil, nodes ?? 3 >= 3 { Distance.adjust(&profile, seed: seed) }
         }
         trace.note("\(world.profile)")
         defer { world.end() }
         do throws(SimulationFailure) {
             try world.live()
+            if let distance = world.profile.distance { try CatchUpDrill(distance, seed: seed, trace: trace).run() }
         } catch {
             throw Failed(failure: error, traceHash: trace.hash, recent: trace.recent)
         }
@@ -117,7 +123,10 @@ extension SimulatedWorld {
     }
 
     /// Five election timeouts, plus time for restarts and clients.
-    private var recoveryTime: Int64 { 5 * 2 * Int64(profile.limits.raft.electionTicks) * 50_000_000 + 500_000_000 }
+    private var recoveryTime: Int64 {
+        5 * 2 * Int64(profile.limits.raft.electionTicks) * 50_000_000 + 500_000_000 + 30
+            * (profile.distance?.roundTrip.nanosecondsSaturating ?? 0)
+    }
 
     private func recover() throws(SimulationFailure) {
         // If the faults prevented creating the topics, allow time for that. After a lost disk, a quorum needs both other nodes, and one

@@ -2,10 +2,12 @@
 
 import contextlib
 import pathlib
-from collections.abc import Callable
+import random
+from collections.abc import Callable, Iterator
 
 import pytest
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, ElectionType, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters import offsets
 from adapters.java import Java
@@ -22,7 +24,8 @@ pytestmark = pytest.mark.sleeps
 ROUND_TRIP = 0.15
 
 
-def test_a_restarted_cluster_creates_topics_and_commits_transactions(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+@pytest.fixture
+def distant(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> Iterator[Cluster]:
     cluster = new_cluster(certificates=Certificates(tmp_path / "certificates"))
     with contextlib.ExitStack() as stack:
         for node in cluster.nodes:
@@ -33,6 +36,12 @@ def test_a_restarted_cluster_creates_topics_and_commits_transactions(new_cluster
             stack.callback(DelayingRelay(int(peer.rpartition(":")[2]), port, ROUND_TRIP / 2).end)
         cluster.start()
         until("both round trips are exported", lambda: Metrics(cluster.nodes[0]).sum("martlet_peer_round_trip_seconds") >= 2 * ROUND_TRIP)
+        yield cluster
+
+
+def test_a_restarted_cluster_creates_topics_and_commits_transactions(distant: Cluster) -> None:
+    cluster = distant
+    with contextlib.ExitStack() as stack:
         cluster.nodes[1].martlet("topics", "create", "results", "--partitions", "3")
         assert offsets(Java(cluster.address).produce("results", 0, [Record(b"first")], idempotent=True)) == [0]
 
@@ -48,3 +57,28 @@ def test_a_restarted_cluster_creates_topics_and_commits_transactions(new_cluster
             producer.send_offsets_to_transaction([TopicPartition("results", 0, number)], consumer.consumer_group_metadata(), DEADLINE)
             producer.commit_transaction(DEADLINE)
         assert consumer.committed([TopicPartition("results", 0)], DEADLINE)[0].offset == 2
+
+
+def test_a_group_reads_every_byte_from_a_node_that_has_caught_up_by_snapshot(distant: Cluster) -> None:
+    admin = AdminClient({"bootstrap.servers": distant.address})
+    admin.create_topics([NewTopic("events", 1, replica_assignment=[[3, 1, 2]])])["events"].result(DEADLINE)
+    distant.wait_healthy()
+    distant.nodes[2].kill()
+    values = [random.Random(number).randbytes(100_000) for number in range(200)]
+    producer = Producer({"bootstrap.servers": distant.address, "enable.idempotence": True})
+    for value in values:
+        producer.produce("events", value)
+    assert producer.flush(DEADLINE) == 0
+
+    distant.start()
+    assert sum(Metrics(node).sum("martlet_raft_snapshot_sent_bytes_total") for node in distant.nodes) > 10_000_000
+
+    def is_led_by_returned_node() -> bool:
+        admin.elect_leaders(ElectionType.PREFERRED, [TopicPartition("events", 0)]).result(DEADLINE)
+        return admin.list_topics("events", DEADLINE).topics["events"].partitions[0].leader == 3
+
+    until("the returned node leads", is_led_by_returned_node)
+    settings = {"bootstrap.servers": distant.address, "group.id": "app", "auto.offset.reset": "earliest"}
+    with contextlib.closing(Consumer(settings)) as consumer:
+        consumer.subscribe(["events"])
+        assert [record.value() for record in consumer.consume(len(values), DEADLINE)] == values

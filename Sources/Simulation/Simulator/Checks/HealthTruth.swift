@@ -33,7 +33,7 @@ struct HealthTruth {
         }
     }
 
-    /// A replica that lacks more entries than this is not in sync.
+    /// The cluster is calm, so a replica that lacks more entries than this has lacked them for long.
     private static let lagMax: UInt64 = 256
 
     /// The faults that every running node must report.

@@ -41,6 +41,7 @@ final class SimulatedNetwork: Sendable {
                 delayMax: profile.delayMax.nanosecondsSaturating,
                 cuts: Array(repeating: Array(repeating: 0, count: profile.nodes), count: profile.nodes),
                 clogs: Array(repeating: Array(repeating: 0, count: profile.nodes), count: profile.nodes)))
+        profile.distance?.shape(self, nodes: profile.nodes)
     }
 
     func send(_ frame: PeerFrame, from: Int, to: Int) {

@@ -59,6 +59,8 @@ struct Profile: Sendable {
     var loss = 0.0
     var duplication = 0.0
     var delayMax: Duration = .milliseconds(1)
+    /// Nil if the links have no lasting delay and no rate.
+    var distance: Distance?
     /// How long a link stays cut, at most.
     var cutMax: Duration = .seconds(3)
 

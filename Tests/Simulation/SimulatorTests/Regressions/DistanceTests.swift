@@ -3,11 +3,11 @@ import Environment
 import Gateway
 import Node
 import Raft
-import Replication
 import Storage
 import TestTraits
 import Testing
 
+@testable import Replication
 @testable import Simulator
 
 /// Links that have a lasting round trip and a rate.
@@ -35,6 +35,51 @@ import Testing
         let sent = try #require(cluster.world.network.sentBytes(from: 0, to: 2)) - before
         #expect(sent < 3_300_000)
         #expect(cluster.world.queue.now - began < 6_000_000_000)
+    }
+
+    @Test(arguments: [2, 150, 300], 1...3 as ClosedRange<UInt64>)
+    func aFollowerUnderLoadCatchesUpWithTheSpareBandwidth(roundTrip: Int, seed: UInt64) throws {
+        let distance = Distance(roundTrip: .milliseconds(roundTrip), bytesPerSecond: 1_500_000, isOneNodeFar: seed != 1)
+        try CatchUpDrill(distance, seed: seed + UInt64(roundTrip)).run()
+    }
+
+    @Test func distantNodesServeTransactionsProducersQueuesAndAdmins() throws {
+        let reports = try (0..<3).map { try Simulation(seed: Simulation.firstDistantSeed + $0).run() }
+        for event in [Coverage.transformationCommitted, .producerIDGiven, .retryAwaited, .topicMade] {
+            #expect(reports.contains { $0.coverage[event] != nil }, "\(event)")
+        }
+    }
+
+    @Test func aBurstWaitsInTheLogAndNotInTheLinksQueue() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(2), bytesPerSecond: 2_000_000)
+        let before = try #require(cluster.world.network.sentBytes(from: 0, to: 2))
+        for _ in 0..<24 { _ = try cluster.beginAppend(.record(bytes: 500_000), on: 1) }
+        try cluster.run(for: .milliseconds(300))
+        #expect(try #require(cluster.world.network.sentBytes(from: 0, to: 2)) - before < 4_000_000)
+        try cluster.run(for: .seconds(6.5))
+        #expect(cluster.replica(on: 3)?.highWatermark == 24)
+    }
+
+    @Test func aFollowerThatIsOneRoundTripBehindIsInSync() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(300))
+        cluster.world.network.shape(between: 0, and: 1, roundTrip: .milliseconds(1), bytesPerSecond: 1 << 30)
+        let leader = try #require(cluster.replica(on: 1)).replica
+        for _ in 0..<30 {
+            for _ in 0..<150 { _ = try cluster.beginAppend(.record(), on: 1) }
+            try cluster.run(for: .milliseconds(100))
+            #expect(leader.membersInSync.count == 2)
+        }
+        #expect(leader.members.contains { $0.match.rawValue + 256 < leader.last.rawValue })
+    }
+
+    @Test func aRarelyWrittenPartitionSleepsAsSoonAsItsFollowersHaveTheRecord() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(2))
+        _ = try cluster.append(.record(), on: 1).get()
+        try cluster.run(for: .milliseconds(20))
+        for node in cluster.nodeIDs {
+            #expect(cluster.replica(on: node)?.highWatermark == 1)
+            #expect(cluster.replica(on: node)?.replica.raft.isQuiescent == true)
+        }
     }
 
     /// Such an operation has no entry in the log, so only the controller's response can end it.

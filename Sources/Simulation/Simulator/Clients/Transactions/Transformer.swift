@@ -75,7 +75,7 @@ final class Transformer: SimulatedClient {
         groups.step(world, mayHangUp: !finishing)
         guard !isRequesting, !isIdle, finishing || world.queue.now >= resumesAt else { return }
         // Simulate a restart of the process. InitProducerId must end any transaction that was left open.
-        if !finishing, random.chance(Self.restartChance) { step = .initialize }
+        if !finishing, random.chance(Self.restartChance / Double(Self.slowdown(in: world))) { step = .initialize }
         switch step {
         case .initialize: if operationsLeft > 0 || finishing { initialize(world) }
         case .askOffset: askOffset(world)
@@ -87,6 +87,9 @@ final class Transformer: SimulatedClient {
         case .done: break
         }
     }
+
+    /// Over long links a transaction takes seconds, so restarts, timeouts and rivals must leave it that time.
+    private static func slowdown(in world: SimulatedWorld) -> Int32 { world.profile.distance == nil ? 1 : 20 }
 
     // MARK: - Requests
 
@@ -119,7 +122,7 @@ final class Transformer: SimulatedClient {
         case .invalidProducerIdMapping where producer.epoch >= EdgeCaseWorkload.firstProducerEpoch, .producerFenced, .invalidProducerEpoch,
             .invalidTxnState, .transactionAbortable:
             world.saw(.transformerFenced)
-            resumesAt = world.queue.now + Int64.random(in: 0...2_000_000_000, using: &random)
+            resumesAt = world.queue.now + Int64.random(in: 0...2_000_000_000, using: &random) * Int64(Self.slowdown(in: world))
             step = .initialize
         default:
             throw SimulationFailure(.safety, "\(loop.name): client \(index) is told \(code) when it asks for \(api) at number \(number)")
@@ -130,7 +133,7 @@ final class Transformer: SimulatedClient {
         let timeout: Int32 = [300, 5000].randomElement(using: &random) ?? 300
         let request = InitProducerIdRequest.with {
             $0.transactionalId = loop.name
-            $0.transactionTimeoutMs = timeout
+            $0.transactionTimeoutMs = min(5000, timeout * Self.slowdown(in: world))
             $0.producerId = -1
             $0.producerEpoch = -1
         }
