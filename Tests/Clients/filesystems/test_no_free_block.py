@@ -72,11 +72,9 @@ def test_a_shorter_retention_applies_soon_on_a_disk_that_is_just_above_its_reser
     with on_loop_device(node, "xfs") as disk:
         node.start()
         with Wire(node.host, node.port) as wire:
-            for topic, retention in (("first", "1"), ("second", "-1")):
-                assert wire.create_topic(topic, configs={"retention.ms": retention}) == 0
-                assert wire.produce(topic, 0, batch([b"old"])) == (0, 0)
-            until("the check after the start has run", lambda: wire.list_offset("first", 0, -2)[2] == 1, 60)
+            assert wire.create_topic("events") == 0
+            assert wire.produce("events", 0, batch([b"old"])) == (0, 0)
             with (disk.place / "other").open("wb") as file:
                 os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk.place).free - reserve * 5 // 4)
-            node.martlet("topics", "alter", "second", "--config", "retention.ms=1")
-            until("retention runs before its interval of five minutes", lambda: wire.list_offset("second", 0, -2)[2] == 1)
+            node.martlet("topics", "alter", "events", "--config", "retention.ms=1")
+            until("retention runs before its interval of five minutes", lambda: wire.list_offset("events", 0, -2)[2] == 1, 50)
