@@ -6,12 +6,12 @@ public enum LeaderRank: Comparable, Sendable {
     case suited
     /// Its machine's clock is wrong. The node works with the cluster's time, so every other defect is worse.
     case wrongClock
+    /// Its node is drained or leaving. That is a preference, whereas each later rank is a fault that clients notice.
+    case inactive
     /// Its node has no link to another running node, so it can neither replicate to that node nor serve its calls.
     case brokenLink
     /// Clients of one of the cluster's listeners cannot reach its node.
     case lacksListener
-    /// Its node is drained or leaving.
-    case inactive
     /// Some of its records are damaged, and another replica has them.
     case damaged
     /// Its disk is much slower than those of the other nodes.
