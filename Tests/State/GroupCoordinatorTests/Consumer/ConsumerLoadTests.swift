@@ -8,31 +8,20 @@ import Testing
 
 /// What many members, large groups and stalled rebalances cost a coordinator, and how it reports them.
 struct ConsumerLoadTests {
-    private static func interval(crowd: Int, reconnects: Int = 0) -> Int32 {
+    private static func interval(crowd: Int) -> Int32 {
         var pace = HeartbeatPace()
-        for count in 0...reconnects {
-            pace.noteHeartbeat(of: .timesOut, isReconnected: count > 0, crowd: crowd, TestCatalog().timing, GroupLimits(), at: .origin)
-        }
+        pace.noteHeartbeat(of: .waits, isReconnected: false, crowd: crowd, TestCatalog().timing, GroupLimits())
         return pace.advertise()
     }
 
     @Test func theIntervalBoundsTheHeartbeatRateUpToTheConfiguredInterval() {
         #expect([1, 360, 362, 1000, 5000, 50_000].map { Self.interval(crowd: $0) } == [300, 300, 600, 1200, 4800, 5000])
-        #expect([1, 2, 9].map { Self.interval(crowd: 1, reconnects: $0) } == [600, 1200, 2400])
     }
 
-    @Test func librdkafkaIsHeldOnlyWithinItsAdvertisedInterval() {
-        var (pace, limits) = (HeartbeatPace(), GroupLimits())
-        // The member has its interval of 300 ms from a node with the default.
-        limits.heartbeatPause = .milliseconds(300)
-        let heartbeats = [(1, false), (1, false), (2000, false), (2000, false), (1, false), (1, true), (1, false)]
-        var holds: [Int64?] = []
-        for (crowd, isReconnected) in heartbeats {
-            pace.noteHeartbeat(of: .timesOut, isReconnected: isReconnected, crowd: crowd, TestCatalog().timing, limits, at: .origin)
-            holds.append(pace.hold(isJoin: false, isAssigning: false, limits)?.milliseconds)
-            _ = pace.advertise()
-        }
-        #expect(holds == [nil, 600, 600, 1200, 600, nil, 1200])
+    @Test func librdkafkaHasTheWholeConfiguredIntervalToReceiveAResponse() {
+        let coordinator = TestCoordinator.withTopic()
+        let member = coordinator.stableConsumers("a", holding: .timesOut)[0]
+        #expect(member.send().value?.heartbeatIntervalMs == 5000)
     }
 
     @Test func aLargeGroupDoesNotSlowASmallOneAndStopsCountingWhenItsCoordinatorResigns() {

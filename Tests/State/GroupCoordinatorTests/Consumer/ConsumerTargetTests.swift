@@ -198,23 +198,24 @@ struct ConsumerTargetTests {
 
     // MARK: - Held heartbeats
 
-    @Test(arguments: [HeartbeatHolding.waits, .timesOut]) func aHoldEndsWithinTheIntervalThatTheClientKnows(holding: HeartbeatHolding) {
-        let a = TestConsumer(coordinator, "a", holding: holding)
+    @Test func aHoldEndsWithinTheIntervalThatTheClientKnows() {
+        let a = TestConsumer(coordinator, "a", holding: .waits)
         #expect(a.join().value?.heartbeatIntervalMs == 300)
         let held = a.acknowledge()
         coordinator.advance(.milliseconds(199))
         #expect(held.isOpen)
-        coordinator.advance(.milliseconds(holding == .waits ? 71 : 1))
+        coordinator.advance(.milliseconds(71))
         #expect(held.value?.heartbeatIntervalMs == 300 && held.value?.assignment == nil)
     }
 
     @Test func heldMembersHearOfAJoinAndALeaveWithoutDelay() {
-        let a = coordinator.stableConsumers("a", holding: .timesOut)[0]
-        let b = TestConsumer(coordinator, "b", holding: .timesOut)
+        let a = coordinator.stableConsumers("a", holding: .waits)[0]
+        let b = TestConsumer(coordinator, "b", holding: .waits)
         a.send()
-        let join = b.join()
+        b.join()
+        let held = b.acknowledge()
         coordinator.advance(.zero)
-        #expect(a.partitions == [0, 1] && join.isOpen)
+        #expect(a.partitions == [0, 1] && held.isOpen)
         a.acknowledge()
         coordinator.advance(.zero)
         #expect(b.partitions == [2, 3])
@@ -266,18 +267,6 @@ struct ConsumerTargetTests {
         #expect(coordinator.consumerGroup?.members.count == 3)
         coordinator.advance(.seconds(2))
         #expect(coordinator.consumerGroup?.members["a"] == nil)
-    }
-
-    @Test(arguments: [false, true]) func librdkafkaGainsAtKafkasPaceAfterALeaveOnItsOwnHost(isSameHost: Bool) {
-        let members = coordinator.stableConsumers("a", "b", holding: .timesOut)
-        if !isSameHost { members[1].client.host = "/10.0.0.2" }
-        coordinator.advance(.seconds(1))
-        members[0].leave()
-        members[1].send()
-        #expect(members[1].partitions.count == (isSameHost ? 2 : 4))
-        coordinator.advance(.seconds(4))
-        members[1].send()
-        #expect(members[1].partitions.count == 4)
     }
 
     @Test func aMemberThatReconnectsKeepsItsPlace() {

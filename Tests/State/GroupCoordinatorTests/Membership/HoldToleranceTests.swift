@@ -70,7 +70,7 @@ import Testing
 
     @Test(arguments: [true, false]) func noLaterCoordinatorHoldsAConsumerThatHasTimedOut(keepsConnection: Bool) {
         coordinator.featureLevel = .impatientMembers
-        let member = coordinator.stableConsumers("a", holding: .timesOut)[0]
+        let member = coordinator.stableConsumers("a", holding: .waits)[0]
         #expect(member.send().isOpen)
         if keepsConnection { member.client.hasRepeatedHeartbeat = true } else { member.reconnect() }
         #expect(!member.acknowledge().isOpen)
@@ -132,9 +132,9 @@ import Testing
         #expect(members[0].beat() == .rebalanceInProgress)
     }
 
-    @Test(arguments: [HeartbeatHolding.waits, .timesOut], [(50, true), (50, false), (100, true), (190, true), (190, false)])
-    func aConsumerThatHangsUpIsNeverHeldAgainAndKeepsItsPartitions(holding: HeartbeatHolding, hangUp: (timeout: Int, isSeen: Bool)) {
-        let member = coordinator.stableConsumers("a", holding: holding)[0]
+    @Test(arguments: [(50, true), (50, false), (100, true), (190, true), (190, false)])
+    func aConsumerThatHangsUpIsNeverHeldAgainAndKeepsItsPartitions(hangUp: (timeout: Int, isSeen: Bool)) {
+        let member = coordinator.stableConsumers("a", holding: .waits)[0]
         let (epoch, held) = (member.epoch, member.send())
         coordinator.advance(.milliseconds(hangUp.timeout))
         #expect(held.isOpen)
@@ -147,10 +147,11 @@ import Testing
         #expect(member.epoch == epoch && member.partitions == [0, 1, 2, 3])
     }
 
-    @Test func aConsumerThatHangsUpOnItsJoinGetsItsPartitions() {
+    @Test func aConsumerThatHangsUpWhileJoiningGetsItsPartitions() {
         let owner = coordinator.stableConsumers("a")[0]
-        let newcomer = TestConsumer(coordinator, "b", holding: .timesOut)
-        #expect(newcomer.join().isOpen)
+        let newcomer = TestConsumer(coordinator, "b", holding: .waits)
+        newcomer.join()
+        #expect(newcomer.acknowledge().isOpen)
         newcomer.isDeaf = true
         coordinator.advance(.milliseconds(50))
         newcomer.disconnect(isGone: false)

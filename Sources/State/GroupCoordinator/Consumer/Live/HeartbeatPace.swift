@@ -6,7 +6,8 @@ package enum HeartbeatHolding: Sendable {
     case untested
     /// It keeps waiting, as Java does. But Java then polls its sockets in a busy loop.
     case waits
-    /// It closes the connection, as librdkafka does.
+    /// It closes the connection and fails the calls on it, as librdkafka does. A shorter interval or a hold would thus shorten the pause
+    /// that the member survives, so it gets neither.
     case timesOut
 }
 
@@ -16,12 +17,7 @@ package enum HeartbeatHolding: Sendable {
 /// for the rest of it. Both call for a short interval. It must also be steady, because Java logs each change and restarts its timer. It
 /// therefore grows only by doubling, when the core's heartbeats would exceed `GroupLimits.heartbeatRateMax`.
 struct HeartbeatPace {
-    private static let backoffMax = 3
-    private static let backoffRemembered: Duration = .seconds(600)
-
     private var holding = HeartbeatHolding.untested
-    /// How often the interval is doubled for a client that may have timed out, and until when.
-    private var backoff: (doublings: Int, until: Instant)?
     /// The interval for the next response.
     private(set) var interval = Duration.zero
     /// The interval in the last response; nil if this coordinator has sent none.
@@ -31,21 +27,16 @@ struct HeartbeatPace {
     ///   - isReconnected: the member's last heartbeat came on another connection.
     ///   - crowd: the members that share half of the core's heartbeat rate (``HeartbeatLoad``).
     mutating func noteHeartbeat(
-        of holding: HeartbeatHolding, isReconnected: Bool, crowd: Int, _ timing: ConsumerTiming, _ limits: GroupLimits,
-        at now: Instant
+        of holding: HeartbeatHolding, isReconnected: Bool, crowd: Int, _ timing: ConsumerTiming, _ limits: GroupLimits
     ) {
         self.holding = holding
-        if let until = backoff?.until, until <= now { backoff = nil }
         // The last response may have been lost.
         if isReconnected { advertised = nil }
-        if isReconnected, holding == .timesOut {
-            backoff = (min((backoff?.doublings ?? 0) + 1, Self.backoffMax), now + Self.backoffRemembered)
-        }
         // A session must outlast several intervals, even if a group has lowered only its session timeout.
         let configured = timing.heartbeatInterval < timing.sessionTimeout ? timing.heartbeatInterval : timing.sessionTimeout / 3
-        guard holding != .untested else { return interval = configured }
+        guard holding == .waits else { return interval = configured }
         let needed = min(configured, .milliseconds(2000 * crowd / max(1, limits.heartbeatRateMax)))
-        var paced = max(limits.heartbeatPause, .milliseconds(1)) * (3 << (backoff?.doublings ?? 0))
+        var paced = max(limits.heartbeatPause, .milliseconds(1)) * 3
         while paced < needed { paced *= 2 }
         interval = min(configured, paced)
     }
@@ -53,9 +44,6 @@ struct HeartbeatPace {
     /// Whether the member should get partitions that become free within a moment of each other in one response. Java needs a poll for each
     /// assignment, and cannot hear of the next one before it.
     var gathersGains: Bool { holding == .waits }
-
-    /// Whether ``GainDelay`` applies to the member.
-    var delaysGains: Bool { holding == .timesOut }
 
     /// The interval for a response, in milliseconds.
     mutating func advertise() -> Int32 {
@@ -68,13 +56,10 @@ struct HeartbeatPace {
     ///   - isJoin: Java has no interval yet when it joins, so it would be busy for the whole hold.
     ///   - isAssigning: the joining member is about to get a target. Any client can wait a moment for its first assignment.
     func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
-        // The client may know any interval from another coordinator, whose settings can differ. It must first learn the present one.
-        if holding == .timesOut, advertised == nil, !isJoin { return nil }
         let known = min(advertised ?? limits.heartbeatPause * 3, interval)
         let hold: Duration =
             switch holding {
-            case .timesOut: known / 3 * 2
-            case .untested: isJoin && isAssigning ? known / 3 * 2 : .zero
+            case .untested, .timesOut: isJoin && isAssigning ? known / 3 * 2 : .zero
             case .waits: isJoin && !isAssigning ? .zero : known / 10 * 9
             }
         // A shorter hold is not worth a timer.

@@ -24,7 +24,6 @@ final class LiveConsumer {
     var loss: ConnectionLoss?
     /// When another member first tried to join with this one's instance id.
     var contestedAt: Instant?
-    var gainDelay: GainDelay
     /// Whether the member has named its current assignment as owned.
     var isAcknowledged = false
     /// When the tasks of a member of a streams group last changed, or when this node became the leader.
@@ -43,7 +42,6 @@ final class LiveConsumer {
         self.sessionDeadline = sessionDeadline
         lastSeen = now
         assignedAt = now
-        gainDelay = GainDelay(assignedAt: now)
     }
 
     /// Call when a request arrives, before the member's held heartbeat is released.
@@ -148,7 +146,6 @@ final class LiveConsumerGroup {
     var latestLoss: ConnectionLoss?
     /// Set while members have extended sessions, and none of them has reconnected.
     var reconnectionWait: ReconnectionWait?
-    var recentLeaves = GainDelay.Leaves()
     private(set) var heldHeartbeats = 0
     private unowned let state: GroupShardState
 

@@ -159,7 +159,6 @@ package final class ConsumerHeartbeats {
         let member = try group.find(request.memberId, instance: request.instanceId)
         let logged = group.logged(member)
         guard request.memberEpoch == HeartbeatContents.awayEpoch, logged.info.classic == nil else {
-            group.recentLeaves.note(logged.info.clientHost, at: decision.now)
             return roster.remove([(member, RebalanceCause(.memberLeft, of: logged))], from: group, &decision)
         }
         table.failHeartbeat(of: member, in: group, with: .fencedMemberEpoch, &decision)
@@ -192,7 +191,7 @@ package final class ConsumerHeartbeats {
         table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: now)
         member.pace.noteHeartbeat(
             of: client.holding, isReconnected: isOnOtherConnection && former != nil,
-            crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits, at: now)
+            crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits)
         var open = OpenHeartbeat(
             reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
         open.mayTakeAssignmentLater = client.holding == .waits && !open.wantsAssignment && !open.isJoin
@@ -236,12 +235,9 @@ package final class ConsumerHeartbeats {
         }
         let before = group.logged(member).progress
         let claimed = open.mayTakeAssignmentLater ? open.owned?.union(before.assigned.map(\.item)) : open.owned
-        if open.isJoin || !delaysGains(of: member, in: group, at: decision.now) {
-            reconciler.advance(member, in: group, owned: claimed, &decision)
-        }
+        reconciler.advance(member, in: group, owned: claimed, &decision)
         let logged = group.logged(member)
         let isChanged = !logged.progress.hasSameAssignment(as: before)
-        if isChanged { member.gainDelay = GainDelay(assignedAt: decision.now) }
         member.isAcknowledged = open.owned.map(logged.progress.isAssignment) ?? (member.isAcknowledged && !isChanged)
         let isQuiet =
             open.isJoin
@@ -255,15 +251,6 @@ package final class ConsumerHeartbeats {
         // It owns its assignment, so the list is not needed any more.
         open.owned = nil
         table.hold(.consumer(open), of: member, in: group, until: end)
-    }
-
-    private func delaysGains(of member: LiveConsumer, in group: LiveConsumerGroup, at now: Instant) -> Bool {
-        guard member.pace.delaysGains else { return false }
-        let logged = group.logged(member)
-        guard logged.progress.revoking.isEmpty, logged.target.count > logged.progress.assigned.count,
-            let leftAt = group.recentLeaves.latest(on: logged.info.clientHost)
-        else { return false }
-        return member.gainDelay.isDelaying(afterLeaveAt: leftAt, interval: state.catalog.timing(of: group.name).heartbeatInterval, at: now)
     }
 
     /// If only some of the partitions that the member waits for are free, until when its heartbeat waits for the others; else nil.

@@ -52,7 +52,7 @@ struct StreamsExchange {
             }
         }
         response.heartbeatIntervalMs = interval(
-            with: statuses.map(\.0), isReconnected: isOnOtherConnection && former != nil, at: decision.now)
+            with: statuses.map(\.0), isReconnected: isOnOtherConnection && former != nil)
         response.endpointInformationEpoch = group.logged.endpointEpoch
         // The epoch of a joining member may be from a former group of this name.
         if request.endpointInformationEpoch != response.endpointInformationEpoch || (isJoin && response.endpointInformationEpoch != 0) {
@@ -118,15 +118,15 @@ struct StreamsExchange {
     }
 
     /// A status that can last gets the configured interval. Kafka Streams waits for missing source topics for only two intervals.
-    private func interval(with statuses: [StreamsStatus], isReconnected: Bool, at now: Instant) -> Int32 {
+    private func interval(with statuses: [StreamsStatus], isReconnected: Bool) -> Int32 {
         var timing = timing
         let isBrief = statuses.allSatisfy { $0 == .assignmentDelayed || ($0 == .missingInternalTopics && group.creationFailure == nil) }
-        if isBrief, !statuses.isEmpty, client.holding != .untested {
+        if isBrief, !statuses.isEmpty, client.holding == .waits {
             timing.heartbeatInterval = min(timing.heartbeatInterval, Self.waitingInterval)
         }
         member.pace.noteHeartbeat(
             of: statuses.isEmpty ? client.holding : .untested, isReconnected: isReconnected,
-            crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, table.state.limits, at: now)
+            crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, table.state.limits)
         return member.pace.advertise()
     }
 
