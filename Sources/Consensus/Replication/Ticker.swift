@@ -84,10 +84,13 @@ final class Ticker {
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
         slackMax = Int(Self.slack(for: living, on: core))
+        core.nodes.noteTimer(due: due, at: now)
+        // A sick disk is a known cause of silence, and only a timeout replaces a leader that it has blocked.
+        let patience = core.ranking.sick.isEmpty ? Int32(core.nodes.extraPatience(at: now) / Self.interval) : 0
         for replica in ticked {
             let slack = slackMax > 0 ? Self.slack(for: replica.configuration.voters.map(\.node).filter(living.contains), on: core) : 0
             // Stretched ticks are irregular, and their followers need the margin that a heartbeat in every tick gives.
-            replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition, slack: slack)
+            replica.raft.tick(sparesHeartbeats: stretch <= 2 || !replica.group.isPartition, slack: slack, patience: patience)
             if round - replica.idleSinceRound >= Self.idleRoundsMax { letSleep(replica, living) }
             let raft = replica.raft.look()
             if raft.hasReady || !raft.needsTicks || raft.leader == nil || !core.ranking.sick.isEmpty { core.markDirty(replica) }

@@ -28,7 +28,10 @@ final class BrokenLinkWatch: CoreService {
         guard heartbeats.didBeat, context.replication.featureLevel >= .linkReports else { return nil }
         let living = node.nodes.living
         let others = context.gateway.metadata.nodes.keys.filter { $0 != context.nodeID }.sorted()
-        let view = LinkWatch.View(heard: others.filter(living.contains), unheard: others.filter { !living.contains($0) })
+        // A node that only this one's patience keeps alive is in neither list. Peers that have lost it would suspect their links.
+        let recently = now + (.zero - heartbeats.usualSilenceMax)
+        let heard = others.filter { living.contains($0) && node.nodes.wasHeard($0, since: recently) }
+        let view = LinkWatch.View(heard: heard, unheard: others.filter { !living.contains($0) })
         adopt(watch.look(view))
         guard watch.sendsView else { return nil }
         // A node that this one does not hear may still hear this one.

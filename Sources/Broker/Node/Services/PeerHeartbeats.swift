@@ -38,13 +38,17 @@ final class PeerHeartbeats: CoreService {
         }
         // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
         if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
+        if let lastSent { node.nodes.noteTimer(due: lastSent + Self.interval, at: now) }
         lastSent = now
         didBeat = true
         for peer in peers { node.peers.send(PeerFrame(), to: peer) }
-        let silence = Self.silenceMax * max(1, context.gateway.metadata.partitionCount / Self.partitionsPerSilence)
+        let silence = usualSilenceMax + node.nodes.extraPatience(at: now)
         for silent in node.nodes.loseSilent(since: now + (.zero - silence)) { node.lost(silent) }
         return now + Self.interval
     }
+
+    /// How long a peer may be silent, unless this node has a reason to be more patient.
+    var usualSilenceMax: Duration { Self.silenceMax * max(1, context.gateway.metadata.partitionCount / Self.partitionsPerSilence) }
 
     /// All other nodes that are registered, configured or connected.
     private var peers: [NodeID] {

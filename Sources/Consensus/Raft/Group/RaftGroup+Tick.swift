@@ -5,11 +5,13 @@ extension RaftGroup {
     /// Advances time by one tick, about 50 ms. Not needed while ``needsTicks`` is false.
     /// - Parameter sparesHeartbeats: a leader whose members have its whole log sends only three heartbeats per election timeout.
     /// - Parameter slack: the ticks that two round trips take. Elections and transfers get that much longer before they are given up.
-    public mutating func tick(sparesHeartbeats: Bool = false, slack: Int32 = 0) {
+    /// - Parameter patience: further ticks for which a leader and its followers wait for each other. It delays no election that has begun.
+    public mutating func tick(sparesHeartbeats: Bool = false, slack: Int32 = 0, patience: Int32 = 0) {
         guard needsTicks else { return }
-        if role == .leader { return tickLeader(sparesHeartbeats, slack: slack) }
+        if role == .leader { return tickLeader(sparesHeartbeats, slack: slack, patience: patience) }
         electionElapsed += 1
-        if electionElapsed >= electionTimeout + slack + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
+        let timeout = electionTimeout + slack + (leader == nil ? 0 : patience)
+        if electionElapsed >= timeout + (defersToOthers ? Int32(clamping: 4 * limits.electionTicks) : 0) {
             if mayCampaign { return startCampaign() }
             leader = nil
             restartElectionTimer()
@@ -17,9 +19,9 @@ extension RaftGroup {
         }
     }
 
-    private mutating func tickLeader(_ sparesHeartbeats: Bool, slack: Int32) {
+    private mutating func tickLeader(_ sparesHeartbeats: Bool, slack: Int32, patience: Int32) {
         electionElapsed += 1
-        if electionElapsed >= Int32(clamping: limits.electionTicks) {
+        if electionElapsed >= limits.electionTicks, electionElapsed - patience >= limits.electionTicks || quorumValue(.activity) == 1 {
             electionElapsed = 0
             guard hearsQuorum() else { return becomeFollower(term, leader: nil) }
         }

@@ -13,6 +13,7 @@ public final class PeerTable: Sendable {
 
     private let nodes = Mutex<[NodeID: Standing]>([:])
     private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
+    private let patience = Mutex(Patience())
     private let links = Mutex(BrokenLinks())
     public let roundTrips = RoundTrips()
 
@@ -24,6 +25,7 @@ public final class PeerTable: Sendable {
         nodes.withLock { nodes in
             let known = nodes.updateValue(.living(heard: now), forKey: node)
             if case .living = known { return false }
+            if case .lost(let since?) = known { patience.withLock { $0.noteReturn(afterSilenceOf: now - since, at: now) } }
             return true
         }
     }
@@ -100,6 +102,19 @@ public final class PeerTable: Sendable {
                 if case .living = standing { nodes[node] = .living(heard: now) }
             }
         }
+    }
+
+    /// Records how late a periodic timer of this node has fired.
+    public func noteTimer(due: Instant, at now: Instant) {
+        if now - due >= Patience.stallMin { patience.withLock { $0.noteStall(of: now - due, at: now) } }
+    }
+
+    /// How much longer than usual to wait for a silent node, after stalls of this node and false alarms.
+    public func extraPatience(at now: Instant) -> Duration { patience.withLock { $0.extra(at: now) } }
+
+    /// Whether the node is alive, and was heard from at `time` or later.
+    public func wasHeard(_ node: NodeID, since time: Instant) -> Bool {
+        nodes.withLock { if case .living(let heard) = $0[node] { heard >= time } else { false } }
     }
 
     /// The live nodes, sorted.
