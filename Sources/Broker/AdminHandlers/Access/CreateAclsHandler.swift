@@ -35,7 +35,7 @@ struct CreateAclsHandler: RequestHandler {
                 resourceType: rule.resourceType, resourceName: rule.resourceName, patternType: rule.resourcePatternType,
                 principal: rule.principal, host: rule.host, operation: rule.operation, permission: rule.permissionType)
         }
-        controllerClient.perform { image in
+        controllerClient.perform(within: .adminTimeout) { image in
             image.createRules(wanted)
         } done: { result in
             switch result {

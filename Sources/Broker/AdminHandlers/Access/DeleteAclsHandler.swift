@@ -39,7 +39,7 @@ struct DeleteAclsHandler: RequestHandler {
                 type: filter.resourceTypeFilter, name: filter.resourceNameFilter, pattern: filter.patternTypeFilter,
                 principal: filter.principalFilter, host: filter.hostFilter, operation: filter.operation, permission: filter.permissionType)
         }
-        controllerClient.perform { image in
+        controllerClient.perform(within: .adminTimeout) { image in
             image.deleteRules(filters.compactMap(\.self))
         } done: { result in
             switch result {

@@ -61,7 +61,7 @@ struct AlterPartitionReassignmentsHandler: RequestHandler {
         let staying = moves.indices.filter { cluster.meansWholeCluster(moves[$0].replicas ?? [], in: request) }
         let isManual = !message.isPlanned && staying.count < moves.count
         let conditions = cluster.conditions
-        controllerClient.perform { image -> MetadataDecision<[OperationError?]> in
+        controllerClient.perform(within: .adminTimeout(requested: message.timeoutMs)) { image -> MetadataDecision<[OperationError?]> in
             var moves = moves
             for index in staying { moves[index].replicas = image.partition(moves[index].topic, moves[index].partition)?.replicas }
             return image.movePartitions(moves, changesFactor: changesFactor, isManual: isManual, conditions: conditions)

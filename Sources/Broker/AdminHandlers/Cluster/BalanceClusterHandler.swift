@@ -44,7 +44,7 @@ final class BalanceClusterHandler: AdminHandler {
     private var mode: BalanceMode { BalanceMode(cluster.settings, in: cluster.metadata) }
 
     private func start(includesManual: Bool, respond: @escaping (BalanceClusterReply) -> Void) {
-        controllerClient.perform {
+        controllerClient.perform(within: .adminTimeout) {
             BalanceRun.start(in: $0, includesManual: includesManual)
         } done: { result in
             switch result {
@@ -60,7 +60,7 @@ final class BalanceClusterHandler: AdminHandler {
             let setting = BrokerConfigs.autoBalanceMode.name
             return respond(Self.failure(.invalidRequest, "the cluster balances itself: run `martlet cluster configure \(setting)=heal`"))
         }
-        controllerClient.perform { [conditions = cluster.conditions] in
+        controllerClient.perform(within: .adminTimeout) { [conditions = cluster.conditions] in
             BalanceRun.cancel(in: $0, conditions)
         } done: { result in
             switch result {

@@ -45,7 +45,7 @@ struct UnregisterBrokerHandler: RequestHandler {
     }
 
     private func unregister(_ node: NodeID, votes: Int, _ request: Request) {
-        controllerClient.perform({ image in image.unregister(node, votes: votes) }) { result in
+        controllerClient.perform(within: .adminTimeout, { image in image.unregister(node, votes: votes) }) { result in
             request.respond(
                 UnregisterBrokerResponse.with {
                     switch result {

@@ -32,7 +32,7 @@ struct UpdateFeaturesHandler: RequestHandler {
         guard Set(updates.map(\.feature)).count == updates.count else {
             return Self.fail(.invalidRequest, "the request names a feature more than once", request)
         }
-        controllerClient.perform { image in
+        controllerClient.perform(within: .adminTimeout(requested: message.timeoutMs)) { image in
             let decisions = updates.map { image.updateFeature($0.feature, to: FeatureLevel($0.maxVersionLevel)) }
             let isRefused = decisions.contains { $0.value != nil }
             return MetadataDecision(message.validateOnly || isRefused ? [] : decisions.flatMap(\.commands), decisions.map(\.value))

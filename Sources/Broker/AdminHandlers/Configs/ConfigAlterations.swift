@@ -68,12 +68,15 @@ struct ConfigAlterer {
         let node = localNode.id
         let statics = localNode.staticConfigs
         let limits = localNode.limits.metadata
-        controllerClient.perform({ [localNode] image in
-            image.alterConfigs(
-                alterations, node: node, staticConfigs: statics,
-                hasArchive: ClusterWideSettings(image).hasArchive(including: localNode.environment), limits: limits,
-                validateOnly: validateOnly)
-        }) { result in
+        controllerClient.perform(
+            within: .adminTimeout,
+            { [localNode] image in
+                image.alterConfigs(
+                    alterations, node: node, staticConfigs: statics,
+                    hasArchive: ClusterWideSettings(image).hasArchive(including: localNode.environment), limits: limits,
+                    validateOnly: validateOnly)
+            }
+        ) { result in
             for (position, wanted) in wanted.enumerated() {
                 switch result {
                 case .failure(let error): outcomes[wanted.place] = (ErrorCode(error), ErrorCode(error).message)

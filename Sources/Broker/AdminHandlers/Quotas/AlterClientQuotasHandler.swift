@@ -40,7 +40,7 @@ struct AlterClientQuotasHandler: RequestHandler {
                     }))
         }
         let (decided, changes) = Self.decide(message.entries)
-        controllerClient.perform { [validateOnly = message.validateOnly] image in
+        controllerClient.perform(within: .adminTimeout) { [validateOnly = message.validateOnly] image in
             image.alterQuotas(changes, validateOnly: validateOnly)
         } done: { result in
             var outcomes = decided

@@ -53,7 +53,7 @@ struct AlterUserScramCredentialsHandler: RequestHandler {
         guard request.context.take(work: changes.count) else {
             return respond(changes.prefix(1).map { ($0.user, .policyViolation, ErrorCode.policyViolation.message) })
         }
-        controllerClient.perform { image in
+        controllerClient.perform(within: .adminTimeout) { image in
             image.alterCredentials(changes)
         } done: { result in
             switch result {

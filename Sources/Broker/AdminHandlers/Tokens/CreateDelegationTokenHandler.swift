@@ -64,7 +64,7 @@ struct CreateDelegationTokenHandler: RequestHandler {
         } done: { [owner] created, _ in
             let (token, password) = created
             let expiryTime = runtime.environment.clock.expiryTime
-            controllerClient.perform { image in
+            controllerClient.perform(within: .adminTimeout) { image in
                 image.createToken(token, expiryTime: expiryTime)
             } done: { result in
                 switch result {

@@ -31,7 +31,7 @@ struct DelegationTokens {
         let fingerprint = TokenSecret.fingerprint(of: password)
         let principal = Name("\(request.context.principal)")
         let now = localNode.environment.clock.wallTime
-        controllerClient.perform { image in
+        controllerClient.perform(within: .adminTimeout) { image in
             image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now))
         } done: { result in
             switch result {

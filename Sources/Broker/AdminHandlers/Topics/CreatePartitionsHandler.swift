@@ -40,7 +40,7 @@ struct CreatePartitionsHandler: RequestHandler {
         let validateOnly = message.validateOnly
         let charge = MutationCharge(request, quotas: quotas, strictSince: 3, validateOnly: validateOnly)
         let throttled = charge.reserve(&wanted) { cluster.metadata.partitionsCreated(by: $0, limits: limits) }
-        controllerClient.perform { [wanted] image in
+        controllerClient.perform(within: .adminTimeout(requested: message.timeoutMs)) { [wanted] image in
             image.createPartitions(wanted, limits: limits, conditions: conditions, validateOnly: validateOnly)
         } done: { [wanted] result in
             charge.settle(result) { $0.count }

@@ -66,7 +66,8 @@ struct CreateTopicsHandler: RequestHandler {
         let throttled = charge.reserve(&wanted) {
             cluster.metadata.partitionsCreated(by: $0, defaults: defaults, limits: localNode.limits.metadata)
         }
-        topicCreator.createTopics(wanted, validateOnly: validateOnly) { [wanted] result in
+        topicCreator.createTopics(wanted, validateOnly: validateOnly, within: .adminTimeout(requested: message.timeoutMs)) {
+            [wanted] result in
             charge.settle(result) { $0.partitions.count }
             var response = CreateTopicsResponse()
             var groups: [RaftGroupID] = []

@@ -72,7 +72,7 @@ struct DeleteTopicsHandler: RequestHandler {
         let throttled = charge.reserve(&selectors) { cluster.metadata.topic($0)?.partitions.count ?? 0 }
         refused += throttled.map { Self.failure($0, nil, .throttlingQuotaExceeded) }
         let mayDeleteRegistry = !servesRegistry && accessControl.access(of: request).hasOnCluster(.alter)
-        controllerClient.perform { [selectors] image in
+        controllerClient.perform(within: .adminTimeout(requested: message.timeoutMs)) { [selectors] image in
             let decision =
                 mayDeleteRegistry && !ClusterWideSettings(image).servesRegistry
                 ? image.deleteTopics(selectors) : RegistryTopic.deleteOthers(of: selectors, in: image)

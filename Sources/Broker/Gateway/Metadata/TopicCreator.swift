@@ -25,7 +25,7 @@ package final class TopicCreator {
 
     /// Lets the controller create topics. `done` gets the result for each, in order.
     package func createTopics(
-        _ wanted: [TopicCreation], validateOnly: Bool = false,
+        _ wanted: [TopicCreation], validateOnly: Bool = false, within timeout: Duration = .zero,
         done: @escaping (Result<[Result<TopicRecord, OperationError>], MetadataError>) -> Void
     ) {
         let node = localNode.id
@@ -34,6 +34,7 @@ package final class TopicCreator {
         let environment = localNode.environment
         let conditions = cluster.conditions
         controllerClient.perform(
+            within: timeout,
             { image in
                 let defaults = TopicDefaults(in: image, node: node, staticConfigs: statics, on: environment)
                 return image.createTopics(wanted, defaults: defaults, limits: limits, conditions: conditions, validateOnly: validateOnly)

@@ -18,6 +18,10 @@ struct Delegation {
         var decide: (MetadataImage) -> [MetadataCommand]
         var done: (Result<Void, MetadataError>) -> Void
         var deadline: Instant
+        /// The end of a client's own timeout. It extends `deadline`, unless a majority of the voters has stopped.
+        var clientDeadline: Instant?
+
+        func hasExpired(at now: Instant, canElect: Bool) -> Bool { deadline <= now && (!canElect || clientDeadline ?? deadline <= now) }
     }
 
     /// A request to be sent.
@@ -44,10 +48,11 @@ struct Delegation {
     /// The owner calls their completion handlers. Calling them here would be reentrant, because a handler may add operations.
     private var finished: [(operation: Operation, result: Result<Void, MetadataError>)] = []
     private var attempt: Attempt?
+    private var nextSweep = Instant.origin
     private var nextNumber: UInt64 = 1
 
     /// The retry interval for a request without a response.
-    private static let patience: Duration = .milliseconds(250)
+    static let patience: Duration = .milliseconds(250)
 
     var isEmpty: Bool { waiting.isEmpty && finished.isEmpty }
 
@@ -94,7 +99,8 @@ struct Delegation {
 
     /// Finishes the operations that are done or have timed out, and advances the next one.
     /// - Returns: the request to send, if any.
-    mutating func proceed(_ image: MetadataImage, leader: NodeID?, at now: Instant) -> Message? {
+    mutating func proceed(_ image: MetadataImage, leader: NodeID?, canElect: Bool = true, at now: Instant) -> Message? {
+        if now >= nextSweep { expireQueued(leader: leader, canElect: canElect, at: now) }
         while let operation = waiting.first {
             if let attempt {
                 if !attempt.commands.isEmpty, attempt.seen == attempt.commands.count {
@@ -106,7 +112,7 @@ struct Delegation {
                     continue
                 }
             }
-            if operation.deadline <= now {
+            if operation.hasExpired(at: now, canElect: canElect) {
                 let isOpen = attempt.map { !$0.commands.isEmpty && $0.requestedAt != nil } ?? false
                 finish(.failure(isOpen ? .outcomeUnknown : .notController(leader: leader)))
                 continue
@@ -115,6 +121,17 @@ struct Delegation {
             return ask(operation, image, leader, at: now)
         }
         return nil
+    }
+
+    /// An operation with a long timeout must not keep those after it beyond theirs.
+    private mutating func expireQueued(leader: NodeID?, canElect: Bool, at now: Instant) {
+        nextSweep = now + Self.patience
+        guard let first = waiting.popFirst() else { return }
+        for operation in waiting where operation.hasExpired(at: now, canElect: canElect) {
+            finished.append((operation, .failure(.notController(leader: leader))))
+        }
+        waiting.removeAll { $0.hasExpired(at: now, canElect: canElect) }
+        waiting.prepend(first)
     }
 
     private mutating func ask(_ operation: Operation, _ image: MetadataImage, _ leader: NodeID, at now: Instant) -> Message? {
@@ -139,7 +156,7 @@ struct Delegation {
         guard let operation = waiting.first else { return nil }
         // If the retry time has passed, the operation is waiting for a leader or for the log.
         let again = (attempt?.requestedAt ?? now) + Self.patience
-        return min(operation.deadline, again > now ? again : now + Self.patience)
+        return min(operation.deadline > now ? operation.deadline : .distantFuture, again > now ? again : now + Self.patience)
     }
 
     mutating func answered(_ number: UInt64, _ outcome: ControllerResponse.Outcome, version: UInt64) {

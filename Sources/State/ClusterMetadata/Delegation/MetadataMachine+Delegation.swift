@@ -7,49 +7,100 @@ import Replication
 // Both sides of delegation: sending this node's operations to the controller, and handling those of other nodes.
 
 extension MetadataMachine {
-    /// The timeout of a delegated operation. Clients' timeouts are longer.
+    /// The timeout of an operation, unless its client has a longer one.
     private static let patience: Duration = .seconds(5)
 
     /// Sends an operation to the controller. Calls `done` once this node has applied the result, so that its clients read their own writes.
     func delegate<Value>(
         _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>, done: @escaping (Result<Value, MetadataError>) -> Void
     ) {
+        enqueue(makeOperation(decide, done: done))
+    }
+
+    /// Like ``perform(_:done:)``, but carries the operation through changes of the controller. It takes effect at most once.
+    package func perform<Value>(
+        within timeout: Duration, _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>,
+        done: @escaping (Result<Value, MetadataError>) -> Void
+    ) {
+        var operation = makeOperation(decide, done: done)
+        operation.clientDeadline = environment.clock.now + timeout
+        if acceptsProposals, delegation.isEmpty { carryOut(operation) } else { enqueue(operation) }
+    }
+
+    private func makeOperation<Value>(
+        _ decide: @escaping (MetadataImage) -> MetadataDecision<Value>, done: @escaping (Result<Value, MetadataError>) -> Void
+    ) -> Delegation.Operation {
         var value: Value?
-        delegation.add(
-            Delegation.Operation(
-                decide: { image in
-                    let decision = decide(image)
-                    value = decision.value
-                    return decision.commands
-                },
-                done: { result in
-                    done(
-                        result.map {
-                            guard let value else { violated("a completed operation must have a result") }
-                            return value
-                        })
-                }, deadline: environment.clock.now + Self.patience))
+        return Delegation.Operation(
+            decide: { image in
+                let decision = decide(image)
+                value = decision.value
+                return decision.commands
+            },
+            done: { result in
+                done(
+                    result.map {
+                        guard let value else { violated("a completed operation must have a result") }
+                        return value
+                    })
+            }, deadline: environment.clock.now + Self.patience)
+    }
+
+    private func enqueue(_ operation: Delegation.Operation) {
+        delegation.add(operation)
         replica.wakeCore()
+    }
+
+    private var acceptsProposals: Bool {
+        switch replica.obstacle(toProposing: 0) {
+        case .notLeader, .transferring: false
+        case .uncommittedBytesLimit, nil: isLeading
+        }
     }
 
     /// Called once per turn, after the log has been applied.
     /// - Returns: when to call it next.
     package func timePassed(at now: Instant) -> Instant? {
-        guard !delegation.isEmpty else { return nil }
-        if isLeading {
+        guard !delegation.isEmpty || !unsettled.isEmpty else { return nil }
+        let canElect = !replica.isOrphaned
+        unsettled.abandon { $0.hasExpired(at: now, canElect: canElect) }
+        for (operation, fate) in unsettled.takeSettled() {
+            switch fate {
+            case .committed: operation.done(.success(()))
+            case .dropped: delegation.add(operation)
+            case .unknown: operation.done(.failure(.outcomeUnknown))
+            }
+        }
+        if acceptsProposals {
             for operation in delegation.takeAll() { carryOut(operation) }
         } else {
             let leader = replica.leader?.node
-            if let message = delegation.proceed(image, leader: leader == replica.node ? nil : leader, at: now) {
+            if let message = delegation.proceed(image, leader: leader == replica.node ? nil : leader, canElect: canElect, at: now) {
                 sendRequest(message.to, message.number, message.request)
             }
         }
         for (operation, result) in delegation.takeFinished() { operation.done(result) }
-        return delegation.due(at: now)
+        return delegation.due(at: now) ?? (unsettled.isEmpty ? nil : now + Delegation.patience)
     }
 
+    /// Runs an operation while this node is the controller.
     private func carryOut(_ operation: Delegation.Operation) {
-        perform({ image in MetadataDecision(operation.decide(image), ()) }, done: operation.done)
+        let term = replica.term
+        let first = LogIndex(replica.last.rawValue + 1)
+        var last = LogIndex.zero
+        perform { image in
+            MetadataDecision(operation.decide(image), ())
+        } done: { [unowned self] result in
+            switch result {
+            case .success, .failure(.refused): operation.done(result)
+            case .failure where last >= first:
+                unsettled.add(.init(operation: operation, term: term, indexes: first...last))
+                replica.wakeCore()
+            case .failure where operation.hasExpired(at: environment.clock.now, canElect: true): operation.done(result)
+            case .failure: enqueue(operation)
+            }
+        }
+        last = replica.last
     }
 
     /// Handles the controller's response to a request of this node.

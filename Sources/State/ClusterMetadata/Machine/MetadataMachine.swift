@@ -21,6 +21,7 @@ package final class MetadataMachine: StateMachine {
     let sendRequest: (NodeID, UInt64, ControllerRequest) -> Void
     /// Operations that wait for the controller on another node.
     var delegation = Delegation()
+    var unsettled = UnsettledProposals()
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
     private var leadership: Leadership?
@@ -121,6 +122,7 @@ package final class MetadataMachine: StateMachine {
                 return 0
             }
         }
+        for entry in entries { unsettled.noteCommitted(entry.position) }
         if image.version != version { cell.publish(image) }
         if !delta.isEmpty { changed(delta, image) }
         if let last = entries.last { respond(through: last.index) }
@@ -205,6 +207,7 @@ package final class MetadataMachine: StateMachine {
     private func adopt(_ next: MetadataImage) {
         let delta = MetadataDelta(from: image, to: next)
         delegation.jumped()
+        unsettled.abandon { _ in true }
         image = next
         // Installing the snapshot has written a checkpoint.
         checkpointDue = nil
