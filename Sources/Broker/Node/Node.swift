@@ -38,6 +38,7 @@ package final class Node: Sendable {
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
     let elections: ElectionLog
+    let deletedTopics = DeletedTopicTerms()
     let shares: NodeShares
     package let features: [any NodeFeature]
     let router: Router

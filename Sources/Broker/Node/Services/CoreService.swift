@@ -75,6 +75,7 @@ package struct CoreContext {
     package var liveCluster: LiveCluster { node.gateway.liveCluster }
     package var peerClient: any PeerClient { node.peerClient }
     var shares: NodeShares { node.shares }
+    var deletedTopics: DeletedTopicTerms { node.deletedTopics }
     /// Each service sets only its own keys.
     package var problems: NodeProblems { node.problems }
     /// Takes jobs for this core from any thread.

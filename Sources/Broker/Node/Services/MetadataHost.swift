@@ -55,6 +55,10 @@ final class MetadataHost: CoreService {
             return context.environment.crash(objection)
         }
         if isRegistered(in: image) { node.noteRegistered() }
+        for topic in delta.deletedRecords {
+            let terms = topic.partitions.map { node.gateway.leaders.highestTerm(of: $0.group) }
+            node.deletedTopics.note(terms.max() ?? .zero, of: topic.name)
+        }
         var change = delta
         // An old deletion may name a topic that was created again and has committed offsets. Coordinators find deleted topics themselves.
         if !context.hasCaughtUp { change.topicsDeleted = [] }

@@ -233,7 +233,8 @@ final class PartitionHost: CoreService {
         do throws(StartError) {
             partition.replica = try opener.add(
                 group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
-                firstTerm: featureServices.observers.firstNonNil { $0.firstTerm(of: topic, in: image) } ?? .zero)
+                firstTerm: featureServices.observers.firstNonNil { $0.firstTerm(of: topic, in: image) }
+                    ?? context.deletedTopics.firstTerm(of: topic.name))
         } catch {
             return try close(partition, journaled, after: error)
         }

@@ -16,6 +16,8 @@ package struct MetadataDelta: Sendable {
     package var moved: [Created] = []
     /// The names of the topics that these commands deleted.
     package var topicsDeleted: [String] = []
+    /// The same topics, as they were.
+    package var deletedRecords: [TopicRecord] = []
     package var shardsPlaced = false
     /// The previous replicas of each coordinator's shards, by the id of its first Raft group. New shards have no entry.
     package var formerShardReplicas: [RaftGroupID: [NodeID]] = [:]
@@ -58,6 +60,7 @@ package struct MetadataDelta: Sendable {
             guard let topic = image.topic(id: id) else { return }
             removed += topic.partitions.map(\.group)
             topicsDeleted.append(topic.name)
+            deletedRecords.append(topic)
             created.removeAll { $0.topic == id }
             moved.removeAll { $0.topic == id }
         case .addPartitions(let id, let partitions):
