@@ -117,7 +117,7 @@ package final class Node: Sendable {
         self.features = features.map { $0.init(localNode) }
         gateway = GatewayShared(
             localNode, features: self.features, metadata: metadata,
-            leaders: LeaderTable(cores: environment.cores) { elections.end($0, groups: $1) },
+            leaders: LeaderTable(cores: environment.cores, now: { environment.clock.now }, replaced: { elections.end($0, groups: $1) }),
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
         router = Router(features: features)
@@ -238,7 +238,8 @@ package final class Node: Sendable {
     ///
     /// On a full disk, leaders are not required: some partitions cannot elect one until a client has deleted data.
     /// - Parameter needsLeaders: whether leaderless Raft groups are an obstacle. A host that has waited long enough passes false.
-    package func obstacle(needsLeaders: Bool = true) -> String? {
+    /// - Parameter isServing: the node has been ready before. Elections are then no obstacle, and only outages are.
+    package func obstacle(needsLeaders: Bool = true, isServing: Bool = false) -> String? {
         let (isOpen, isRegistered, isFull) = progress.withLock {
             ($0.coresOpened == environment.cores.coreCount, $0.isRegistered, !$0.coresWithoutSpace.isEmpty)
         }
@@ -272,11 +273,19 @@ package final class Node: Sendable {
             return "this node has not compared its clock with those of the other nodes yet"
         }
         if isFull || !needsLeaders { return nil }
+        if !isServing, !hadEarlierLife, isBootstrapping(image) { return "the new cluster is enabling its features" }
         // An offline replica waits for the operator, and must not keep the others out of service.
         let offline = journal.offlineGroups
         let groups = image.groups(on: configuration.id).filter { !offline.contains($0) }
-        let open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
+        var open = zip(groups, gateway.leaders.leaders(of: groups)).filter { $1 == nil }.map(\.0)
+        if isServing, !open.isEmpty { open = gateway.liveCluster.unavailable(Set(open), in: image) }
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
+    }
+
+    /// Whether the running nodes have yet to register, raise the feature level or create the transaction shards.
+    private func isBootstrapping(_ image: MetadataImage) -> Bool {
+        let awaitsNode = image.featureLevel == .first && nodes.living.contains { image.nodes[$0]?.endpoints.isEmpty ?? false }
+        return awaitsNode || image.nextFeatureLevel != nil || image.transactionShards == nil && image.nextTransactionShards != nil
     }
 
     /// Closes all inboxes and drops their jobs, for hosts whose process outlives the node. A queued job would keep its caller in memory.

@@ -24,12 +24,30 @@ public final class LeaderTable: Sendable {
         public var isEmpty: Bool { groups.isEmpty && !isOfAll }
     }
 
+    /// A group is between two leaders, which is routine.
+    public struct Election: Sendable {
+        /// Nil for a new group.
+        public var formerLeader: Leader?
+        fileprivate var since: Instant
+    }
+
+    /// A group that has had no leader for this long has an outage. It covers a pause of 4 s and the election after it.
+    public static let electionMax: Duration = .seconds(5)
+
     private struct State {
         var version: UInt64 = 0
         var highestTerm = Term.zero
         var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
-        /// Nodes that this node no longer hears from, unless only the link to them is broken.
-        var lost: Set<NodeID> = [] { didSet { version += 1 } }
+        /// Nodes that this node no longer hears from, unless only the link to them is broken, and since when.
+        var lost: [NodeID: Instant] = [:] { didSet { version += 1 } }
+        /// The groups that are new, or whose leaders have resigned.
+        var vacancies: [RaftGroupID: Election] = [:]
+        /// The groups that have lost their majority since they last had a leader.
+        var outages: Set<RaftGroupID> = []
+        /// Partitions from this id on are so new that ``noteCreated(_:next:)`` has yet to report them.
+        var nextPartition: RaftGroupID?
+        /// When each node last ceased to lead a coordinator shard.
+        var shardsLeft: [NodeID: [RaftGroupID: Instant]] = [:]
         /// For each lost node, how many groups it led, and how many of them have no new leader yet.
         var orphans: [NodeID: (all: Int, left: Int)] = [:]
         /// Groups without a majority that this node serves read-only, with the last term that had a leader.
@@ -52,16 +70,27 @@ public final class LeaderTable: Sendable {
             clearedTerms[group] = max(clearedTerms[group], cleared?.term)
         }
 
-        func leader(of group: RaftGroupID) -> Leader? { leaders[group].flatMap { lost.contains($0.node) ? nil : $0 } }
+        func leader(of group: RaftGroupID) -> Leader? { leaders[group].flatMap { lost[$0.node] == nil ? $0 : nil } }
+
+        func vacancy(of group: RaftGroupID, at now: Instant) -> Election? {
+            if let leader = leaders[group] { return Election(formerLeader: leader, since: lost[leader.node] ?? now) }
+            if group.isPartition, let nextPartition, group >= nextPartition { return Election(since: now) }
+            return vacancies[group]
+        }
     }
 
     private let state = Mutex(State())
     private let cores: any CoreHost
+    private let now: @Sendable () -> Instant
     private let replaced: @Sendable (NodeID, _ groups: Int) -> Void
 
     /// - Parameter replaced: called, on any thread, when all groups that a lost node led have new leaders.
-    public init(cores: any CoreHost, replaced: @escaping @Sendable (NodeID, _ groups: Int) -> Void = { _, _ in }) {
+    public init(
+        cores: any CoreHost, now: @escaping @Sendable () -> Instant,
+        replaced: @escaping @Sendable (NodeID, _ groups: Int) -> Void = { _, _ in }
+    ) {
         self.cores = cores
+        self.now = now
         self.replaced = replaced
     }
 
@@ -70,7 +99,11 @@ public final class LeaderTable: Sendable {
         var last: (NodeID, groups: Int)?
         change(group) { state in
             let known = state.leaders[group]
-            if let known, known.term > leader.term || known == leader { return false }
+            if let known, known.term > leader.term { return false }
+            state.outages.remove(group)
+            guard known != leader else { return false }
+            state.vacancies[group] = nil
+            if let known, !group.isPartition { state.shardsLeft[known.node, default: [:]][group] = now() }
             state.leaders[group] = leader
             state.highestTerm = Swift.max(state.highestTerm, leader.term)
             if let known, known.node != leader.node { last = state.release(from: known.node) }
@@ -82,7 +115,41 @@ public final class LeaderTable: Sendable {
     /// Clears the group's leader if it is `node`. Requests wait until a new one is announced.
     public func resign(_ group: RaftGroupID, from node: NodeID) {
         state.withLock { state in
-            if state.leaders[group]?.node == node { state.clearLeader(of: group) }
+            guard state.leaders[group]?.node == node else { return }
+            state.vacancies[group] = state.vacancy(of: group, at: now())
+            if !group.isPartition { state.shardsLeft[node, default: [:]][group] = now() }
+            state.clearLeader(of: group)
+        }
+    }
+
+    /// Starts the time that new partitions have for their first election.
+    /// - Parameter next: the id that the next partition will get.
+    public func noteCreated(_ groups: [RaftGroupID], next: RaftGroupID) {
+        let election = Election(since: now())
+        state.withLock { state in
+            for group in groups where state.leaders[group] == nil { state.vacancies[group] = election }
+            state.nextPartition = next
+        }
+    }
+
+    /// Records that a majority of the group's voters has stopped. The outage lasts until there is a leader, even if they return sooner.
+    func noteOutage(of group: RaftGroupID) { state.withLock { _ = $0.outages.insert(group) } }
+
+    /// Tells an election from an outage, for a group that was found without a leader. Metadata, listings, readiness and the health verdict
+    /// all follow this.
+    /// - Returns: nil in an outage.
+    public func election(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence) -> Election? {
+        guard !presence.isOrphaned(voters) else { return nil }
+        let now = now()
+        let vacancy = state.withLock { $0.outages.contains(group) ? nil : $0.vacancy(of: group, at: now) }
+        return vacancy.flatMap { now - $0.since < Self.electionMax ? $0 : nil }
+    }
+
+    /// Those of the coordinator shards that the node leads, or has led at any moment since `time`.
+    public func shards(_ shards: [RaftGroupID], ledBy node: NodeID, since time: Instant) -> [RaftGroupID] {
+        state.withLock { state in
+            let left = state.shardsLeft[node] ?? [:]
+            return shards.filter { shard in state.leaders[shard]?.node == node || left[shard].map { $0 >= time } ?? false }
         }
     }
 
@@ -111,9 +178,9 @@ public final class LeaderTable: Sendable {
         change(nil) { state in
             guard isLost else {
                 state.orphans[node] = nil
-                return state.lost.remove(node) != nil
+                return state.lost.removeValue(forKey: node) != nil
             }
-            state.lost.insert(node)
+            state.lost[node] = state.lost[node] ?? now()
             let led = state.leaders.values.count { $0.node == node }
             state.orphans[node] = led > 0 ? (led, led) : nil
             return false
@@ -122,7 +189,7 @@ public final class LeaderTable: Sendable {
 
     /// Whether most of a lost node's groups have new leaders. If not, the node may be running and merely unreachable from here.
     public func isReplaced(_ node: NodeID) -> Bool {
-        state.withLock { state in state.lost.contains(node) && (state.orphans[node].map { $0.left * 2 < $0.all } ?? true) }
+        state.withLock { state in state.lost[node] != nil && (state.orphans[node].map { $0.left * 2 < $0.all } ?? true) }
     }
 
     /// Runs `body`. If it returns true, notifies the watching cores.
@@ -156,6 +223,8 @@ public final class LeaderTable: Sendable {
     public func forgetLed(by node: NodeID) {
         state.withLock { state in
             for (group, leader) in state.leaders where leader.node == node { state.clearLeader(of: group) }
+            // A lost disk is not routine, and a recovery must see at once which groups have no leader.
+            state.vacancies = [:]
             state.orphans[node] = nil
         }
     }
@@ -164,6 +233,8 @@ public final class LeaderTable: Sendable {
         let last = state.withLock { state in
             state.readOnlyTerm[group] = nil
             state.clearedTerms[group] = nil
+            state.vacancies[group] = nil
+            state.outages.remove(group)
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
         }
         if let last { replaced(last.0, last.groups) }

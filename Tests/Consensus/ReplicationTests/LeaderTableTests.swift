@@ -16,7 +16,7 @@ struct LeaderTableTests {
     }
 
     @Test func theTermOfAClearedLeaderIsKeptUntilItsGroupIsRemoved() {
-        let (table, group) = (LeaderTable(cores: OneCore()), RaftGroupID(1))
+        let (table, group) = (LeaderTable(cores: OneCore(), now: { .origin }), RaftGroupID(1))
         table.announce(group, LeaderTable.Leader(node: NodeID(1), term: Term(5)))
         table.resign(group, from: NodeID(1))
         #expect(table.highestTerm(of: group) == Term(5))
@@ -29,7 +29,8 @@ struct LeaderTableTests {
 
     @Test func theCompletedFailoverOfALostNodeIsReportedOnce() {
         let reported = Told()
-        let table = LeaderTable(cores: OneCore()) { node, groups in reported.lines.withLock { $0.append("\(node): \(groups)") } }
+        let table = LeaderTable(
+            cores: OneCore(), now: { .origin }, replaced: { node, groups in reported.lines.withLock { $0.append("\(node): \(groups)") } })
         func lead(_ group: UInt64, _ node: Int32, _ term: UInt64) {
             table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(node), term: Term(term)))
         }
@@ -54,7 +55,7 @@ struct LeaderTableTests {
 
     /// Who only is not heard here, because a link is cut, goes on leading what it led.
     @Test func aLeaderThatKeepsLeadingIsNotReplaced() {
-        let table = LeaderTable(cores: OneCore())
+        let table = LeaderTable(cores: OneCore(), now: { .origin })
         for group in UInt64(1)...3 { table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(3), term: Term(1))) }
         #expect(!table.isReplaced(NodeID(3)) && !table.isReplaced(NodeID(2)))
         table.note(NodeID(3), isLost: true)

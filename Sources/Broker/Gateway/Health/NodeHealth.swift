@@ -75,7 +75,7 @@ package final class NodeHealth: Sendable {
             facts.nodes[index].rack = image.nodes[facts.nodes[index].id]?.rack
         }
         facts.brokenLinks = presence.brokenLinks.all.map { ($0.lower, $0.higher) }
-        facts.hasController = liveCluster.leader(of: .metadata) != nil
+        facts.hasController = liveCluster.reportedController(in: image) != nil
         facts.metadataVoters = image.shards?.replicas ?? []
         facts.shardsWithoutLeader = leaderlessShards(image)
         facts.shardsUnderReplicated = underReplicatedShards
@@ -86,7 +86,7 @@ package final class NodeHealth: Sendable {
             let partitions = image.topics[name]?.partitions ?? []
             for (index, known) in liveCluster.leaders(of: partitions.lazy.map(\.group)).enumerated() {
                 let partition = partitions[index]
-                let leader = (known ?? liveCluster.readOnlyReplica(of: partition, presence))?.node
+                let leader = (known ?? liveCluster.standIn(for: partition, presence))?.node
                 let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
                 facts.partitions.append(
                     .init(
@@ -111,7 +111,7 @@ package final class NodeHealth: Sendable {
     }
 
     package func leaderlessShards(_ image: MetadataImage) -> Int {
-        liveCluster.leaders(of: image.coordinators.flatMap(\.groups)).count { $0 == nil }
+        image.coordinators.flatMap { liveCluster.unavailable($0.groups, among: $0.replicas, liveCluster.presence) }.count
     }
 
     /// The number of under-replicated coordinator shards, including the metadata group.

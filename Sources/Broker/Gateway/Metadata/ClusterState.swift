@@ -107,10 +107,18 @@ package final class ClusterState {
     /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }
 
+    /// The same for one client. See ``BrokerListing``.
+    func nodes(unlistedFor request: Request) -> Set<NodeID> {
+        let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
+        let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
+        return BrokerListing.omitsStoppedNodesAtOnce(for: request) ? absent.union(presence.gone) : absent
+    }
+
     /// The controller's id for a response; -1 if there is no controller among the listed nodes.
     package func controller(listedFor request: Request) -> Int32 {
         if localNode.isSingleAddress(request.context.listener) { return NodeID.singleAddress.rawValue }
-        guard let node = liveCluster.leader(of: .metadata)?.node, !unlistedNodes.contains(node) else { return -1 }
+        let unlisted = nodes(unlistedFor: request)
+        guard let node = liveCluster.reportedController(in: metadata, unlisted: unlisted), !unlisted.contains(node) else { return -1 }
         return node.rawValue
     }
 
@@ -151,9 +159,7 @@ package final class ClusterState {
                 return listed
             }
         }
-        let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
-        var absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
-        if BrokerListing.omitsStoppedNodesAtOnce(for: request) { absent.formUnion(presence.gone) }
+        let absent = nodes(unlistedFor: request)
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)

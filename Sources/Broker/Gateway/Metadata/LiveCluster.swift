@@ -36,6 +36,52 @@ package final class LiveCluster: Sendable {
 
     package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }
 
+    /// Whom to report as the leader of a group that was found without one; nil in an outage.
+    ///
+    /// Like Kafka, this names the former leader until there is a new one, because librdkafka caches a missing leader as an unknown
+    /// partition. Failing that it names a voter, whose retriable error makes clients look again.
+    private func interimLeader(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence, unlisted: Set<NodeID>) -> LeaderTable
+        .Leader?
+    {
+        guard let election = leaderTable.election(of: group, among: voters, presence) else { return nil }
+        if let former = election.formerLeader, !unlisted.contains(former.node) { return former }
+        let voter = voters.first { presence.isServing($0) && !unlisted.contains($0) }
+        return voter.map { LeaderTable.Leader(node: $0, term: election.formerLeader?.term ?? Term(1)) }
+    }
+
+    /// Whom to report for a partition that was found without a leader.
+    func standIn(for partition: PartitionRecord, _ presence: Presence, unlisted: Set<NodeID> = []) -> LeaderTable.Leader? {
+        readOnlyReplica(of: partition, presence)
+            ?? interimLeader(of: partition.group, among: partition.replicas, presence, unlisted: unlisted)
+    }
+
+    /// The controller, or whom to report during its election.
+    func reportedController(in image: MetadataImage, unlisted: Set<NodeID> = []) -> NodeID? {
+        (leader(of: .metadata) ?? interimLeader(of: .metadata, among: image.shards?.replicas ?? [], presence, unlisted: unlisted))?.node
+    }
+
+    /// Those of the groups that have no leader, and are not merely electing one.
+    func unavailable(_ groups: [RaftGroupID], among voters: [NodeID], _ presence: Presence) -> [RaftGroupID] {
+        zip(groups, leaders(of: groups)).filter { $1 == nil && leaderTable.election(of: $0, among: voters, presence) == nil }.map(\.0)
+    }
+
+    /// The same for groups of any kind, whose voters are in the metadata.
+    package func unavailable(_ groups: Set<RaftGroupID>, in image: MetadataImage) -> [RaftGroupID] {
+        let presence = presence
+        var found = unavailable([.metadata], among: image.shards?.replicas ?? [], presence)
+        for shards in image.coordinators { found += unavailable(shards.groups, among: shards.replicas, presence) }
+        for topic in image.topics.values {
+            for partition in topic.partitions where groups.contains(partition.group) {
+                found += unavailable([partition.group], among: partition.replicas, presence)
+            }
+        }
+        return found.filter(groups.contains).sorted()
+    }
+
+    func shards(_ shards: [RaftGroupID], ledHereSince time: Instant) -> [RaftGroupID] {
+        leaderTable.shards(shards, ledBy: own, since: time)
+    }
+
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
     func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> LeaderTable.Leader? {
         guard let node = presence.readOnlyServer(of: partition.replicas),

@@ -55,6 +55,8 @@ final class MetadataHost: CoreService {
             return context.environment.crash(objection)
         }
         if isRegistered(in: image) { node.noteRegistered() }
+        // The partitions that a restarted node replays are not new.
+        node.gateway.leaders.noteCreated(context.hasCaughtUp ? delta.created.map(\.record.group) : [], next: image.nextGroup)
         for topic in delta.deletedRecords {
             let terms = topic.partitions.map { node.gateway.leaders.highestTerm(of: $0.group) }
             node.deletedTopics.note(terms.max() ?? .zero, of: topic.name)

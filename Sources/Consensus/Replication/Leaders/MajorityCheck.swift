@@ -50,6 +50,7 @@ struct MajorityCheck {
     }
 
     private func adapt(_ replica: Replica, to majority: Majority, from before: Majority) {
+        if majority == .lost { core.leaders.noteOutage(of: replica.group) }
         if majority != .heard, replica.raft.look().role == .leader {
             replica.raft.abdicate()
             core.markDirty(replica)

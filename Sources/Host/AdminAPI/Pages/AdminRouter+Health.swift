@@ -58,7 +58,7 @@ extension AdminRouter {
         switch stage {
         case .starting: "this node is looking for its cluster, or loading its data from disk"
         case .opened(let node, _): node.obstacle() ?? "this node is about to accept clients"
-        case .serving(let node, _, _): node.obstacle(needsLeaders: needsLeaders)
+        case .serving(let node, _, _): node.obstacle(needsLeaders: needsLeaders, isServing: true)
         case .stopping: "this node is stopping"
         }
     }

@@ -42,7 +42,8 @@ final class GatewayFixture {
             id: NodeID(1), environment: environment, limits: limits, staticConfigs: [:], logins: logins, authorization: authorization)
         let features = allFeatures.map { $0.init(localNode) }
         let shared = GatewayShared(
-            localNode, features: features, metadata: metadata, leaders: LeaderTable(cores: environment.cores), peerClient: peerClient)
+            localNode, features: features, metadata: metadata, leaders: LeaderTable(cores: environment.cores, now: { .origin }),
+            peerClient: peerClient)
         self.shared = shared
         let budget = NodeBudget(bytesMax: limits.connections.nodeRequestBytesInFlightMax, cores: environment.cores)
         let engines = engines

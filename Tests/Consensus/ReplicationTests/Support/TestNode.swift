@@ -43,7 +43,7 @@ final class TestNode {
             disk: disk, lane: world.journal, limits: limits.journal, random: SeededRandom(seed: UInt64(id.node.rawValue)), client: client)
         let core = ReplicationCore(
             index: 0, voter: id, environment: world, inbox: inbox, journal: opened.journal, peers: world,
-            leaders: LeaderTable(cores: world), limits: limits)
+            leaders: LeaderTable(cores: world, now: { .origin }), limits: limits)
         let mark = try machine.load() ?? .initial(first)
         let journaled = opened.groups[Self.group] ?? RecoveredGroup()
         let entry = journaled.entries.first { $0.index == mark.index }

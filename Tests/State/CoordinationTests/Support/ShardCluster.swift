@@ -57,7 +57,8 @@ final class ShardCluster {
             disk: world.simulatedDisk, lane: world.lane, limits: limits.journal, random: SeededRandom(seed: 5), client: news)
         let core = ReplicationCore(
             index: 0, voter: voter, environment: world, inbox: Inbox(host: world.cores, core: 0), journal: opened.journal,
-            peers: Links(post: post, from: voter.node), leaders: LeaderTable(cores: world.cores), limits: limits, mutant: mutant)
+            peers: Links(post: post, from: voter.node), leaders: LeaderTable(cores: world.cores, now: { .origin }), limits: limits,
+            mutant: mutant)
         let found = opened.groups[Self.group] ?? RecoveredGroup()
         let checkpoint = try Shard.readCheckpoint(of: Self.group, from: world.simulatedDisk)
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))

@@ -35,7 +35,11 @@ struct MetadataHandler: RequestHandler, Unaudited {
     }
 
     func handle(_ message: MetadataRequest, _ request: Request) {
-        guard let named = message.topics, !(named.isEmpty && request.version == 0) else { return respondAll(message, request) }
+        guard let named = message.topics, !(named.isEmpty && request.version == 0) else {
+            return leaderWaits.whenLed(electingPartitions, within: localNode.limits.metadata.electionWaitMax) {
+                respondAll(message, request)
+            }
+        }
         guard named.allSatisfy({ $0.topicId.isZero ? $0.name != nil : request.version >= 12 }) else {
             return Self.refuse(named, .invalidRequest, request)
         }
@@ -96,6 +100,15 @@ struct MetadataHandler: RequestHandler, Unaudited {
             .filter { !presence.isOrphaned($0.replicas) }.map(\.group)
     }
 
+    /// Empty if the cluster has too many partitions to visit them on a core.
+    private var electingPartitions: [RaftGroupID] {
+        let image = cluster.metadata
+        guard image.partitionCount <= localNode.limits.metadata.inlinePartitionsMax else { return [] }
+        let groups = image.topics.values.flatMap { $0.partitions.lazy.map(\.group) }
+        let leaderless = Set(zip(groups, liveCluster.leaders(of: groups)).filter { $1 == nil }.map(\.0))
+        return leaderless.isEmpty ? [] : leaderless.subtracting(liveCluster.unavailable(leaderless, in: image)).sorted()
+    }
+
     private static func record(of topic: MetadataRequest.MetadataRequestTopic, _ image: MetadataImage) -> TopicRecord? {
         topic.topicId.isZero ? topic.name.flatMap { image.topics[$0] } : image.topic(id: topic.topicId)
     }
@@ -126,13 +139,11 @@ struct MetadataHandler: RequestHandler, Unaudited {
             response.topics.append(record.map { Self.known($0, operationsOf: access) } ?? Self.unknown(topic, failures))
             records.append(record)
         }
-        guard cluster.presence.lacksMajority(image.nodes.keys) else { return respond(response, withPartitionsOf: records, request) }
-        TopicDescriber(request, localNode: localNode, liveCluster: liveCluster, cluster: cluster).addPartitions(of: records, to: &response)
-        let leaderless = response.topics.flatMap {
-            $0.partitions.lazy.filter { $0.leaderId < 0 }.map { $0.replicaNodes.map { NodeID($0) } }
+        if cluster.presence.lacksMajority(image.nodes.keys) {
+            let leaderless = records.flatMap { $0?.partitions ?? [] }.filter { liveCluster.leader(of: $0.group) == nil }
+            if cluster.isCutOff(from: leaderless.map(\.replicas)) { return request.turnAway() }
         }
-        if !leaderless.isEmpty, cluster.isCutOff(from: leaderless) { return request.turnAway() }
-        request.respond(response)
+        respond(response, withPartitionsOf: records, request)
     }
 
     private func respond(_ response: MetadataResponse, withPartitionsOf records: [TopicRecord?], _ request: Request) {

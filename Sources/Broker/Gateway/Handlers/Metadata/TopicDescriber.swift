@@ -33,7 +33,7 @@ package struct TopicDescriber: Sendable {
         self.isSingleAddress = localNode.isSingleAddress(request.context.listener)
         self.version = request.version
         self.lost = liveCluster.lost
-        self.absent = cluster.unlistedNodes
+        self.absent = cluster.nodes(unlistedFor: request)
         self.presence = cluster.presence
         self.sync = liveCluster.sync
     }
@@ -61,7 +61,7 @@ package struct TopicDescriber: Sendable {
         let partitions = topic.partitions[range ?? 0..<topic.partitions.count]
         let known = liveCluster.leaders(of: partitions.lazy.map(\.group))
         return zip(partitions, known).map { partition, leader in
-            describe(partition, leader ?? liveCluster.readOnlyReplica(of: partition, presence))
+            describe(partition, leader ?? liveCluster.standIn(for: partition, presence, unlisted: absent))
         }
     }
 
@@ -78,7 +78,7 @@ package struct TopicDescriber: Sendable {
             let isLed = leader != nil || !presence.lacksMajority(partition.replicas)
             (described.leader, described.error) = isLed ? (NodeID.singleAddress.rawValue, .none) : (-1, .leaderNotAvailable)
             described.epoch = -1
-            // This is how tools tell that the election has not ended.
+            // This is how tools tell that the election has stalled.
             if leader == nil, isLed { described.inSync = [] }
             return described
         }
