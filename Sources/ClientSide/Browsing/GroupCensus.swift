@@ -53,18 +53,18 @@ package struct GroupCensus: Sendable {
     /// Lists all groups that the client may see, sorted by name.
     package init(_ client: KafkaClient) async throws(KafkaClientError) {
         let view = try await client.cluster()
-        // Groups without a coordinator appear in no listing, and no node returns an error for them.
+        // Groups without a coordinator appear in no listing, and Kafka and older releases return no error for them.
         if view.controller == nil { problems.insert("groups may be missing: a majority of the nodes must be running to coordinate them") }
-        for node in view.brokers.map(\.id) {
+        for (node, result) in await MergedListing(client).send(ListGroupsRequest(), to: view.brokers.map(\.id)) {
             do throws(KafkaClientError) {
-                let response = try await client.send(ListGroupsRequest(), to: .node(node))
-                guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its group list", detail: nil) }
+                let response = try result.get()
                 groups += response.groups.map { Group(name: $0.groupId, state: $0.groupState, type: $0.groupType, coordinator: node) }
+                guard response.errorCode.isNone else { throw .refused(response.errorCode, about: "its group list", detail: nil) }
             } catch {
                 problems.insert("groups of node \(node) may be missing: \(error)")
             }
         }
-        groups.sort { $0.name < $1.name }
+        groups = try await MergedListing(client).merge(groups, of: .group, name: \.name, node: \.coordinator)
         for group in groups { states[group.state, default: 0] += 1 }
         _ = await measureLags(describingAll: false, in: nil, client)
     }

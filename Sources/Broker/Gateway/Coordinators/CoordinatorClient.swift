@@ -44,20 +44,18 @@ struct CoordinatorCall<Logic: HostedLogic, Value: Sendable> {
 package final class CoordinatorClient: CorePart {
     package let runtime: CoreRuntime
     private let localNode: LocalNode
-    private let liveCluster: LiveCluster
     private let inboxes: [Inbox<GatewayCore>]
     private let cluster: ClusterState
     package let groupShards: OwnedShards<ConsumerGroups>
     fileprivate let transactionShards: OwnedShards<Transactions>
 
     init(
-        runtime: CoreRuntime, localNode: LocalNode, liveCluster: LiveCluster, inboxes: [Inbox<GatewayCore>], cluster: ClusterState,
+        runtime: CoreRuntime, localNode: LocalNode, inboxes: [Inbox<GatewayCore>], cluster: ClusterState,
         groupShards: OwnedShards<ConsumerGroups>,
         transactionShards: OwnedShards<Transactions>
     ) {
         self.runtime = runtime
         self.localNode = localNode
-        self.liveCluster = liveCluster
         self.inboxes = inboxes
         self.cluster = cluster
         self.groupShards = groupShards
@@ -178,12 +176,6 @@ package final class CoordinatorClient: CorePart {
         shard.perform(bytes: call.bytes, onFullDisk: call.onFullDisk, reply: done) { logic, decision in
             call.operation(logic, done, &decision)
         }
-    }
-
-    /// The shards of one kind of coordinator that this node leads, according to the leader table.
-    func shardsLedHere(of placement: ShardPlacement?) -> [RaftGroupID] {
-        guard let shards = placement?.groups else { return [] }
-        return zip(shards, liveCluster.leaders(of: shards)).filter { $1?.node == localNode.id }.map(\.0)
     }
 
     /// Notifies the coordinator of `group` of an event. There is no response.

@@ -26,6 +26,7 @@ package final class GatewayCore {
     package let appendQueues: AppendQueues
     package let controllerClient: ControllerClient
     package let coordinatorClient: CoordinatorClient
+    let shardLister: ShardLister
     package let topicCreator: TopicCreator
 
     let authenticator: Authenticator
@@ -87,8 +88,11 @@ package final class GatewayCore {
         appendQueues = AppendQueues(runtime: runtime, engine: engine, budget: budget, limits: shared.localNode.limits.connections)
         controllerClient = ControllerClient(runtime: runtime, owner: shared.localNode.owner(of: .metadata))
         coordinatorClient = CoordinatorClient(
-            runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, inboxes: shared.inboxes, cluster: cluster,
+            runtime: runtime, localNode: shared.localNode, inboxes: shared.inboxes, cluster: cluster,
             groupShards: coordinators, transactionShards: transactions)
+        shardLister = ShardLister(
+            runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
+            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
         topicCreator = TopicCreator(
             localNode: shared.localNode, autoCreationLog: shared.autoCreationLog, cluster: cluster, controllerClient: controllerClient,
             leaderWaits: leaderWaits, quotas: quotas)

@@ -73,7 +73,7 @@ extension Route {
         },
         Route {
             ListGroupsHandler(
-                cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, workers: $0.workers)
+                cluster: $0.cluster, accessControl: $0.accessControl, shardLister: $0.shardLister, workers: $0.workers)
         },
         Route {
             OffsetCommitHandler(
@@ -96,7 +96,7 @@ extension Route {
         Route { EndTxnHandler(coordinatorClient: $0.coordinatorClient) },
         Route {
             ListTransactionsHandler(
-                runtime: $0.runtime, cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient,
+                runtime: $0.runtime, cluster: $0.cluster, accessControl: $0.accessControl, shardLister: $0.shardLister,
                 workers: $0.workers)
         },
         Route {

@@ -58,6 +58,8 @@ struct PeerHandlers: Sendable {
         table.add(FutureEpochReport.self, "a report of a leader epoch") { report, _ in raiseLeaderEpoch(report) }
         table.add(LeaveGroupCall.self, "a forwarded LeaveGroup request") { leaveGroup($0, respond: $2) }
         table.add(ClientTracesCall.self, "a request about clients") { traceClients($0, respond: $2) }
+        table.add(ListGroupsCall.self) { list($0, respond: $2) }
+        table.add(ListTransactionsCall.self) { list($0, respond: $2) }
         table.add(WriteMarkerCall.self) { writeMarker($0, respond: $2) }
         table.add(WriteMarkersCall.self) { writeMarkers($0, respond: $2) }
         table.add(JoinTransactionCall.self) { joinTransaction($0, respond: $2) }
@@ -172,6 +174,10 @@ struct PeerHandlers: Sendable {
                 if case .success(let response) = result { respond(response) } else { respond(nil) }
             }
         }
+    }
+
+    private func list<Call: ShardListCall>(_ call: Call, respond: @escaping Respond<Call>) {
+        cores[owner(of: call.shard)].post { call.serve(on: $0.gateway.coordinatorClient, respond: respond) }
     }
 
     private func traceClients(_ call: ClientTracesCall, respond: @escaping Respond<ClientTracesCall>) {

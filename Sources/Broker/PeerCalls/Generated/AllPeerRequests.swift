@@ -17,6 +17,8 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     ClientTracesCall.self,  // 140
     PendingParticipantsCall.self,  // 141
     HighestTermsCall.self,  // 142
+    ListGroupsCall.self,  // 143
+    ListTransactionsCall.self,  // 144
     AbortTransactionsCall.self,  // 146
     FutureEpochReport.self,  // 147
     WriteMarkersCall.self,  // 148

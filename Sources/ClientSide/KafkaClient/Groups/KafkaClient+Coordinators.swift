@@ -2,7 +2,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// The key type of FindCoordinator.
-enum CoordinatorKind: Int8 {
+package enum CoordinatorKind: Int8 {
     case group = 0
     case transaction = 1
 
@@ -33,7 +33,7 @@ extension KafkaClient {
     /// The nodes to query for a full listing. A dead node stays listed for some seconds, and is skipped once it coordinates nothing.
     func coordinatingNodes(_ kind: CoordinatorKind) async throws(KafkaClientError) -> [ClusterView.Broker] {
         var nodes: [ClusterView.Broker] = []
-        for broker in try await known().brokers {
+        for broker in try await cluster().brokers {
             do throws(KafkaClientError) {
                 _ = try await open(broker.address)
                 nodes.append(broker)

@@ -14,19 +14,19 @@ extension KafkaClient {
         }
         return try await retrying { () async throws(KafkaClientError) in
             var groups: [GroupListing] = []
-            for broker in try await self.coordinatingNodes(.group) {
-                let version = try await self.version(of: ListGroupsRequest.self, at: .node(broker.id)) ?? 0
+            for (node, result) in await MergedListing(self).send(request, to: try await self.coordinatingNodes(.group).map(\.id)) {
+                let version = try await self.version(of: ListGroupsRequest.self, at: .node(node)) ?? 0
                 if version < 4, !states.isEmpty { throw .invalid("this server is too old to filter groups by state (KIP-518)") }
                 if version < 5, !types.isEmpty { throw .invalid("this server is too old to filter groups by type (KIP-848)") }
-                let response = try await self.send(request, to: .node(broker.id))
-                try Self.check(response.errorCode, "the groups of node \(broker.id)", nil)
+                let response = try result.get()
+                try Self.check(response.errorCode, "the groups of node \(node)", nil)
                 groups += response.groups.map { group in
                     GroupListing(
                         id: group.groupId, state: version >= 4 ? group.groupState : nil, type: version >= 5 ? group.groupType : nil,
-                        protocolType: group.protocolType, coordinator: broker.id)
+                        protocolType: group.protocolType, coordinator: node)
                 }
             }
-            return groups.sorted { $0.id < $1.id }
+            return try await MergedListing(self).merge(groups, of: .group, name: \.id, node: \.coordinator)
         }
     }
 

@@ -18,8 +18,8 @@ extension KafkaClient {
         return try await retrying { () async throws(KafkaClientError) in
             var found: [TransactionSummary] = []
             let asked = if let nodes { nodes } else { try await self.coordinatingNodes(.transaction).map(\.id) }
-            for node in asked {
-                let response = try await self.send(request, to: .node(node))
+            for (node, result) in await MergedListing(self).send(request, to: asked) {
+                let response = try result.get()
                 try Self.check(response.errorCode, "the transactions of node \(node)", nil)
                 if let unknown = response.unknownStateFilters.first { throw .invalid("'\(unknown)' is not a transaction state") }
                 found += response.transactionStates.map {
@@ -27,7 +27,7 @@ extension KafkaClient {
                         id: $0.transactionalId, producerID: $0.producerId, state: $0.transactionState, coordinator: node)
                 }
             }
-            return found.sorted { $0.id < $1.id }
+            return try await MergedListing(self).merge(found, of: .transaction, name: \.id, node: \.coordinator)
         }
     }
 

@@ -3,6 +3,7 @@ import Environment
 import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 
 /// ListGroups, v0-v5: the groups of all shards that this node leads, sorted by id.
 ///
@@ -15,10 +16,8 @@ struct ListGroupsHandler: RequestHandler, Unaudited {
 
     let cluster: ClusterState
     let accessControl: AccessControl
-    let coordinatorClient: CoordinatorClient
+    let shardLister: ShardLister
     let workers: RequestWorkers
-
-    private typealias Listed = ListGroupsResponse.ListedGroup
 
     static func admit(_ message: inout ListGroupsRequest, for access: Access) -> Admission<ListGroupsResponse> {
         // `handle` omits the groups that the client may not describe.
@@ -29,26 +28,15 @@ struct ListGroupsHandler: RequestHandler, Unaudited {
         // The filters go to every shard, and a client may send long ones, so reduce them to the values that can match.
         let states = Self.few(message.statesFilter, of: Set(GroupState.allCases.map { $0.rawValue.lowercased() }))
         let types = Self.few(message.typesFilter, of: ["classic", "consumer", "share", "streams"])
-        let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.shards)
-        let collector = Collector<Result<[Listed], CoordinatorError>>(count: shards.count) { parts in
+        shardLister.list(cluster.metadata.shards) {
+            ListGroupsCall(shard: $0, states: states, types: types)
+        } done: { groups, isComplete in
             var response = ListGroupsResponse()
-            for part in parts {
-                switch part {
-                case .success(let groups): response.groups += groups
-                // The shard's leadership has just moved. Its new leader lists these groups.
-                case .failure(.notCoordinator): break
-                case .failure(let error): response.errorCode = ErrorCode(error, to: request.apiKey)
-                }
-            }
-            if response.errorCode != .none { response.groups = [] }
+            response.groups = groups
+            if !isComplete { response.errorCode = ErrorCode(CoordinatorError.notCoordinator(leader: nil), to: request.apiKey) }
             let access = accessControl.access(of: request)
             if !access.hasOnCluster(.describe) { response.groups.removeAll { !access.shows(.group, $0.groupId) } }
             response.sendSorted(to: request, on: workers)
-        }
-        for (position, shard) in shards.enumerated() {
-            // Do not wait for elections: a shard without a leader has no groups to list.
-            let list = CoordinatorCall<ConsumerGroups, [Listed]>(shard: shard) { $0.list(states: states, types: types, reply: $1, &$2) }
-            coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
 

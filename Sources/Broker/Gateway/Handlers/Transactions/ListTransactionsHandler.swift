@@ -1,6 +1,7 @@
 import Coordination
 import KafkaMessages
 import KafkaProtocol
+import PeerCalls
 import TransactionCoordinator
 
 /// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, sorted.
@@ -16,10 +17,8 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
     let runtime: CoreRuntime
     let cluster: ClusterState
     let accessControl: AccessControl
-    let coordinatorClient: CoordinatorClient
+    let shardLister: ShardLister
     let workers: RequestWorkers
-
-    private typealias State = ListTransactionsResponse.TransactionState
 
     static func admit(_ message: inout ListTransactionsRequest, for access: Access) -> Admission<ListTransactionsResponse> {
         // `handle` omits the transactional ids that the client may not describe.
@@ -27,49 +26,22 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
     }
 
     func handle(_ message: ListTransactionsRequest, _ request: Request) {
-        let phases = Dictionary(uniqueKeysWithValues: TransactionImage.Phase.allCases.map { ($0.kafkaName, $0) })
-        let states = Set(message.stateFilters.compactMap { phases[$0] })
+        let known = TransactionImage.Phase.allCases.map(\.kafkaName)
+        let states = message.stateFilters.isEmpty ? known : known.filter(message.stateFilters.contains)
         let producers = Set(message.producerIdFilters)
-        let isFiltered = !message.stateFilters.isEmpty
-        let duration = message.durationFilter
-        let now = runtime.environment.clock.wallTime.milliseconds
-        let shards = coordinatorClient.shardsLedHere(of: cluster.metadata.transactionShards)
-        let collector = Collector<Result<[ListedTransaction], CoordinatorError>>(count: shards.count) { parts in
+        shardLister.list(cluster.metadata.transactionShards) {
+            ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
+        } done: { transactions, isComplete in
             var response = ListTransactionsResponse()
-            response.unknownStateFilters = message.stateFilters.filter { phases[$0] == nil }
-            for part in parts {
-                switch part {
-                case .success(let transactions):
-                    response.transactionStates += transactions.map { transaction in
-                        .with {
-                            $0.transactionalId = transaction.name
-                            $0.producerId = transaction.producerID
-                            $0.transactionState = transaction.phase.kafkaName
-                        }
-                    }
-                // The shard's leadership has just moved. Its new leader lists these transactions.
-                case .failure(.notCoordinator): break
-                case .failure(let error): response.errorCode = ErrorCode(error, to: request.apiKey)
-                }
-            }
-            if !response.errorCode.isNone { response.transactionStates = [] }
+            response.unknownStateFilters = message.stateFilters.filter { !known.contains($0) }
+            response.transactionStates = transactions.filter { producers.isEmpty || producers.contains($0.producerId) }
+            if !isComplete { response.errorCode = ErrorCode(CoordinatorError.notCoordinator(leader: nil), to: request.apiKey) }
             let access = accessControl.access(of: request)
             response.transactionStates.removeAll { !access.shows(.transactionalID, $0.transactionalId) }
             guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else {
                 return response.sendSorted(to: request, on: workers)
             }
             respond(with: response, matching: NamePattern(text: pattern), to: request)
-        }
-        for (position, shard) in shards.enumerated() {
-            let list = CoordinatorCall<Transactions, [ListedTransaction]>(shard: shard) { transactions, reply, decision in
-                transactions.list(
-                    where: { transaction in
-                        (!isFiltered || states.contains(transaction.phase))
-                            && (producers.isEmpty || producers.contains(transaction.producer.id))
-                            && (duration < 0 || now - (transaction.startedAt?.milliseconds ?? -1) > duration)
-                    }, reply: reply, &decision)
-            }
-            coordinatorClient.ask(list, for: request, until: .origin) { collector.set(position, $0) }
         }
     }
 

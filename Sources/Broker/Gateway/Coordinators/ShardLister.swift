@@ -1,0 +1,116 @@
+import ClusterMetadata
+import Coordination
+package import Environment
+import GroupCoordinator
+package import KafkaMessages
+import NIOCore
+package import PeerCalls
+import Replication
+import TransactionCoordinator
+
+/// A call that lists the contents of one coordinator shard.
+package protocol ShardListCall: PeerCall where Response == [Entry]? {
+    associatedtype Entry: Sendable
+
+    var shard: RaftGroupID { get }
+
+    /// - Parameter done: gets nil if this node cannot list the shard now.
+    func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void)
+}
+
+/// Gathers this node's part of a listing that a client merges from all nodes. Confined to its core.
+///
+/// The nodes respond at different moments, so a shard that moves could be missing from all responses. To prevent that, a node waits for
+/// elections, and also lists the shards that it has just lost, through their new leaders. An error would not do: Java repeats the request
+/// only to the node that failed.
+struct ShardLister {
+    let runtime: CoreRuntime
+    let localNode: LocalNode
+    let liveCluster: LiveCluster
+    let peerClient: any PeerClient
+    let leaderWaits: LeaderWaits
+    let coordinatorClient: CoordinatorClient
+
+    /// How far apart a client's requests may reach the nodes. A pause does not count, because a node learns of its losses only afterwards.
+    private static let overlap: Duration = .seconds(1)
+    private static let retry: Duration = .milliseconds(100)
+
+    func list<Call: ShardListCall>(
+        _ placement: ShardPlacement?, with call: @escaping (RaftGroupID) -> Call,
+        done: @escaping (_ entries: [Call.Entry], _ isComplete: Bool) -> Void
+    ) {
+        guard let placement else { return done([], true) }
+        let began = runtime.now
+        let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
+        let available = placement.groups.filter { !unavailable.contains($0) }
+        leaderWaits.whenLed(available, within: LeaderTable.electionMax) {
+            let deadline = began + LeaderTable.electionMax
+            let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
+            let shards = liveCluster.shards(available, ledHereSince: began + (.zero - Self.overlap))
+            let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
+                done(parts.flatMap { $0 ?? [] }, areAllLed && parts.allSatisfy { $0 != nil })
+            }
+            for (position, shard) in shards.enumerated() { send(call(shard), until: deadline) { parts.set(position, $0) } }
+        }
+    }
+
+    /// Repeats the call until the shard's leader responds.
+    private func send<Call: ShardListCall>(_ call: Call, until deadline: Instant, done: @escaping ([Call.Entry]?) -> Void) {
+        let finish: ([Call.Entry]?) -> Void = { entries in
+            guard entries == nil, runtime.now < deadline else { return done(entries) }
+            _ = runtime.setTimer(at: runtime.now + Self.retry) { send(call, until: deadline, done: done) }
+        }
+        guard let leader = liveCluster.leader(of: call.shard)?.node else { return finish(nil) }
+        guard leader != localNode.id else { return call.run(on: coordinatorClient, done: finish) }
+        runtime.ask(for: LeaderTable.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
+            if case .some(.some(let entries)) = outcome { return finish(entries) }
+            // A live node that gives no response runs a release without the call.
+            if liveCluster.isLost(leader) { finish(nil) } else { done(nil) }
+        }
+    }
+}
+
+extension ShardListCall {
+    /// Serves another node. A list that would crowd the link between the nodes is withheld, and that node's client gets an error.
+    package func serve(on client: CoordinatorClient, respond: @escaping ([Entry]?) -> Void) {
+        let bytesMax = 1 << 20
+        run(on: client) { respond(Self.encodeResponse($0).readableBytes <= bytesMax ? $0 : nil) }
+    }
+}
+
+extension ListGroupsCall: ShardListCall {
+    package typealias Entry = ListGroupsResponse.ListedGroup
+
+    package func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void) {
+        let list = CoordinatorCall<ConsumerGroups, [Entry]>(shard: shard) { $0.list(states: states, types: types, reply: $1, &$2) }
+        client.ask(list, for: nil, until: .origin) { result in
+            if case .success(let groups) = result { done(groups) } else { done(nil) }
+        }
+    }
+}
+
+extension ListTransactionsCall: ShardListCall {
+    package typealias Entry = ListTransactionsResponse.TransactionState
+
+    package func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void) {
+        let phases = TransactionImage.Phase.allCases.filter { states.contains($0.kafkaName) }
+        let now = client.runtime.environment.clock.wallTime.milliseconds
+        let list = CoordinatorCall<Transactions, [ListedTransaction]>(shard: shard) { transactions, reply, decision in
+            transactions.list(
+                where: { phases.contains($0.phase) && (duration < 0 || now - ($0.startedAt?.milliseconds ?? -1) > duration) },
+                reply: reply, &decision)
+        }
+        client.ask(list, for: nil, until: .origin) { result in
+            guard case .success(let transactions) = result else { return done(nil) }
+            done(transactions.map(Self.entry))
+        }
+    }
+
+    private static func entry(of transaction: ListedTransaction) -> Entry {
+        .with {
+            $0.transactionalId = transaction.name
+            $0.producerId = transaction.producerID
+            $0.transactionState = transaction.phase.kafkaName
+        }
+    }
+}
