@@ -33,8 +33,6 @@ ACKS = {"all": -1, 1: 1, 0: 0}
 LEADER_CHANGES = {
     *(KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE, KafkaError.FENCED_LEADER_EPOCH),
     *(KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN),
-    # librdkafka reports this for a partition that is listed without a leader.
-    KafkaError._UNKNOWN_PARTITION,
 }
 """What ListOffsets may fail with while a partition changes its leader."""
 
@@ -157,19 +155,19 @@ class Confluent(Client):
             consumer.close()
 
     def watermarks(self, topic, partition):
+        consumer = self.consumer()
         end = time.monotonic() + DEADLINE
-        while True:
-            # A new consumer for each attempt: one that has seen the partition without a leader keeps failing.
-            consumer = self.consumer()
-            try:
-                return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
-            except KafkaException as e:
-                # The library does not ask again by itself when a leader has moved or died.
-                if e.args[0].code() not in LEADER_CHANGES or time.monotonic() > end:
-                    raise raised(e.args[0]) from None
-                time.sleep(0.05)
-            finally:
-                consumer.close()
+        try:
+            while True:
+                try:
+                    return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
+                except KafkaException as e:
+                    # The library does not ask again by itself when a leader has moved or died.
+                    if e.args[0].code() not in LEADER_CHANGES or time.monotonic() > end:
+                        raise raised(e.args[0]) from None
+                    time.sleep(0.05)
+        finally:
+            consumer.close()
 
     def offset_for_time(self, topic, partition, timestamp):
         consumer = self.consumer()

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from harness.groups import EAGER, KIP_848_LIBRARIES, STATIC, Front
+from harness.groups import EAGER, STATIC, Front
 from harness.members import LIBRARIES, Group, Trickle, environment_number
 from harness.node import Node, free_ports
 from harness.pace import Pace
@@ -180,8 +180,7 @@ def successive_joins(node: Node, library: str, remedy: str) -> list[tuple[float,
         return times[1:]
 
 
-@pytest.mark.parametrize("remedy", REMEDIES)
-@pytest.mark.parametrize("library", KIP_848_LIBRARIES)
+@pytest.mark.parametrize(("library", "remedy"), [("java", "short interval"), ("confluent", "short interval"), ("java", "consumer protocol")])
 def test_a_rebalance_just_after_another_need_not_wait_3_seconds(martlet: Node, pace: Pace, library: str, remedy: str) -> None:
     """A classic member has no heartbeat to hold until its interval is over. These are the manual's two remedies."""
     times = successive_joins(martlet, library, remedy)

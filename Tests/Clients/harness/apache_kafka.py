@@ -57,9 +57,6 @@ class KafkaCluster(Cluster):
             broker.format(common | own | {"log.dirs": broker.directory / "data"} | settings)
             self.nodes.append(broker)
 
-    def wait_for_coordinators(self, timeout: float) -> None:
-        """Kafka creates its coordinators' topics on first use, so waiting for them would add partitions to a measurement."""
-
 
 @contextlib.contextmanager
 def running_kafka(

@@ -10,7 +10,7 @@ from harness.certificates import Certificates
 from harness.links import Links
 from harness.node import Node, binary, free_ports
 from harness.waiting import DEADLINE, until
-from harness.wire import COORDINATOR_NOT_AVAILABLE, CoordinatorMoved, Wire
+from harness.wire import CoordinatorMoved, Wire
 
 
 class Cluster:
@@ -73,25 +73,6 @@ class Cluster:
         for node in fresh:
             node.wait_ready(timeout)
         self.wait_healthy(timeout)
-        self.wait_for_coordinators(timeout)
-
-    def wait_for_coordinators(self, timeout: float) -> None:
-        """A new cluster serves clients first. Then it raises its feature level, creates the transaction shards and elects their leaders.
-
-        This method does not wait if ACLs hide the coordinators from an anonymous client.
-        """
-
-        def awaits_transaction_shards(node: Node) -> bool:
-            # Other errors are final: an ACL denies the request, or a node's release has no transactions.
-            with Wire(node.host, node.port) as wire:
-                return wire.transaction_coordinator("any")[0] == COORDINATOR_NOT_AVAILABLE
-
-        def has_shard_leaders() -> bool:
-            status = self.nodes[0].martlet("cluster", "status", status=None)
-            return status.startswith("cluster ") and "[no_coordinator]" not in status
-
-        until("every node knows the transaction shards", lambda: not any(map(awaits_transaction_shards, self.nodes)), timeout)
-        until("every shard has a leader", has_shard_leaders, timeout)
 
     def add(self, *arguments: str, data: pathlib.Path | None = None) -> Node:
         """One more node, which joins those that are there. `data` is a folder elsewhere for its data."""

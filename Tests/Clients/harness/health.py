@@ -48,7 +48,7 @@ def status(node: Node) -> dict[str, Any]:
 
 
 def wait_for_healthy_status(node: Node, *flags: str, program: str | None = None) -> str:
-    """The output of `cluster status` once it succeeds. It fails for a moment during an election or a leadership transfer."""
+    """The output of `cluster status` once it succeeds. For a cluster that is recovering, or has nodes up to 0.6.0, which report elections as outages."""
 
     def attempt() -> str:
         done = run(node, "cluster", "status", *flags, program=program)

@@ -24,7 +24,7 @@ QUICK_START = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m", "-XX:+
 """Options for a JVM that starts quickly and stays small."""
 
 
-def command(library: str, *arguments: str) -> list[str]:
+def command(library: str, *arguments: str, main: str = "Program") -> list[str]:
     """The program around a release, as a machine that starts quickly and is small."""
     place = pathlib.Path(os.environ.get("MARTLET_CLIENTS_JAVA", ROOT / ".build/clients-java")) / RELEASES[library]
     if not (place / "program/Program.class").exists():
@@ -32,7 +32,7 @@ def command(library: str, *arguments: str) -> list[str]:
     # The former release's jar has an old slf4j inside, so the newer one stands before it.
     classes = [str(place / "program"), *map(str, place.glob("slf4j-api-*.jar")), f"{place}/*"]
     log = ["-Dslf4j.provider=Warnings", "-Dslf4j.internal.verbosity=WARN"]
-    return ["java", *QUICK_START, *log, "-cp", ":".join(classes), "Program", *arguments]
+    return ["java", *QUICK_START, *log, "-cp", ":".join(classes), main, *arguments]
 
 
 class Machine:

@@ -13,7 +13,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from harness.cluster import Cluster
 from harness.commands import run_cluster
 from harness.durability import finish, start_loads, wait_for_progress
-from harness.health import commits, wait_for_healthy_status
+from harness.health import commits
 from harness.load import ConfluentLoad, JavaLoad
 from harness.members import Group
 from harness.node import binary
@@ -89,7 +89,7 @@ def test_the_verdict_names_rack_risks_and_its_remedies_end_them(new_cluster: New
     fill(cluster, "t", [0] * 3)
     admin = AdminClient({"bootstrap.servers": cluster.address})
     admin.create_topics([NewTopic("manual", 1, replica_assignment=[[1, 2, 3]])])["manual"].result(DEADLINE)
-    assert "but not of a rack" in wait_for_healthy_status(first)
+    assert "but not of a rack" in first.martlet("cluster", "status")
     assert "broker.rack=RACK" in first.martlet("cluster", "add-node", "4", "--print")
 
     fourth = cluster.add()

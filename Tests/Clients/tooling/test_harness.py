@@ -7,7 +7,6 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor, wait
 from importlib.metadata import packages_distributions
 from pathlib import Path
 
@@ -15,7 +14,6 @@ import pytest
 from confluent_kafka import KafkaException
 
 import behaviour
-from adapters.confluent import Confluent
 from harness.admin import read
 from harness.cluster import Cluster
 from harness.flow import UNACKNOWLEDGED_MAX, Flow
@@ -62,19 +60,6 @@ def test_a_new_cluster_is_complete_when_its_start_returns(new_cluster: Callable[
         elected = {group["name"] for node in cluster.nodes for group in read(node, "/debug/raft?all")["groups"] if group["term"] > 0}
         assert len(elected) == 9, "the metadata and four shards of each coordinator have had an election"
         cluster.end()
-
-
-def test_watermarks_are_read_once_the_partition_has_a_leader_again(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(config={"limits.groups.shards": 4})
-    cluster.nodes[0].martlet("topics", "create", "t", "--partitions", "1", "--replication-factor", "1")
-    leader = cluster.leader("t", 0)
-    leader.kill()
-    until("the partition is listed without a leader", lambda: cluster.partitions("t")[0]["leader"] < 0)
-    with ThreadPoolExecutor(1) as pool:
-        reading = pool.submit(Confluent(f"{cluster.host}:{cluster.port}").watermarks, "t", 0)
-        wait([reading], timeout=STALL)
-        leader.start()
-        assert reading.result() == (0, 0)
 
 
 def test_a_block_of_ports_is_free_after_a_long_run() -> None:

@@ -57,12 +57,7 @@ def assert_access(node: Node, release: Release) -> None:
 
 def assert_stored(node: Node, release: Release, data_set: str) -> None:
     """A client that bootstraps from this node finds exactly what the release stored."""
-    expected, found = {**release.stored(data_set), **recorded(release, data_set)}, contents(node.address)
-    # As with Kafka, ListGroups can miss a group whose coordinator is moving, and leaderships move after a start.
-    for _ in range(3):
-        if expected["groups"].keys() - found["groups"].keys():
-            found = contents(node.address)
-    assert_contents(expected, found)
+    assert_contents({**release.stored(data_set), **recorded(release, data_set)}, contents(node.address))
     if release is not V0_1:
         assert_access(node, release)
 

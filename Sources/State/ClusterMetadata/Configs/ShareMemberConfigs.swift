@@ -5,7 +5,7 @@ package enum ShareMemberConfigs {
     package static let heartbeatInterval = BoundedKey(
         "share.heartbeat.interval.ms", 5000, 5000...15000, isListed: true, ofGroup: "The heartbeat interval of this share group's members.",
         ofBroker:
-            "The heartbeat interval of share group members. Java and librdkafka get a shorter one, so that they learn of partitions sooner."
+            "The heartbeat interval of share group members. Java clients get a shorter one, so that they learn of partitions sooner."
     )
     package static let sessionTimeout = BoundedKey(
         "share.session.timeout.ms", 45000, 45000...60000, isListed: true, ofGroup: "The session timeout of this share group's members.",

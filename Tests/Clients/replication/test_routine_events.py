@@ -1,0 +1,216 @@
+"""A routine event gives a client with default settings no error and no wrong answer that Kafka would not give it. No step is retried."""
+
+import collections
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Collection, Iterator
+
+import pytest
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from adapters.java import Java
+from harness import health, jvm
+from harness.admin import ask
+from harness.cluster import Cluster
+from harness.records import fresh
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.measures(seconds=45)
+
+SECONDS = float(os.environ.get("MARTLET_ROUTINE_SECONDS", 0))
+PARTITIONS = range(3)
+IDLE_GROUPS = {f"idle-{number}" for number in range(6)}
+JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineApplication.java"
+JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "lists", "lag"]
+OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
+
+MOVED = {KafkaError.NOT_LEADER_FOR_PARTITION}
+"""librdkafka does not repeat a query of watermarks when the leader has changed."""
+DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
+"""Nor does it repeat that query or an admin call when the broker restarts."""
+
+
+class Applications(contextlib.ExitStack):
+    """Clients that each repeat one step, and the errors that have reached them."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__()
+        self.cluster = cluster
+        self.settings = {"bootstrap.servers": cluster.address, "log_level": 0}
+        self.steps: collections.Counter[str] = collections.Counter()
+        self.errors: list[str] = []
+        self.event = "the first start"
+        self.ending = threading.Event()
+
+    def repeat(self, name: str, step: Callable[[], object], always: Collection[int] = (), in_restarts: Collection[int] = ()) -> None:
+        """A step returns False if it has made no progress. The other arguments are the errors that it may get."""
+
+        def run() -> None:
+            while not self.ending.wait(0.2):
+                try:
+                    self.steps[name] += step() is not False
+                except Exception as error:
+                    code = error.args[0].code() if isinstance(error, KafkaException) else None
+                    if code not in always and not (code in in_restarts and self.event.startswith("a restart")):
+                        self.errors.append(f"{name}: {error!r}")
+
+        self.steps[name] = 0
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        self.callback(thread.join, DEADLINE)
+        self.callback(self.ending.set)
+
+    @contextlib.contextmanager
+    def during(self, event: str) -> Iterator[None]:
+        """Afterwards, every client must complete a step that began after the event."""
+        self.event = event
+        yield
+        for name, count in list(self.steps.items()):
+            until(f"{name} continues after {event}", lambda: self.errors or self.steps[name] > count + 1)
+        assert not self.errors, f"during {event}: {self.errors}"
+
+    def start_java(self) -> None:
+        command = jvm.command("java", self.cluster.address, str(len(IDLE_GROUPS)), main=str(JAVA_PROGRAM))
+        process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        self.callback(process.wait)
+        self.callback(process.kill)
+        self.steps.update({f"Java {name}": 0 for name in JAVA_CLIENTS})
+
+        def read() -> None:
+            for line in map(str.strip, process.stdout):
+                if line in JAVA_CLIENTS:
+                    self.steps[f"Java {line}"] += 1
+                else:
+                    self.errors.append(f"Java {line}")
+
+        threading.Thread(target=read, daemon=True).start()
+
+    def start_librdkafka(self) -> None:
+        producer, admin = Producer(self.settings), AdminClient(self.settings)
+        transactional = Producer({**self.settings, "transactional.id": "librdkafka"})
+        transactional.init_transactions(DEADLINE)
+        reader = self.enter_context(Consumer({**self.settings, "group.id": "lag"}))
+
+        def transact() -> None:
+            transactional.begin_transaction()
+            transactional.produce("orders", b"order")
+            transactional.commit_transaction()
+
+        def administer() -> None:
+            name = fresh("librdkafka")
+            admin.create_topics([NewTopic(name, 1)])[name].result()
+            admin.delete_topics([name])[name].result()
+
+        def list_groups() -> None:
+            listed = admin.list_consumer_groups().result()
+            if listed.errors:
+                raise KafkaException(listed.errors[0])
+            assert IDLE_GROUPS <= {group.group_id for group in listed.valid}
+
+        def read_lag() -> None:
+            assert all(partition.leader > 0 for partition in reader.list_topics(timeout=DEADLINE).topics["orders"].partitions.values())
+            for partition in PARTITIONS:
+                reader.get_watermark_offsets(TopicPartition("orders", partition), timeout=10)
+
+        self.repeat("producer", lambda: write(producer, "orders"))
+        self.repeat("transactions", transact)
+        self.repeat("admin", administer, in_restarts=DISCONNECTED)
+        self.repeat("lists", list_groups, in_restarts=DISCONNECTED)
+        self.repeat("lag", read_lag, always=MOVED, in_restarts=DISCONNECTED)
+        for protocol in ("classic", "consumer"):
+            self.start_member(protocol)
+
+    def start_member(self, protocol: str) -> None:
+        consumer = self.enter_context(Consumer({**self.settings, "group.id": protocol, "group.protocol": protocol}))
+        consumer.subscribe(["orders"], on_lost=lambda *_: self.errors.append(f"{protocol}: lost its partitions"))
+
+        def consume() -> bool:
+            records = consumer.consume(1000, 0.1)
+            assert not [record.error() for record in records if record.error()]
+            return bool(records)
+
+        self.repeat(protocol, consume)
+
+    def start_operator(self) -> None:
+        def check_health() -> None:
+            output = self.cluster.nodes[0].martlet("groups", "list", "--output", "json", bootstrap=self.cluster.address)
+            assert sorted(group["group"] for group in json.loads(output) if group["group"] in IDLE_GROUPS) == sorted(IDLE_GROUPS)
+            output = self.cluster.nodes[0].martlet("cluster", "status", "--output", "json", bootstrap=self.cluster.address, status=None)
+            assert not [kind for kind in OUTAGES if f'"{kind}"' in output], output
+
+        def check_readiness() -> None:
+            for number, node in enumerate(self.cluster.nodes, 1):
+                try:
+                    status, text = ask(node, "/ready")
+                except OSError as error:
+                    status, text = 0, str(error)
+                assert status == 200 or self.event == f"a restart of node {number}", text
+
+        self.repeat("commands", check_health)
+        self.repeat("readiness", check_readiness)
+
+
+def write(producer: Producer, topic: str) -> None:
+    errors = []
+    for partition in PARTITIONS:
+        producer.produce(topic, b"order", partition=partition, on_delivery=lambda error, _: errors.append(error))
+    assert producer.flush(DEADLINE) == 0 and not any(errors), errors
+
+
+def run_events(cluster: Cluster, applications: Applications, producer: Producer, turn: int) -> None:
+    chosen, other = turn % 3 + 1, cluster.nodes[(turn + 1) % 3]
+    with applications.during("a pause"):
+        cluster.pause(cluster.nodes[chosen - 1])
+        time.sleep(4 - turn % 4)
+        cluster.resume(cluster.nodes[chosen - 1])
+    with applications.during("a drain"):
+        health.change(other, "cluster", "drain", str(chosen))
+        write(producer, "scratch")
+        health.change(other, "cluster", "activate", str(chosen))
+    with applications.during("a recreated topic"):
+        other.martlet("topics", "delete", "scratch")
+        other.martlet("topics", "create", "scratch", "--partitions", str(len(PARTITIONS)))
+        write(producer, "scratch")
+    with applications.during("a move"):
+        for replicas in (str(chosen), "1,2,3"):
+            health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas)
+    with applications.during("a busy machine"):
+        # Pauses stand for a lack of processor time, which would slow other tests too.
+        for node in cluster.nodes * 2:
+            cluster.pause(node)
+            time.sleep(0.4)
+            cluster.resume(node)
+    for number, node in enumerate(cluster.nodes, 1):
+        with applications.during(f"a restart of node {number}"):
+            assert node.stop() == 0
+            node.start()
+            until("another node may stop", lambda: ask(node, "/ready?in-sync")[0] == 200)
+
+
+def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"limits.groups.shards": len(IDLE_GROUPS), "auto.create.topics.enable": False})
+    with Applications(cluster) as applications:
+        with applications.during("the first start"):
+            cluster.nodes[0].martlet("topics", "create", "orders", "scratch", "--partitions", str(len(PARTITIONS)))
+            for group in IDLE_GROUPS:
+                with Consumer({**applications.settings, "group.id": group}) as consumer:
+                    consumer.commit(offsets=[TopicPartition("orders", partition, 0) for partition in PARTITIONS], asynchronous=False)
+            applications.start_java()
+            applications.start_librdkafka()
+            applications.start_operator()
+        producer, end, turn = Producer(applications.settings), time.monotonic() + SECONDS, 0
+        while turn == 0 or time.monotonic() < end:
+            run_events(cluster, applications, producer, turn)
+            turn += 1
+
+
+def test_java_tools_do_not_see_a_stopped_node(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"limits.groups.shards": 1, "limits.metadata.absence-max-ms": 600_000})
+    assert cluster.nodes[2].stop() == 0
+    until("two nodes are listed", lambda: len(Java(cluster.nodes[0].address).describe_cluster()) == 2)

@@ -1,0 +1,136 @@
+import ClusterHealth
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Node
+import Raft
+import Replication
+import Testing
+
+@testable import Simulator
+
+/// An election is not an outage, and a pause is not a failure.
+@Suite struct RoutineEventTests {
+    private let cluster: ScriptedCluster
+
+    init() throws {
+        cluster = try ScriptedCluster(nodes: 3)
+        try #require(cluster.nodeIDs.allSatisfy { cluster.metadata(on: $0)?.transactionShards != nil }, "a ready cluster is complete")
+        try cluster.createPartition(on: [1, 2, 3])
+        try cluster.run(for: .seconds(6))
+    }
+
+    private func leader(of group: RaftGroupID, on id: Int = 2) -> LeaderTable.Leader? {
+        cluster.node(id)?.gateway.liveCluster.leader(of: group)
+    }
+
+    private func leadingNode(of group: RaftGroupID) throws -> Int { Int(try #require(leader(of: group)).node.rawValue) }
+
+    private func pause(_ id: Int, seconds: Int64) { cluster.world.pause(cluster.world.nodes[id - 1], for: seconds * 1_000_000_000) }
+
+    private func send<Message: RequestMessage>(_ request: Message, version: Int16, on link: ClientLink) throws -> Message.Response {
+        var received: Message.Response?
+        link.ask(request, version...version, cluster.world) { response, _ in received = response }
+        link.flush(cluster.world)
+        try cluster.run(until: "the node responds") { received != nil }
+        return try #require(received)
+    }
+
+    @Test func aPausedCoordinatorListsTheGroupsThatItHasLost() throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let link = try cluster.connect(to: coordinator)
+        var commit = OffsetCommitRequest.with { $0.groupId = "g" }
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        pause(coordinator, seconds: 2)
+        let response = try send(ListGroupsRequest(), version: 4, on: link)
+        try #require(try leadingNode(of: RaftGroupID(1)) != coordinator)
+        #expect(response.errorCode == .none && response.groups.map(\.groupId) == ["g"])
+    }
+
+    @Test func aListingWithoutACoordinatorSaysSo() throws {
+        let link = try cluster.connect(to: 1)
+        for id in [2, 3] { cluster.kill(id) }
+        try cluster.run(for: .seconds(1))
+        #expect(try send(ListGroupsRequest(), version: 4, on: link).errorCode == .coordinatorNotAvailable)
+        #expect(try send(ListTransactionsRequest(), version: 0, on: link).errorCode == .coordinatorNotAvailable)
+    }
+
+    @Test(arguments: [false, true]) func aDeposedControllerCompletesAChangeExactlyOnce(isReplicated: Bool) throws {
+        let controller = try leadingNode(of: .metadata)
+        let before = try #require(cluster.metadata(on: controller)).version
+        for other in cluster.nodeIDs where other != controller { cluster.world.network.cut(from: other - 1, to: controller - 1) }
+        if !isReplicated { cluster.isolate(controller) }
+        var decisions = 0
+        let pending: ScriptedCluster.Pending<Result<Void, MetadataError>> = try cluster.begin(on: controller) { core, done in
+            let decide = { (_: MetadataImage) in
+                decisions += 1
+                return MetadataDecision([.endMoves([])], ())
+            }
+            core.gateway.controller?.perform(within: .seconds(60), decide, done: done)
+        }
+        try cluster.run(for: .seconds(8))
+        try #require(cluster.core(controller)?.gateway.controller?.isLeading == false && pending.result == nil)
+        cluster.healNetwork()
+        try cluster.run(until: "the change ends") { pending.result != nil }
+        try pending.result?.get()
+        #expect(cluster.metadata(on: controller)?.version == before + 1 && decisions == (isReplicated ? 1 : 2))
+    }
+
+    @Test func aMissingLeaderBecomesAnOutageAfterFiveSeconds() throws {
+        let node = try #require(cluster.node(2))
+        for id in [1, 3] { pause(id, seconds: 20) }
+        for isOutage in [false, true] {
+            try cluster.run(for: .seconds(4))
+            try #require(leader(of: cluster.partition) == nil)
+            let facts = node.gateway.health.facts
+            #expect(facts.partitions[0].leader == (isOutage ? nil : NodeID(1)))
+            #expect(facts.hasController != isOutage && (facts.shardsWithoutLeader > 0) == isOutage)
+            #expect((node.obstacle(isServing: true) != nil) == isOutage)
+        }
+    }
+
+    @Test func aRepeatedPauseCausesNoElectionButAKillDoes() throws {
+        pause(1, seconds: 2)
+        try cluster.run(until: "the first pause causes an election") { cluster.leader(among: [2, 3]) != nil }
+        try cluster.run(until: "node 1 leads again") { leader(of: cluster.partition)?.node == NodeID(1) }
+        try cluster.run(for: .milliseconds(200))
+        let before = leader(of: cluster.partition)
+        pause(1, seconds: 2)
+        try cluster.run(for: .seconds(3))
+        #expect(leader(of: cluster.partition) == before)
+        cluster.kill(1)
+        try cluster.run(for: .milliseconds(400))
+        #expect(cluster.leader(among: [2, 3]) != nil)
+    }
+
+    @Test func nodesThatStallThemselvesWaitLongerForTheirPeers() throws {
+        let before = leader(of: cluster.partition)
+        for id in cluster.nodeIDs { pause(id, seconds: id == 1 ? 4 : 1) }
+        try cluster.run(for: .seconds(5))
+        #expect(leader(of: cluster.partition) == before)
+    }
+
+    @Test func aRecreatedTopicContinuesItsLeaderEpochs() throws {
+        pause(1, seconds: 2)
+        try cluster.run(for: .seconds(15))
+        let before = try #require(leader(of: cluster.partition)).term
+        try #require(before > Term(2))
+        var topic = try #require(cluster.metadata(on: 1)?.topics[cluster.world.topics[0].name])
+        let group = RaftGroupID(cluster.partition.rawValue + 1)
+        topic.partitions[0].group = group
+        try cluster.commit(.deleteTopic(id: topic.id))
+        try cluster.commit(.createTopic(topic))
+        try cluster.run(until: "the new partition has a leader") { leader(of: group) != nil }
+        #expect(try #require(leader(of: group)).term >= before)
+    }
+
+    @Test func aDrainedNodeLeadsWhileTheLinkBetweenTheOthersIsBroken() throws {
+        try cluster.commit(.setBrokerConfigs(node: NodeID(3), [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+        try cluster.run(until: "node 3 leads nothing") { cluster.ledGroups(on: 3).isEmpty }
+        LinkFaults(cluster.world).begin(.brokenLink, on: 0, partner: 1, for: 1_000_000_000_000)
+        try cluster.run(until: "node 3 leads everything") { cluster.ledGroups(on: 3).count == 4 }
+    }
+}
