@@ -40,8 +40,10 @@ public final class LeaderTable: Sendable {
         var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
         /// Nodes that this node no longer hears from, unless only the link to them is broken, and since when.
         var lost: [NodeID: Instant] = [:] { didSet { version += 1 } }
-        /// The groups that are new, or whose leaders have resigned.
+        /// The groups that are new or just deleted, or whose leaders have resigned.
         var vacancies: [RaftGroupID: Election] = [:]
+        /// The deleted groups among them, the oldest first.
+        var deleted: [(group: RaftGroupID, at: Instant)] = []
         /// The groups that have lost their majority since they last had a leader.
         var outages: Set<RaftGroupID> = []
         /// Partitions from this id on are so new that ``noteCreated(_:next:)`` has yet to report them.
@@ -71,6 +73,16 @@ public final class LeaderTable: Sendable {
         }
 
         func leader(of group: RaftGroupID) -> Leader? { leaders[group].flatMap { lost[$0.node] == nil ? $0 : nil } }
+
+        /// Another thread may still use metadata that has the group, and must not take its deletion for an outage.
+        mutating func noteDeleted(_ group: RaftGroupID, at now: Instant) {
+            let expired = deleted.prefix { now - $0.at >= LeaderTable.electionMax }.map(\.group)
+            for group in expired { vacancies[group] = nil }
+            deleted.removeFirst(expired.count)
+            deleted.append((group, now))
+            vacancies[group] = vacancy(of: group, at: now)
+            outages.remove(group)
+        }
 
         func vacancy(of group: RaftGroupID, at now: Instant) -> Election? {
             if let leader = leaders[group] { return Election(formerLeader: leader, since: lost[leader.node] ?? now) }
@@ -233,8 +245,7 @@ public final class LeaderTable: Sendable {
         let last = state.withLock { state in
             state.readOnlyTerm[group] = nil
             state.clearedTerms[group] = nil
-            state.vacancies[group] = nil
-            state.outages.remove(group)
+            state.noteDeleted(group, at: now())
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
         }
         if let last { replaced(last.0, last.groups) }

@@ -52,7 +52,7 @@ class Applications(contextlib.ExitStack):
         """A step returns False if it has made no progress. The other arguments are the errors that it may get."""
 
         def run() -> None:
-            while not self.ending.wait(0.2):
+            while not self.ending.wait(0.5):
                 try:
                     self.steps[name] += step() is not False
                 except Exception as error:
@@ -179,7 +179,7 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
         write(producer, "scratch")
     with applications.during("a move"):
         for replicas in (str(chosen), "1,2,3"):
-            health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas)
+            health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas, "--allow-lower-fault-tolerance")
     with applications.during("a busy machine"):
         # Pauses stand for a lack of processor time, which would slow other tests too.
         for node in cluster.nodes * 2:

@@ -15,6 +15,13 @@ struct LeaderTableTests {
         let lines = Mutex<[String]>([])
     }
 
+    @Test func aGroupThatWasJustDeletedHasNoOutage() {
+        let (table, node) = (LeaderTable(cores: OneCore(), now: { .origin }), NodeID(1))
+        table.announce(.firstPartition, LeaderTable.Leader(node: node, term: Term(5)))
+        table.forget(.firstPartition)
+        #expect(table.election(of: .firstPartition, among: [node], Presence(own: node))?.formerLeader?.node == node)
+    }
+
     @Test func theTermOfAClearedLeaderIsKeptUntilItsGroupIsRemoved() {
         let (table, group) = (LeaderTable(cores: OneCore(), now: { .origin }), RaftGroupID(1))
         table.announce(group, LeaderTable.Leader(node: NodeID(1), term: Term(5)))

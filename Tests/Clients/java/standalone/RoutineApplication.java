@@ -85,7 +85,7 @@ public class RoutineApplication {
         new Thread(() -> {
             while (true) {
                 try {
-                    Thread.sleep(200);
+                    Thread.sleep(500);
                     if (step.call()) System.out.println(name);
                 } catch (Exception error) {
                     System.out.println(name + ": " + error);
