@@ -114,8 +114,9 @@ public final class LeaderTable: Sendable {
             if let known, known.term > leader.term { return false }
             state.outages.remove(group)
             guard known != leader else { return false }
-            state.vacancies[group] = nil
-            if let known, !group.isPartition { state.shardsLeft[known.node, default: [:]][group] = now() }
+            // Until now, the other nodes may have taken a leader that resigned for the current one.
+            let former = state.vacancies.removeValue(forKey: group)?.formerLeader ?? known
+            if let former, !group.isPartition { state.shardsLeft[former.node, default: [:]][group] = now() }
             state.leaders[group] = leader
             state.highestTerm = Swift.max(state.highestTerm, leader.term)
             if let known, known.node != leader.node { last = state.release(from: known.node) }

@@ -78,8 +78,9 @@ package final class LiveCluster: Sendable {
         return found.filter(groups.contains).sorted()
     }
 
+    /// On a busy machine, this looks further back.
     func shards(_ shards: [RaftGroupID], ledHereSince time: Instant) -> [RaftGroupID] {
-        leaderTable.shards(shards, ledBy: own, since: time)
+        leaderTable.shards(shards, ledBy: own, since: time + (.zero - peerTable.extraPatience(at: time)))
     }
 
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
