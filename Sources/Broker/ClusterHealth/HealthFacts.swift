@@ -21,6 +21,8 @@ package struct HealthFacts: Sendable {
         package var state: State
         package var contact: Contact
         package var rack: String?
+        /// Whether it is known to have no replica and no vote.
+        package var holdsNothing = false
         /// The node's own status report; nil if it was not requested or not returned.
         package var report: NodeReport?
         /// How its registered security settings differ from the cluster's. These come from the metadata, so any node can report them.
@@ -39,12 +41,12 @@ package struct HealthFacts: Sendable {
         package var index: Int32
         /// The leader, or the node that serves reads while there is no majority.
         package var leader: NodeID?
-        /// The replicas that it should have. During a reassignment these are the new ones.
+        /// During a reassignment, both the new and the old ones.
         package var replicas: [NodeID]
         /// Replicas that are offline, lagging or not voters yet.
         package var missing: [NodeID]
         package var isMoving: Bool
-        /// The replicas before the reassignment in progress; nil if there is none, or if the release does not report them.
+        /// The replicas that vote during a reassignment; nil if there is none, or if the release does not report them.
         package var former: [NodeID]?
 
         package init(
@@ -105,8 +107,11 @@ extension HealthFacts.Partition {
         guard leader != nil else { return .withoutLeader }
         guard !missing.isEmpty else { return .fullyReplicated }
         // The old replicas of a reassignment keep voting until the new ones have caught up.
-        return replicas.count - missing.count <= replicas.count / 2 && !isMoving ? .withoutMajority : .underReplicated
+        guard !isMoving || former != nil else { return .underReplicated }
+        return voters.count { !missing.contains($0) } <= voters.count / 2 ? .withoutMajority : .underReplicated
     }
+
+    var voters: [NodeID] { former ?? replicas }
 
     var name: String { "\(topic)-\(index)" }
 }

@@ -33,6 +33,13 @@ struct NodeRules {
                 .advertisedWrongly, node: id, "node \(id) advertises \(address), but that address leads to \(other)",
                 remedy: "each node must advertise its own address: set `advertised` on node \(id)")
         }
+        if down.contains(id), node.holdsNothing {
+            var problem = HealthProblem(
+                .nodeDown, node: id, "node \(id) is down, and holds no replicas",
+                remedy: "start node \(id), or decommission it: martlet cluster remove-node \(id)")
+            problem.mayStop = .anyNode
+            return problem
+        }
         let remedy = "start node \(id); the end of its log shows why it stopped. If it is running, check the network"
         guard case .failed(let reason) = node.contact else {
             guard down.contains(id) else { return nil }

@@ -33,11 +33,13 @@ struct ReplicationRules {
             case .withoutLeader: withoutLeader.add(partition.name)
             }
             if partition.leader != nil { lagging.formUnion(partition.missing) }
-            if facts.isMartlet, partition.replicas.count == 2 { withTwoReplicas.add(partition.name) }
+            if facts.isMartlet, partition.voters.count == 2 { withTwoReplicas.add(partition.name) }
             for replica in partition.replicas {
                 if !registered.contains(replica) { unknownNodes.insert(replica) }
-                if partition.isMoving, down.contains(replica) { waitingForNode[replica, default: PartitionList()].add(partition.name) }
-                if leaving.contains(replica), staying.allSatisfy(partition.replicas.contains) {
+                if partition.isMoving, down.contains(replica), partition.former?.contains(replica) != true {
+                    waitingForNode[replica, default: PartitionList()].add(partition.name)
+                }
+                if leaving.contains(replica), !partition.isMoving, staying.allSatisfy(partition.replicas.contains) {
                     withoutTarget[replica, default: PartitionList()].add(partition.name)
                 }
             }

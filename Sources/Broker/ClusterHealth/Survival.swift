@@ -54,8 +54,7 @@ struct SurvivalRules {
         var survivesRack = ofVoters.survivesRack
         areVotersExposed = isExposed(facts.metadataVoters)
         for partition in facts.partitions {
-            // The old replicas of a reassignment vote until the new ones have caught up.
-            let voters = partition.former ?? partition.replicas
+            let voters = partition.voters
             let own = tolerance(voters, without: partition.isMoving ? partition.missing + down : partition.missing)
             if own.nodes < weakest.nodes { weakest = (own.nodes, partition.name) }
             guard !own.survivesRack else { continue }

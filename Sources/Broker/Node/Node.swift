@@ -256,8 +256,7 @@ package final class Node: Sendable {
             if image.wasRemoved(configuration.id) {
                 return "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(configuration.id)`"
             }
-            return
-                "this node is not registered in the cluster yet: that needs a majority of nodes \(founders.map { "\($0.node)" }.joined(separator: ", "))"
+            return "this node is not registered in the cluster yet: that needs a majority of the metadata quorum"
         }
         // With stale metadata, the node might admit a client whose access has been revoked. If no security settings are at stake, serving
         // is better than waiting for a majority that may not return.

@@ -108,6 +108,7 @@ package final class NodeCore: CoreBody {
             steering,
             isHome ? ConditionWatch(context) : nil,
             isHome ? Balancer(context) : nil,
+            isHome ? JoinGuide(context) : nil,
 
             ResponseStep(context.gateway),
 

@@ -20,6 +20,7 @@ extension MetadataImage {
         case .unregisterNode(let id):
             // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
+            placement.replayRemoval(of: id)
             replaySecurityRemoval(of: id)
             aclsVersion = version
         case .placeShards(let placement):
@@ -99,7 +100,7 @@ extension MetadataImage {
         firstReplicas[partition.group] = nil
         moves[partition.group] = nil
         placement.manual[partition.group] = nil
-        placement.totals.remove(partition.replicas)
+        placement.replayMove(of: partition, to: [])
     }
 
     private mutating func extend(_ id: KafkaUUID, with partitions: [PartitionRecord]) {
@@ -116,8 +117,7 @@ extension MetadataImage {
             if firstReplicas[partition.group] == nil { firstReplicas[partition.group] = partition.replicas }
             if moves[partition.group] == nil { moves[partition.group] = partition.replicas }
             topic.partitions[Int(move.partition)].replicas = move.replicas
-            placement.totals.remove(partition.replicas)
-            placement.totals.add(move.replicas)
+            placement.replayMove(of: partition, to: move.replicas)
         }
         topics[name] = topic
     }

@@ -4,8 +4,9 @@ import Environment
 struct Assignment {
     /// How full a move may make a disk.
     enum Need: Double {
-        /// Well below `DiskSpace.fillingShare`, so that the replica need not move again soon.
+        /// Well below `DiskSpace.fillingShare`, which leaves room for growth. A full disk stops more than a missing replica does.
         case optional = 0.7
+        /// For a decommission, and for a move that relieves a fuller disk.
         case necessary = 0.9
     }
 
@@ -141,6 +142,13 @@ struct Assignment {
         let partition = partitionOfSlot[slot]
         let needed = Double(max(disk.storedBytes, settled[node])) + Double(arriving[node] + partitions[partition].bytes)
         return needed <= disk.usableBytes * need.rawValue || had(partition, on: node)
+    }
+
+    /// Whether the node's disk would be no fuller with the replica than the replica's present disk is now.
+    func relieves(_ slot: Int, movingTo node: Int) -> Bool {
+        let source = nodeOfSlot[slot]
+        guard let from = topology.nodes[source].disk, let to = topology.nodes[node].disk else { return false }
+        return Double(loads[node] + weight(of: slot)) * from.usableBytes <= Double(loads[source]) * to.usableBytes
     }
 
     /// Whether balancing may move the replica there. It never brings replicas closer together, and never fills a disk.

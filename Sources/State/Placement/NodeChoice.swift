@@ -26,8 +26,8 @@ struct NodeChoice {
     }
 
     /// The best node that can receive a copy now.
-    func target(for slot: Int, in assignment: Assignment) -> Int? {
-        best(for: slot, in: assignment) { shares.isMember[$0] && assignment.fits(slot, on: $0, .necessary) }
+    func target(for slot: Int, in assignment: Assignment, _ need: Assignment.Need) -> Int? {
+        best(for: slot, in: assignment) { shares.isMember[$0] && assignment.fits(slot, on: $0, need) }
     }
 
     /// The replica that a partition can best do without.

@@ -9,8 +9,11 @@ package struct PlacedPartition: Sendable {
     /// The size of one replica.
     package var bytes: Int64
     package var manual: ManualPlacement?
+    /// The replicas before healing replaced some of them; nil if it has not.
+    package var home: [NodeID]?
 
-    package init(_ replicas: [NodeID], former: [NodeID]? = nil, bytes: Int64 = 0, manual: ManualPlacement? = nil) {
+    package init(_ replicas: [NodeID], former: [NodeID]? = nil, bytes: Int64 = 0, manual: ManualPlacement? = nil, home: [NodeID]? = nil) {
+        self.home = home
         self.replicas = replicas
         self.former = former
         self.bytes = bytes
@@ -22,7 +25,7 @@ package struct PlacedPartition: Sendable {
 package enum ManualPlacement: UInt8, Sendable {
     /// Balancing leaves the partition alone. Healing may replace its replicas.
     case leader = 1
-    /// Only a decommission moves its replicas.
+    /// Its replicas leave only dead and decommissioned nodes.
     case replicas = 2
 }
 

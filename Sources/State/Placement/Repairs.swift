@@ -1,6 +1,6 @@
 import Environment
 
-/// The moves that a cluster needs: off dead and leaving nodes, out of crowded racks, and off filling disks.
+/// The moves that a cluster needs: off dead and leaving nodes, back to returned ones, out of crowded racks, and off filling disks.
 struct Repairs {
     /// A filling disk is relieved down to this share.
     private static let relievedShare = 0.75
@@ -31,13 +31,13 @@ struct Repairs {
     /// - Returns: why the replica stays.
     private mutating func evacuate(_ slot: Int, from node: PlacementNode, _ assignment: inout Assignment) -> PlacementObstacle.Cause? {
         let partition = assignment.partitions[assignment.partitionOfSlot[slot]]
-        if node.fate == .dead, partition.manual == .replicas { return .placedManually }
         // A decommission does not ask: after a recovery, a partition has a leader although most of its replicas are lost.
         if node.fate == .dead, !hasMajority(partition.replicas), partition.former.map(hasMajority) != true { return .noMajority }
         func mates(_ candidate: Int) -> Int { assignment.rackMates(of: candidate, in: slot) }
         guard let ideal = idealNode(for: slot, in: assignment, includingDead: node.fate != .dead) else { return .noOtherNode }
         let matesMax = node.fate == .leaves(acceptsFewerRacks: false) ? max(mates(ideal), mates(assignment.nodeOfSlot[slot])) : .max
-        guard let target = choice.target(for: slot, in: assignment), mates(target) <= matesMax else { return refusal(of: ideal) }
+        let target = choice.target(for: slot, in: assignment, node.fate == .dead ? .optional : .necessary)
+        guard let target, mates(target) <= matesMax else { return refusal(of: ideal) }
         choice.move(slot, to: target, in: &assignment, because: node.fate == .dead ? .deadNode(node.id) : .leavingNode(node.id))
         return nil
     }
@@ -72,15 +72,44 @@ struct Repairs {
         }
     }
 
+    // MARK: - Returned nodes
+
+    /// Gives the nodes that are back the replicas that healing has taken from them.
+    func restoreHomes(_ assignment: inout Assignment) {
+        for (partition, placed) in assignment.partitions.enumerated() {
+            let slots = assignment.slots(of: partition)
+            guard let home = placed.home?.compactMap(topology.position), placed.former == nil, assignment.reasons[partition] == nil,
+                slots.allSatisfy({ topology.nodes[assignment.nodeOfSlot[$0]].isUp })
+            else { continue }
+            for (ownSlot, node) in zip(slots, home) where choice.shares.isMember[node] && assignment.slot(of: node, in: partition) == nil {
+                // Its own slot comes first, which also restores the preferred leader.
+                let slot = ([ownSlot] + slots).first { slot in
+                    !home.contains(assignment.nodeOfSlot[slot]) && assignment.keepsRacksApart(slot, movingTo: node)
+                        && assignment.fits(slot, on: node, assignment.relieves(slot, movingTo: node) ? .necessary : .optional)
+                }
+                if let slot { assignment.move(slot, to: node, because: .returnedNode(topology.nodes[node].id)) }
+            }
+        }
+    }
+
     // MARK: - Racks
 
     /// Spreads the replicas of each partition that would not survive the loss of a rack.
-    mutating func separateRacks(_ assignment: inout Assignment) {
+    /// - Parameter needsGain: whether a partition moves only if it then survives that loss.
+    mutating func separateRacks(_ assignment: inout Assignment, needsGain: Bool) {
         guard topology.hasRacks else { return }
+        let rackSizes = Dictionary(grouping: topology.nodes.filter { $0.fate == .stays }.compactMap(\.rack)) { $0 }.values.map(\.count)
         for partitions in assignment.topics {
             assignment.countReplicas(of: partitions, in: &choice.shares)
             for partition in partitions {
+                let slots = assignment.slots(of: partition)
+                // No rack may have more than a minority of the replicas.
+                guard !needsGain || rackSizes.reduce(0, { $0 + min($1, (slots.count - 1) / 2) }) >= slots.count else { continue }
+                let before = slots.map { assignment.nodeOfSlot[$0] }
                 while separate(partition, &assignment) {}
+                guard needsGain, let reason = assignment.reasons[partition], !assignment.faultTolerance(of: partition).survivesRack
+                else { continue }
+                for (slot, node) in zip(slots, before) { choice.move(slot, to: node, in: &assignment, because: reason) }
             }
         }
     }
@@ -99,7 +128,7 @@ struct Repairs {
         func isBetter(_ node: Int) -> Bool {
             assignment.rackMates(of: node, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
         }
-        guard let target = choice.target(for: slot, in: assignment), isBetter(target) else {
+        guard let target = choice.target(for: slot, in: assignment, .optional), isBetter(target) else {
             if let ideal = idealNode(for: slot, in: assignment, includingDead: false), isBetter(ideal) {
                 note(refusal(of: ideal), for: slot, in: assignment)
             }

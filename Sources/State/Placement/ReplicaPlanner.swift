@@ -6,7 +6,7 @@ package struct ReplicaPlanner: Sendable {
     package enum Scope: Sendable, Comparable {
         /// Replaces the replicas on dead and leaving nodes.
         case departures
-        /// Leaves no rack with a majority of a Raft group.
+        /// Gives returned nodes their replicas back, and leaves no rack with a majority of a Raft group.
         case racks
         /// Relieves filling disks, and spreads replicas, bytes and leaders.
         case balance
@@ -25,7 +25,10 @@ package struct ReplicaPlanner: Sendable {
         for topic in topics { assignment.add(topic: topic) }
         var repairs = Repairs(topology)
         repairs.evacuate(&assignment)
-        if scope >= .racks { repairs.separateRacks(&assignment) }
+        if scope >= .racks {
+            repairs.restoreHomes(&assignment)
+            repairs.separateRacks(&assignment, needsGain: scope == .racks)
+        }
         if scope == .balance {
             repairs.relieveDisks(&assignment)
             balance(&assignment)

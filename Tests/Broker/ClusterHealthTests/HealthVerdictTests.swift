@@ -108,6 +108,20 @@ struct HealthVerdictTests {
                 == ["node_down degraded 3", "under_replicated degraded", "move_stuck degraded 3"])
     }
 
+    @Test func theVotersOfAReassignmentDecideItsMajority() {
+        var healing = partition([1, 2, 4, 3], missing: [3, 4], isMoving: true)
+        healing.former = ids([1, 2, 3])
+        let found = verdict(nodes: 4, down: [3]) { $0.partitions = [healing] }
+        #expect(summary(found) == ["node_down degraded 3", "under_replicated degraded"])
+        healing.missing = ids([2, 3])
+        #expect(healing.condition == .withoutMajority)
+    }
+
+    @Test func aDeadNodeThatHoldsNothingForbidsNoStop() {
+        let found = verdict(nodes: 4, down: [4]) { $0.nodes[3].holdsNothing = true }
+        #expect(summary(found) == ["node_down degraded 4"] && found.blockers.isEmpty && !verdict(nodes: 4, down: [4]).blockers.isEmpty)
+    }
+
     @Test func aNodeThatOthersHearIsNotDown() {
         func unreachable(_ contact: HealthFacts.Node.Contact, hasController: Bool = true) -> HealthVerdict {
             verdict { ($0.nodes[2], $0.hasController) = (.init(NodeID(3), contact: contact), hasController) }

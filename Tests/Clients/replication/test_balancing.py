@@ -65,6 +65,8 @@ def test_a_dead_node_is_replaced_without_a_command_and_then_a_rack_may_fail(new_
     cluster = start_in_racks(new_cluster(config={**FEW_SHARDS, "limits.metadata.heal-delay-ms": 5000}, start=False), "abc")
     loads = start_loads(cluster, [ConfluentLoad, JavaLoad], rate=50)
     add_in_racks(cluster, "abc")
+    # Only nodes that hold replicas count toward an outage.
+    fill(cluster, "everywhere", [0] * 2)
     first, second, third, fourth, *_ = cluster.nodes
     third.kill()
     until("the cluster survives a rack again", lambda: counts(cluster, "JavaLoad")[2] == 0 and survives_rack(cluster), pause=1)

@@ -77,8 +77,71 @@ struct HealingTests {
     @Test(arguments: [([3, 6], "the whole rack c is down"), ([3, 4, 5], "half of the nodes")] as [([Int32], String)])
     mutating func anOutageIsNotHealed(down: [Int32], reason: String) {
         form("abcabc")
+        create(TopicCreation(name: "u", id: KafkaUUID(high: 2, low: 2), partitions: 6, replicationFactor: 3))
         for node in down { conditions.outages[NodeID(node)] = .dead }
         #expect(plan().isEmpty && rules().healingPause?.contains(reason) == true)
+    }
+
+    /// Begins the plan's moves, and lets all reassignments end.
+    private mutating func carryOutPlan() {
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        let partitions = image.topics.values.flatMap(\.partitions)
+        apply(image.endMoves(arrivedAt: Dictionary(uniqueKeysWithValues: partitions.map { ($0.group, $0.replicas) })).commands)
+    }
+
+    @Test mutating func nodesThatDieInSuccessionAreNoOutageAndGetTheirReplicasBack() {
+        form("abcabc")
+        move(0, to: [3, 4, 5])
+        carryOutPlan()
+        let before = image.topics["t"]?.partitions
+        for node in [NodeID(3), NodeID(6), NodeID(1)] {
+            conditions.outages[node] = .dead
+            carryOutPlan()
+            #expect(image.placement.totals.replicas(on: node) == 0 && rules().healingPause == nil)
+        }
+        conditions.outages = [:]
+        #expect(plan(.off).isEmpty)
+        carryOutPlan()
+        #expect(image.topics["t"]?.partitions == before && image.placement.homes.isEmpty && image.placement.manual.count == 1)
+    }
+
+    @Test mutating func aReassignmentOrADecommissionEndsADeadNodesClaim() {
+        form("abcd")
+        conditions.outages[NodeID(3)] = .dead
+        carryOutPlan()
+        move(0, to: [4, 2, 1])
+        #expect(image.placement.homes.count == 5)
+        apply([.unregisterNode(NodeID(3))])
+        #expect(image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func aDrainedNodeIsReportedAndNotReplaced() {
+        form("abcd")
+        image.replay(.setBrokerConfigs(node: NodeID(2), [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+        conditions.outages[NodeID(2)] = .dead
+        #expect(plan().isEmpty && rules().healingPause?.contains("cluster activate 2") == true)
+    }
+
+    @Test mutating func aNewNodeVotesOnlyOnceItsAddressWorks() {
+        form("abcde")
+        for id: Int32 in 1...4 { conditions.addresses[NodeID(id)] = .reached }
+        #expect(rules().voters.count == 3)
+        conditions.addresses[NodeID(5)] = .unreachable
+        #expect(rules().voters.count == 3 && conditions.wronglyAdvertised(in: image) == [NodeID(5)])
+        conditions.addresses[NodeID(5)] = .reached
+        #expect(rules().voters.count == 5)
+        // The addresses are meant for another network.
+        conditions.addresses = conditions.addresses.mapValues { _ in .unreachable }
+        #expect(rules().voters.count == 5 && conditions.wronglyAdvertised(in: image).isEmpty)
+    }
+
+    @Test mutating func movesWithoutAMajorityLeaveTheWindow() {
+        form("abca", partitions: 100)
+        var queue = MoveQueue(MovePlan(rules(.balance), sizes: nil))
+        let first = queue.take(in: image, conditions)
+        apply(MoveQueue.begin(first, in: image).commands)
+        let next = queue.take(in: image, NodeConditions(down: [NodeID(2), NodeID(3)]))
+        #expect(first.count == 20 && next.count == 20)
     }
 
     @Test mutating func nothingIsHealedOrBalancedDuringAnUpgrade() {

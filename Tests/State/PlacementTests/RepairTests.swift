@@ -19,7 +19,7 @@ struct RepairTests {
         #expect(layout.replicas() == [[1, 2, 6]])
     }
 
-    @Test func aDeadNodeIsReplacedUnlessThatIsImpossibleOrForbidden() {
+    @Test func aDeadNodeIsReplacedUnlessThatIsImpossible() {
         var layout = TestLayout("-----")
         layout.addTopic([[1, 2, 3], [1], [1, 2, 3, 4, 5]])
         layout.addTopic([[1, 2, 3], [2, 1, 3]], manual: .replicas)
@@ -27,11 +27,11 @@ struct RepairTests {
         layout[1].isUp = false
         layout[1].fate = .dead
         let plan = layout.plan(.departures)
-        #expect(plan.moves.map(\.topic) == [0, 2] && plan.moves.allSatisfy { $0.reason == .deadNode(NodeID(1)) })
-        #expect(plan.obstacles.map(\.cause) == [.noMajority, .noOtherNode, .placedManually] && plan.obstacles[2].count == 2)
+        #expect(plan.moves.map(\.topic) == [0, 1, 1, 2] && plan.moves.allSatisfy { $0.reason == .deadNode(NodeID(1)) })
+        #expect(plan.obstacles.map(\.cause) == [.noMajority, .noOtherNode])
     }
 
-    @Test func healingNeverFillsADiskAndCountsTheMovesInFlight() {
+    @Test func healingLeavesRoomForGrowthAndCountsTheMovesInFlight() {
         var layout = TestLayout("----")
         layout.addTopic(Array(repeating: [1, 2, 3], count: 5), bytes: 20)
         layout.topics.append([PlacedPartition([2, 3, 4].map { NodeID($0) }, former: [1, 2, 3].map { NodeID($0) }, bytes: 40)])
@@ -39,7 +39,29 @@ struct RepairTests {
         layout[1].fate = .dead
         layout[4].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 100)
         let plan = layout.plan(.departures)
-        #expect(plan.moves.count == 2 && plan.obstacles.map(\.cause) == [.noSpace(NodeID(4))])
+        #expect(plan.moves.count == 1 && plan.obstacles.map(\.cause) == [.noSpace(NodeID(4))])
+        layout[1].fate = .leaves(acceptsFewerRacks: false)
+        #expect(layout.plan(.departures).moves.count == 2)
+    }
+
+    @Test func healingRepairsRacksOnlyIfThePartitionThenSurvivesOne() {
+        var two = TestLayout("aaabb")
+        two.addTopic([[1, 2, 3]])
+        #expect(two.plan(.racks).moves.isEmpty && two.plan(.racks).obstacles.isEmpty && two.plan(.balance).moves.count == 1)
+        var three = TestLayout("aaabc")
+        three.addTopic([[1, 2, 3]])
+        #expect(three.plan(.racks).moves.count == 1)
+        three[5].isCordoned = true
+        #expect(three.plan(.racks).moves.isEmpty && three.plan(.racks).obstacles.map(\.cause) == [.cordoned(NodeID(5))])
+    }
+
+    @Test(arguments: [(100, 1), (1000, 0)] as [(Int64, Int)])
+    func aReturnedNodeIsFilledFurtherOnlyToRelieveAFullerDisk(otherVolume: Int64, moves: Int) {
+        var layout = TestLayout("----")
+        layout.topics.append([PlacedPartition([4, 2, 3].map { NodeID($0) }, bytes: 80, home: [1, 2, 3].map { NodeID($0) })])
+        layout[1].disk = DiskSpace(volumeBytes: 100, storedBytes: 0, roomBytes: 100)
+        layout[4].disk = DiskSpace(volumeBytes: otherVolume, storedBytes: 80, roomBytes: otherVolume - 80)
+        #expect(layout.plan(.racks).moves.count == moves)
     }
 
     @Test func aNodeThatIsCopyingItsReplicasAgainKeepsTheSpaceForThem() {

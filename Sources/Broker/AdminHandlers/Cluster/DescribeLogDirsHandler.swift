@@ -34,7 +34,8 @@ struct DescribeLogDirsHandler: RequestHandler, Unaudited {
                 })
         }
         LogDirSurvey(
-            of: asked(message), withCompaction: message.includeCompaction, withPublishing: message.includePublishing, runtime: runtime,
+            of: asked(message), in: cluster.metadata, withCompaction: message.includeCompaction, withPublishing: message.includePublishing,
+            runtime: runtime,
             localNode: localNode, partitions: partitions
         ) {
             topics in
@@ -63,7 +64,7 @@ struct DescribeLogDirsHandler: RequestHandler, Unaudited {
         directory.usableBytes = space.usable
         directory.topics = topics
         directory.isCordoned =
-            cluster.metadata.state(of: localNode.id) == .leaving || !cluster.settings[BrokerConfigs.cordonedLogDirs].isEmpty
+            cluster.metadata.state(of: localNode.id) == .leaving || localNode.isCordoned(in: cluster.metadata)
         request.respond(DescribeLogDirsResponse.with { $0.results = [directory] })
     }
 }

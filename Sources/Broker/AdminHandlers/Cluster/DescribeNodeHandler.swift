@@ -7,6 +7,7 @@ import KafkaMessages
 import KafkaProtocol
 import Placement
 import Quotas
+import Replication
 
 /// Reports this node's status to `martlet doctor` and `martlet cluster status`.
 struct DescribeNodeHandler: AdminHandler, Unaudited {
@@ -100,6 +101,8 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
                 $0.state = image.state(of: record.id).rawValue
                 $0.rack = record.rack
                 $0.isCordoned = conditions.isCordoned(record.id, in: image)
+                // Its last report is from before its replicas were replaced.
+                if conditions.outages[record.id] != nil, image.holdsNothing(record.id) { return $0.storedBytes = 0 }
                 guard let disk = conditions.disks[record.id] else { return }
                 $0.volumeBytes = disk.volumeBytes
                 $0.storedBytes = disk.storedBytes
@@ -119,6 +122,7 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
         }
         response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
         response.shardsWithoutLeader = Int32(clamping: health.leaderlessShards(image))
+        let sync = liveCluster.sync
         var left = image.moves.isEmpty ? 0 : Self.movesMax
         for name in left > 0 ? image.topicNamesInOrder : [] {
             let partitions = image.topics[name]?.partitions ?? []
@@ -130,7 +134,10 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
                         $0.topic = name
                         $0.partitions = moving
                         $0.former = moving.map { index in
-                            .with { $0.nodes = (image.moves[partitions[Int(index)].group] ?? []).map(\.rawValue) }
+                            let partition = partitions[Int(index)]
+                            let leader = liveCluster.leader(of: partition.group)?.node
+                            let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader, in: image, sync)
+                            return .with { $0.nodes = members.voters.map(\.rawValue) }
                         }
                     })
             }

@@ -28,16 +28,19 @@ final class LogDirSurvey {
     private let withCompaction: Bool
     private let withPublishing: Bool
     private let done: (Topics) -> Void
+    private let image: MetadataImage
     private var asked: ArraySlice<Requested>
     /// The next partition of the first topic in `asked`.
     private var nextIndex = 0
     private var topics: Topics = []
 
     init(
-        of asked: [Requested], withCompaction: Bool, withPublishing: Bool, runtime: CoreRuntime, localNode: LocalNode,
+        of asked: [Requested], in image: MetadataImage, withCompaction: Bool, withPublishing: Bool, runtime: CoreRuntime,
+        localNode: LocalNode,
         partitions: PartitionClient, done: @escaping (Topics) -> Void
     ) {
         self.asked = asked[...]
+        self.image = image
         self.withCompaction = withCompaction
         self.withPublishing = withPublishing
         self.done = done
@@ -69,14 +72,14 @@ final class LogDirSurvey {
         _ = runtime.setTimer(at: runtime.now + .milliseconds(1)) { self.step() }
     }
 
-    /// The next requested partitions that have a replica on this node.
+    /// The next requested partitions that may have a replica on this node.
     private func takeSlice() -> [Place] {
         var places: [Place] = []
         while let next = asked.first, places.count < max(1, localNode.limits.raft.groupsPerTurn) {
             if nextIndex < next.topic.partitions.count {
                 let partition = next.topic.partitions[nextIndex]
                 let index = Int32(nextIndex)
-                if partition.replicas.contains(localNode.id), next.indices?.contains(index) ?? true {
+                if partition.replicas.contains(localNode.id) || image.moves[partition.group] != nil, next.indices?.contains(index) ?? true {
                     places.append(Place(topic: next.topic.name, index: index, group: partition.group))
                 }
             }

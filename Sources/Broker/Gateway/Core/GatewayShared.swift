@@ -51,7 +51,7 @@ package final class GatewayShared: Sendable {
         self.leaders = leaders
         self.peerClient = peerClient
         self.peers = peers
-        self.liveCluster = LiveCluster(seenBy: localNode.id, leaders: leaders, sync: sync, nodes: nodes, voters: voters)
+        self.liveCluster = LiveCluster(seenBy: localNode.id, metadata: metadata, leaders: leaders, sync: sync, nodes: nodes, voters: voters)
         self.pauses = PauseWatch(gapMax: limits.forwarding.silenceMax)
         self.quotas = QuotaMeter(saved: Self.quotaWindow(localNode.staticConfigs))
         self.refusals = Refusals(isTrial: localNode.authorization?.isTrial ?? false, audit: localNode.audit)

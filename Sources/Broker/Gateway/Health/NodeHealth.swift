@@ -73,6 +73,7 @@ package final class NodeHealth: Sendable {
         for index in facts.nodes.indices {
             facts.nodes[index].securityProblems = security.problems(of: facts.nodes[index].id)
             facts.nodes[index].rack = image.nodes[facts.nodes[index].id]?.rack
+            facts.nodes[index].holdsNothing = image.holdsNothing(facts.nodes[index].id)
         }
         facts.brokenLinks = presence.brokenLinks.all.map { ($0.lower, $0.higher) }
         facts.hasController = liveCluster.reportedController(in: image) != nil
@@ -88,12 +89,15 @@ package final class NodeHealth: Sendable {
                 let partition = partitions[index]
                 let leader = (known ?? liveCluster.standIn(for: partition, presence))?.node
                 let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
+                _ = lagging
+                let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader, in: image, sync)
+                let isMoving = image.moves[partition.group] != nil
                 facts.partitions.append(
                     .init(
                         topic: name, index: Int32(index), leader: leader.flatMap { excluded.contains($0) ? nil : $0 },
-                        replicas: partition.replicas,
-                        missing: partition.replicas.filter { !presence.isServing($0) || lagging.contains($0) },
-                        isMoving: image.moves[partition.group] != nil, former: image.moves[partition.group]))
+                        replicas: members.replicas,
+                        missing: members.replicas.filter { !presence.isServing($0) || members.outOfSync.contains($0) },
+                        isMoving: isMoving, former: isMoving ? members.voters : nil))
             }
         }
         return facts

@@ -7,6 +7,7 @@ import Synchronization
 /// Which nodes are alive, lead and lag, as this node sees it. It only reads: replication and the node write the tables. Any thread.
 package final class LiveCluster: Sendable {
     private let own: NodeID
+    private let metadata: MetadataCell
     private let leaderTable: LeaderTable
     private let syncTable: SyncTable
     private let peerTable: PeerTable
@@ -16,8 +17,9 @@ package final class LiveCluster: Sendable {
     /// How far further elections and recoveries may take the term of a recovery ahead of the clock.
     private static let termLeadMax: UInt64 = 200
 
-    init(seenBy own: NodeID, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
+    init(seenBy own: NodeID, metadata: MetadataCell, leaders: LeaderTable, sync: SyncTable, nodes: PeerTable, voters: PeerVoters) {
         self.own = own
+        self.metadata = metadata
         leaderTable = leaders
         syncTable = sync
         peerTable = nodes
@@ -85,7 +87,7 @@ package final class LiveCluster: Sendable {
 
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
     func readOnlyReplica(of partition: PartitionRecord, _ presence: Presence) -> LeaderTable.Leader? {
-        guard let node = presence.readOnlyServer(of: partition.replicas),
+        guard let node = presence.readOnlyServer(of: metadata.read { partition.electorate(in: $0) }),
             let term = node == presence.own ? leaderTable.readOnlyTerm(partition.group) : lastTerm(of: partition.group)
         else { return nil }
         return LeaderTable.Leader(node: node, term: term)

@@ -3,11 +3,11 @@ package import Environment
 package import Placement
 import Synchronization
 
-/// The nodes' disks, and which nodes have been down for long. The home core writes it. Any thread.
+/// The nodes' disks and addresses, and which nodes have been down for long. Any thread.
 package final class ConditionTable: Sendable {
     private let conditions = Mutex(NodeConditions())
 
-    var current: NodeConditions { conditions.withLock { $0 } }
+    package var current: NodeConditions { conditions.withLock { $0 } }
 
     package func note(_ disk: DiskSpace, isCordoned: Bool, of node: NodeID) {
         conditions.withLock {
@@ -15,6 +15,8 @@ package final class ConditionTable: Sendable {
             if isCordoned { $0.cordoned.insert(node) } else { $0.cordoned.remove(node) }
         }
     }
+
+    package func note(_ address: AddressState, of node: NodeID) { conditions.withLock { $0.addresses[node] = address } }
 
     package func note(_ outages: [NodeID: NodeConditions.Outage]) { conditions.withLock { $0.outages = outages } }
 }

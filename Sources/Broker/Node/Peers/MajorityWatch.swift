@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import Gateway
 import Replication
 
 /// Logs once which Raft groups lack a majority and which nodes are missing, and again when all have recovered. Confined to the home core.
@@ -66,7 +67,7 @@ struct MajorityWatch {
         }
         for name in image.topicNamesInOrder {
             for (index, partition) in (image.topics[name]?.partitions ?? []).enumerated() {
-                note(partition.replicas) {
+                note(partition.electorate(in: image)) {
                     $0.partitionCount += 1
                     if $0.partitions.count < namedMax { $0.partitions.append("\(name)-\(index)") }
                 }

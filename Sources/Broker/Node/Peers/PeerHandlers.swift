@@ -33,6 +33,7 @@ struct PeerHandlers: Sendable {
         table.add(RecordTimesCall.self, "a request for record timestamps") { findRecordTimes($0, respond: $2) }
         table.add(ProbeAddressesCall.self, "an address check request") { addresses.probe($0.addresses, for: $1, respond: $2) }
         table.add(EndpointsCall.self) { _, _, respond in respond(endpoints) }
+        table.add(MemberAddresses.self) { report, _ in home.post { $0.context.connect(to: report.members) } }
         table.add(MemberReportsCall.self, members) { reportMembers($0, respond: $2) }
         table.add(LedGroupsCall.self, members) { findLedGroups($0, respond: $2) }
         table.add(HighestTermsCall.self, members) { call, _, respond in
@@ -51,7 +52,10 @@ struct PeerHandlers: Sendable {
         table.add(ClockProbe.self) { probe, peer in home.post { $0.clockWatch?.receive(probe, from: peer) } }
         table.add(ClockReport.self) { report, peer in home.post { $0.clockWatch?.receive(report, from: peer) } }
         table.add(DiskSpaceReport.self) { report, peer in
-            home.post { $0.context.liveCluster.conditionTable.note(report.disk, isCordoned: report.isCordoned, of: peer) }
+            home.post { core in
+                core.context.liveCluster.conditionTable.note(report.disk, isCordoned: report.isCordoned, of: peer)
+                core.context.liveCluster.conditionTable.note(report.address, of: peer)
+            }
         }
         table.add(ReplicaSizesCall.self) { measureReplicas($0, respond: $2) }
         table.add(RepairCall.self) { serveRepair($0, from: $1, respond: $2) }
@@ -118,7 +122,8 @@ struct PeerHandlers: Sendable {
 
     private func noteLaggingReplicas(_ report: LaggingReplicasReport, from peer: NodeID) {
         let lacking = SyncTable.Lacking(report.groups.map { ($0.group, $0.nodes) }, uniquingKeysWith: { first, _ in first })
-        sync.note(lacking, from: peer, core: Int(report.core))
+        let changing = SyncTable.Changing(report.changing.map { ($0.group, $0) }, uniquingKeysWith: { first, _ in first })
+        sync.note(lacking, changing: changing, from: peer, core: Int(report.core))
         for writes in report.writes {
             replicationCores[owner(of: writes.group)].post { core in
                 let reception = core.snapshotProgress(of: writes.group)

@@ -44,12 +44,16 @@ final class Balancer: CoreService {
     private let context: CoreContext
     private var next = Instant.origin
     private var nextPlan = Instant.origin
+    private var audit: PlacementAudit
     private var queue = MoveQueue()
     private var last: LastPlan?
     /// A plan is being computed, or moves are being proposed.
     private var isBusy = false
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext) {
+        self.context = context
+        audit = PlacementAudit(context)
+    }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         if delta.nodesChanged { next = .origin }
@@ -59,6 +63,9 @@ final class Balancer: CoreService {
         // In a cluster, the heartbeats between the nodes cause enough turns.
         guard now >= next else { return nil }
         next = now + (queue.hasWaitingMoves ? Self.busyInterval : Self.interval)
+        if context.hasCaughtUp {
+            audit.noteMembers(in: context.gateway.metadata, isController: context.gateway.controller?.isLeading == true)
+        }
         guard let controller = context.gateway.controller, controller.isLeading else {
             queue = MoveQueue()
             last = nil
@@ -70,9 +77,15 @@ final class Balancer: CoreService {
         let mode = BalanceMode(context.configuration.brokerSettings(in: image), in: image)
         let rules = PlacementRules(image, conditions, mode: mode)
         let isFirstStart = !context.hadEarlierLife
-        if !rules.upkeep(isFirstStart: isFirstStart).isEmpty {
-            controller.perform(
-                { MetadataDecision(PlacementRules($0, conditions, mode: mode).upkeep(isFirstStart: isFirstStart), ()) }, done: { _ in })
+        let upkeep = rules.upkeep(isFirstStart: isFirstStart)
+        if !upkeep.isEmpty {
+            controller.perform { image in
+                let commands = PlacementRules(image, conditions, mode: mode).upkeep(isFirstStart: isFirstStart)
+                return MetadataDecision(commands, commands)
+            } done: { [weak self] result in
+                if case .success(let commands) = result { self?.audit.recordVoters(in: commands, .succeeded) }
+                if case .failure(.outcomeUnknown) = result { self?.audit.recordVoters(in: upkeep, .unknown) }
+            }
         } else if !isBusy {
             proceed(rules, controller, at: now)
         }
@@ -125,8 +138,10 @@ final class Balancer: CoreService {
         let wasRequested = rules.image.placement.isBalanceRequested
         controller.perform { image in
             // A cancellation may be on its way through the log.
-            image.placement.isBalanceRequested == wasRequested ? MoveQueue.begin(moves, in: image) : MetadataDecision([], ())
-        } done: { [weak self] _ in
+            image.placement.isBalanceRequested == wasRequested ? MoveQueue.begin(moves, in: image) : MetadataDecision([], [])
+        } done: { [weak self] result in
+            if case .success(let begun) = result { self?.audit.record(begun, .succeeded) }
+            if case .failure(.outcomeUnknown) = result { self?.audit.record(moves, .unknown) }
             // The next plan repeats the moves that have not begun.
             self?.isBusy = false
             self?.last?.metadataVersion = nil
@@ -138,7 +153,8 @@ final class Balancer: CoreService {
         let problem = (last?.obstacle ?? rules.healingPause ?? waiting).map {
             NodeProblem(
                 .placementBlocked, $0,
-                remedy: "remove that cause, or add a node. `martlet cluster remove-node` also moves manual placements, and `martlet "
+                remedy:
+                    "remove that cause, or add a node. `martlet cluster remove-node` may fill disks further than healing does, and `martlet "
                     + "cluster balance --cancel` ends a requested run")
         }
         context.problems.set(Self.problemKey, problem)

@@ -21,8 +21,14 @@ final class ConditionWatch: CoreService {
     private var nextSum = Instant.origin
     private var storedBytes: Int64 = 0
     private var downSince: [NodeID: Instant] = [:]
+    private var wronglyAdvertised: Set<NodeID> = []
 
     init(_ context: CoreContext) { self.context = context }
+
+    /// The other nodes learn from the report whether a cordoned path is this node's.
+    func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        if delta.brokersConfigured { next = .origin }
+    }
 
     /// It uses the turns that happen anyway.
     func turn(at now: Instant) -> Instant? {
@@ -30,6 +36,7 @@ final class ConditionWatch: CoreService {
         next = now + Self.interval
         let image = context.gateway.metadata
         noteOutages(in: image, at: now)
+        rankAddresses(in: image)
         guard now >= nextSum else {
             reportDisk()
             return nil
@@ -56,13 +63,21 @@ final class ConditionWatch: CoreService {
             downSince.mapValues { now - $0 >= healDelay ? .dead : now - $0 >= Self.absenceMin ? .absent : .down })
     }
 
+    private func rankAddresses(in image: MetadataImage) {
+        let nodes = context.liveCluster.conditionTable.current.wronglyAdvertised(in: image)
+        guard nodes != wronglyAdvertised else { return }
+        wronglyAdvertised = nodes
+        for inbox in context.inboxes { inbox.post { $0.steering.adopt(wrongAddresses: nodes) } }
+    }
+
     private func reportDisk() {
         guard let disk = measureDisk() else { return }
-        let isCordoned = !context.configuration.brokerSettings(in: context.gateway.metadata)[BrokerConfigs.cordonedLogDirs].isEmpty
+        let isCordoned = context.gateway.shared.localNode.isCordoned(in: context.gateway.metadata)
         context.liveCluster.conditionTable.note(disk, isCordoned: isCordoned, of: context.nodeID)
         context.problems.set(Self.problemKey, disk.isFilling && disk.roomBytes >= NodeHealth.diskRoomMin ? Self.problem(disk) : nil)
         guard context.replication.featureLevel >= .balancing else { return }
-        let report = DiskSpaceReport(disk: disk, isCordoned: isCordoned)
+        let address = context.liveCluster.conditionTable.current.addresses[context.nodeID] ?? .unchecked
+        let report = DiskSpaceReport(disk: disk, isCordoned: isCordoned, address: address)
         for peer in context.liveCluster.living { context.peerClient.notify(peer, of: report) }
     }
 

@@ -8,6 +8,9 @@ import Replication
 struct LaggingReplicaAnnouncer {
     private let sync: SyncTable
     private var lacking: SyncTable.Lacking = [:]
+    private var announcedChanges: SyncTable.Changing = [:]
+    /// The next report includes these.
+    var changing: SyncTable.Changing = [:]
     private var reported: [NodeID: Instant] = [:]
     /// ``Replica/proposedBytes`` at the last call, for the partitions in which a replica was fetching snapshots.
     private var proposedBytes: [RaftGroupID: Int] = [:]
@@ -18,13 +21,15 @@ struct LaggingReplicaAnnouncer {
 
     /// Reports to all nodes which replicas are lagging in the Raft groups that this core leads.
     mutating func announce(_ lacking: SyncTable.Lacking, _ context: CoreContext, at now: Instant) {
-        sync.note(lacking, from: context.nodeID, core: context.index)
+        changing = changing.filter { context.replication.isLed($0.key) }
+        sync.note(lacking, changing: changing, from: context.nodeID, core: context.index)
         let living = context.liveCluster.living
         let due = listeners(for: lacking, among: living, at: now)
         let writes = takeWrites(to: lacking, among: living, context.replication)
         for other in living where due.contains(other) || writes[other] != nil {
             var report = LaggingReplicasReport(lacking, core: context.index)
             report.writes = (writes[other] ?? []).sorted { $0.group < $1.group }
+            report.changing = Array(changing.values.sorted { $0.group < $1.group }.prefix(LaggingReplicasReport.groupsMax))
             context.peerClient.notify(other, of: report)
         }
     }
@@ -50,7 +55,8 @@ struct LaggingReplicaAnnouncer {
 
     /// - Returns: the nodes whose report is due.
     private mutating func listeners(for lacking: SyncTable.Lacking, among living: [NodeID], at now: Instant) -> [NodeID] {
-        if lacking != self.lacking {
+        if lacking != self.lacking || changing != announcedChanges {
+            announcedChanges = changing
             self.lacking = lacking
             reported = [:]
         }
@@ -63,7 +69,7 @@ struct LaggingReplicaAnnouncer {
 
 extension LaggingReplicasReport {
     /// Raft groups in one report. Further groups count as fully replicated until these are.
-    private static let groupsMax = 65_536
+    fileprivate static let groupsMax = 65_536
 
     init(_ lacking: SyncTable.Lacking, core: Int) {
         let groups = lacking.sorted { $0.key < $1.key }.prefix(Self.groupsMax).map { LaggingReplicas(group: $0.key, nodes: $0.value) }

@@ -57,7 +57,8 @@ package final class InSyncCheck: Sendable {
             return "this node has caught up, but clients may not know its address yet (leader-return-delay-ms)"
         }
         // One node that fails the check is enough to stop an orchestrator. Under overload all nodes may lag, and must stay in service.
-        guard image.nodes.keys.allSatisfy({ presence.isHere($0) }), assignments.flatMap(\.lagging).min() == node.configuration.id else {
+        let areAllHere = assignments.allSatisfy { $0.replicas.allSatisfy(presence.isHere) }
+        guard areAllHere, assignments.flatMap(\.lagging).min() == node.configuration.id else {
             return nil
         }
         return "replicas on this node are out of sync: see `martlet cluster status`"
@@ -77,18 +78,18 @@ package final class InSyncCheck: Sendable {
         }
     }
 
-    /// All replicated Raft groups. The new replicas of a reassignment are left out, because the old ones vote until those have caught up.
+    /// All replicated Raft groups. A partition counts with its voters, so a long reassignment keeps no new node out of service.
     private func assignments(in image: MetadataImage) -> [Assignment] {
         var placed: [(group: RaftGroupID, replicas: [NodeID])] = [(.metadata, image.shards?.replicas ?? [])]
         for shards in image.coordinators { for group in shards.groups { placed.append((group, shards.replicas)) } }
         for topic in image.topics.values { for partition in topic.partitions { placed.append((partition.group, partition.replicas)) } }
-        placed.removeAll { $0.replicas.count < 2 }
         let sync = node.gateway.liveCluster.sync
-        return zip(placed, node.gateway.leaders.leaders(of: placed.map(\.group))).map { place, leader in
-            let replicas = image.moves[place.group].map { before in place.replicas.filter { before.contains($0) } } ?? place.replicas
-            let lagging = leader.map { sync.lacking(place.group, ledBy: $0.node) } ?? []
+        return zip(placed, node.gateway.leaders.leaders(of: placed.map(\.group))).compactMap { place, leader in
+            let members = ReplicaSet(place.group, target: place.replicas, ledBy: leader?.node, in: image, sync)
+            let replicas = place.group.isPartition ? members.voters : members.replicas
+            guard replicas.count > 1 else { return nil }
             return Assignment(
-                group: place.group, replicas: replicas, leader: leader?.node, lagging: lagging.filter { replicas.contains($0) })
+                group: place.group, replicas: replicas, leader: leader?.node, lagging: members.outOfSync.filter(replicas.contains))
         }
     }
 

@@ -101,6 +101,11 @@ package struct CoreContext {
     /// Whether this core drives a Raft group, if the node has a replica of it.
     package func owns(_ group: RaftGroupID) -> Bool { node.gateway.owner(of: group) == index }
 
+    /// Connects to those of the members whose addresses this node does not have.
+    func connect(to members: [MemberAddress]) {
+        for member in members { node.peers.learnIfUnknown(member.node, host: member.endpoint.host, port: Int(member.endpoint.port)) }
+    }
+
     /// Requests another turn of the core.
     package func wake() { node.environment.cores.wake(core: index) }
 }

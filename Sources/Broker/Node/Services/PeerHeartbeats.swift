@@ -58,7 +58,8 @@ final class PeerHeartbeats: CoreService {
         let first = (node.configuration.firstVoters ?? []).map(\.node)
         // An emptied node knows the others only from their connections.
         let met: [NodeID] = node.acquaintances.map(\.node)
-        let strangers = node.peerVoters.all.keys.filter(node.isUncheckedStranger)
+        // Members do not know a joining node, so it must speak first.
+        let strangers = node.peerVoters.all.keys.filter { !node.isRegistered || node.isUncheckedStranger($0) }
         return Set(known).union(first).union(met).union(strangers).subtracting([context.nodeID]).sorted()
     }
 

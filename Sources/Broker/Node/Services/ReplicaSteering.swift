@@ -109,6 +109,12 @@ final class ReplicaSteering: CoreService {
         agenda.watchAll()
     }
 
+    /// The same for the nodes that clients cannot reach.
+    func adopt(wrongAddresses nodes: Set<NodeID>) {
+        LeaderChoice(context.replication).adopt(wrongAddresses: nodes)
+        agenda.watchAll()
+    }
+
     private func renewedNodes(_ image: MetadataImage) -> Set<NodeID> {
         Set(context.acquaintances.filter { image.voter(on: $0.node) != $0 }.map(\.node))
     }
@@ -166,7 +172,7 @@ final class ReplicaSteering: CoreService {
             var isSettled = false
             defer { if !isSettled, group.isPartition { agenda.watch(group) } }
             guard let wanted = wantedMembers(of: group, image) else { continue }
-            replication.look(for: wanted.voters, of: group, renewed: renewed)
+            noteMembers(of: group, wanted: wanted.voters, image, renewed: renewed)
             // A reassignment does not wait for a leadership transfer. That follows in a later round.
             guard !onlyReports, handOversLeft > 0 || image.moves[group] != nil else { continue }
             var target = wanted
@@ -183,6 +189,18 @@ final class ReplicaSteering: CoreService {
             }
         }
         if !arrived.isEmpty { reportArrivals(arrived) }
+    }
+
+    /// Records the real members of a Raft group for the next report. A voter that is being removed counts until it is gone.
+    private func noteMembers(of group: RaftGroupID, wanted: [VoterID], _ image: MetadataImage, renewed: Set<NodeID>) {
+        guard let replica = context.replication.replica(group) else { return }
+        let voters = replica.configuration.voters
+        // A node with a new data directory is another voter, so it is reported as lacking its replica.
+        let leaving = voters.filter { voter in !wanted.contains { $0.node == voter.node } }.map { image.voter(on: $0.node) ?? $0 }
+        context.replication.look(for: wanted + leaving, of: group, renewed: renewed)
+        let isChanging = group.isPartition ? image.moves[group] != nil : voters != wanted.sorted()
+        let earlier = laggingReplicas.changing[group]
+        laggingReplicas.changing[group] = isChanging ? ChangingMembers(ledBy: replica, toward: wanted, after: earlier) : nil
     }
 
     /// - Returns: nil if the Raft group must be left as it is.

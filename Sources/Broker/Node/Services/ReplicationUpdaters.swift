@@ -34,7 +34,8 @@ final class ThrottleUpdater: CoreService {
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
         let keys = [TopicConfigs.leaderThrottledReplicas, TopicConfigs.followerThrottledReplicas]
         let hasNewReplicas = delta.created.contains { new in keys.contains { image.topics[new.name]?.configs[$0.name] != nil } }
-        if delta.brokersConfigured || !delta.topicsConfigured.isEmpty || hasNewReplicas { apply(image) }
+        let hasNewMoves = delta.homesChanged || !delta.moved.isEmpty
+        if delta.brokersConfigured || !delta.topicsConfigured.isEmpty || hasNewReplicas || hasNewMoves { apply(image) }
     }
 
     private func apply(_ image: MetadataImage) {
@@ -66,6 +67,8 @@ final class ThrottleUpdater: CoreService {
                 if numbers[1] == context.nodeID.rawValue { here.insert(topic.partitions[numbers[0]].group) }
             }
         }
-        return (here, anywhere.union(here))
+        // Kafka's tool leaves its throttle behind unless it is run again with --verify. That must not hold up healing.
+        let healed = image.placement.homes.keys
+        return (here.subtracting(healed), anywhere.union(here).subtracting(healed))
     }
 }

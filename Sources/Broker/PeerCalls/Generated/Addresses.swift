@@ -2,6 +2,7 @@
 
 package import ClusterMetadata
 package import Coordination
+package import Environment
 
 /// Has a node connect to the sender's advertised addresses, as a client would. The response has a problem for each, or "" if it works.
 package struct ProbeAddressesCall: PeerCall {
@@ -55,4 +56,45 @@ package struct EndpointsCall: PeerCall {
     }
 
     package func write(to writer: inout EntryWriter) {}
+}
+
+/// Gives a node that is not registered the peer addresses of the members, so that it connects to the controller.
+package struct MemberAddresses: PeerNotification, Equatable {
+    package static let kind: UInt8 = 165
+
+    package var members: [MemberAddress]
+
+    package init(members: [MemberAddress]) {
+        self.members = members
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let members = try [MemberAddress](from: &reader)
+        self.init(members: members)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.members.write(to: &writer)
+    }
+}
+
+package struct MemberAddress: PeerValue, Equatable {
+    package var node: NodeID
+    package var endpoint: Endpoint
+
+    package init(node: NodeID, endpoint: Endpoint) {
+        self.node = node
+        self.endpoint = endpoint
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let node = try NodeID(from: &reader)
+        let endpoint = try Endpoint(from: &reader)
+        self.init(node: node, endpoint: endpoint)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.node.write(to: &writer)
+        self.endpoint.write(to: &writer)
+    }
 }

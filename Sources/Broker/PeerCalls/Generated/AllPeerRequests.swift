@@ -31,6 +31,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     EndpointsCall.self,  // 160
     ClockProbe.self,  // 161
     ClockReport.self,  // 162
+    MemberAddresses.self,  // 165
     RecoveryStepCall.self,  // 170
     RecoveryOffsetsCall.self,  // 171
     ArchiveFlushCall.self,  // 180

@@ -104,24 +104,44 @@ package struct LaggingReplicasReport: PeerNotification, Equatable {
     package var groups: [LaggingReplicas]
     /// The partitions in which the receiver's replica is fetching snapshots. Releases that ignore the field limit those to a fixed rate.
     package var writes: [PartitionWrites]
+    /// Releases that ignore the field describe a reassigned partition by its target.
+    package var changing: [ChangingMembers]
 
-    package init(core: UInt16, groups: [LaggingReplicas], writes: [PartitionWrites] = []) {
+    package init(core: UInt16, groups: [LaggingReplicas], writes: [PartitionWrites] = [], changing: [ChangingMembers] = []) {
         self.core = core
         self.groups = groups
         self.writes = writes
+        self.changing = changing
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let core = try UInt16(from: &reader)
         let groups = try [LaggingReplicas](from: &reader)
         let writes = try reader.isAtEnd ? [] : [PartitionWrites](from: &reader)
-        self.init(core: core, groups: groups, writes: writes)
+        let changing = try reader.isAtEnd ? [] : [ChangingMembers](from: &reader)
+        self.init(core: core, groups: groups, writes: writes, changing: changing)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.core.write(to: &writer)
         self.groups.write(to: &writer)
-        if self.writes != [] { self.writes.write(to: &writer) }
+        if self.writes != [] || self.changing != [] { self.writes.write(to: &writer) }
+        if self.changing != [] { self.changing.write(to: &writer) }
+    }
+}
+
+extension ChangingMembers: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let voters = try [NodeID](from: &reader)
+        let caughtUp = try [NodeID](from: &reader)
+        self.init(group: group, voters: voters, caughtUp: caughtUp)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.voters.write(to: &writer)
+        self.caughtUp.write(to: &writer)
     }
 }
 

@@ -1,5 +1,6 @@
 // Made by schema-compiler from Schemas/Peers/Calls/Placement.schema. Do not edit: change the schema and run it again.
 
+package import ClusterMetadata
 package import Coordination
 package import Environment
 package import Placement
@@ -25,21 +26,50 @@ package struct DiskSpaceReport: PeerNotification, Equatable {
 
     package var disk: DiskSpace
     package var isCordoned: Bool
+    package var address: AddressState
 
-    package init(disk: DiskSpace, isCordoned: Bool) {
+    package init(disk: DiskSpace, isCordoned: Bool, address: AddressState = .unchecked) {
         self.disk = disk
         self.isCordoned = isCordoned
+        self.address = address
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let disk = try DiskSpace(from: &reader)
         let isCordoned = try Bool(from: &reader)
-        self.init(disk: disk, isCordoned: isCordoned)
+        let address = try reader.isAtEnd ? .unchecked : AddressState(from: &reader)
+        self.init(disk: disk, isCordoned: isCordoned, address: address)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.disk.write(to: &writer)
         self.isCordoned.write(to: &writer)
+        if self.address != .unchecked { self.address.write(to: &writer) }
+    }
+}
+
+extension AddressState: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        switch try reader.int(UInt8.self) {
+        case 1:
+            self = .unchecked
+        case 2:
+            self = .reached
+        case 3:
+            self = .unreachable
+        case let number: throw EntryCodingError(unknownKind: number, of: "a address state")
+        }
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        switch self {
+        case .unchecked:
+            writer.int(UInt8(1))
+        case .reached:
+            writer.int(UInt8(2))
+        case .unreachable:
+            writer.int(UInt8(3))
+        }
     }
 }
 

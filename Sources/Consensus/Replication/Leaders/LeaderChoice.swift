@@ -24,6 +24,9 @@ public struct LeaderChoice {
     /// Sets the nodes whose clocks are wrong. Steering acts on them gradually.
     public func adopt(wrongClocks nodes: Set<NodeID>) { core.ranking.withWrongClock = nodes }
 
+    /// Sets the nodes that clients cannot reach. Steering acts on them gradually.
+    public func adopt(wrongAddresses nodes: Set<NodeID>) { core.ranking.withWrongAddress = nodes }
+
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
     /// - Parameter number: counts the calls.
     public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {

@@ -18,7 +18,7 @@ public enum LeaderRank: Comparable, Sendable {
     case slowDisk
     /// Its node has run out of disk space, inodes or file descriptors.
     case cannotWrite
-    /// Its node's security settings are weaker than the cluster's.
+    /// Its node's security settings are weaker than the cluster's, or its advertised addresses are wrong.
     case servesNoClient
 }
 
@@ -31,12 +31,14 @@ struct LeaderRanking {
     /// See ``BrokenLinks/unfit``.
     var withBrokenLink: Set<NodeID> = []
     var withWrongClock: Set<NodeID> = []
+    var withWrongAddress: Set<NodeID> = []
     /// The nodes that were lost while they led a Raft group, and when, until it is known whether they have failed.
     var lostLeaders: [NodeID: Instant] = [:]
 
     func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
 
     func rankWithoutDisk(of node: NodeID) -> LeaderRank {
+        if withWrongAddress.contains(node) { return .servesNoClient }
         let clock: LeaderRank = withWrongClock.contains(node) ? .wrongClock : .suited
         return max(configured[node] ?? .suited, withBrokenLink.contains(node) ? .brokenLink : clock)
     }

@@ -6,6 +6,9 @@ public final class SyncTable: Sendable {
     /// For each group, the nodes that should have an in-sync replica but do not.
     public typealias Lacking = [RaftGroupID: [NodeID]]
 
+    /// The groups whose members are changing.
+    public typealias Changing = [RaftGroupID: ChangingMembers]
+
     /// The source of a report: one core of one node, which reports on the groups that it leads.
     private struct ReportSource: Hashable {
         var node: NodeID
@@ -15,6 +18,12 @@ public final class SyncTable: Sendable {
     /// A copy of the table at one moment.
     public struct View: Sendable {
         fileprivate var reported: [NodeID: [Lacking]] = [:]
+        fileprivate var changing: [NodeID: [Changing]] = [:]
+
+        /// Nil if the members are not changing, or if the leader has not reported that.
+        public func members(of group: RaftGroupID, ledBy leader: NodeID) -> ChangingMembers? {
+            changing[leader]?.lazy.compactMap { $0[group] }.first
+        }
 
         /// - Parameter leader: the group's current leader. Reports from other nodes are stale.
         public func lacking(_ group: RaftGroupID, ledBy leader: NodeID) -> [NodeID] {
@@ -33,19 +42,22 @@ public final class SyncTable: Sendable {
         }
     }
 
-    private let reported = Mutex<[ReportSource: Lacking]>([:])
+    private let reported = Mutex<[ReportSource: (lacking: Lacking, changing: Changing)]>([:])
 
     public init() {}
 
     /// Replaces the same core's previous report.
-    public func note(_ lacking: Lacking, from node: NodeID, core: Int) {
-        reported.withLock { $0[ReportSource(node: node, core: core)] = lacking.isEmpty ? nil : lacking }
+    public func note(_ lacking: Lacking, changing: Changing, from node: NodeID, core: Int) {
+        reported.withLock { $0[ReportSource(node: node, core: core)] = lacking.isEmpty && changing.isEmpty ? nil : (lacking, changing) }
     }
 
     public var view: View {
         reported.withLock { reported in
             var view = View()
-            for (teller, lacking) in reported { view.reported[teller.node, default: []].append(lacking) }
+            for (source, report) in reported {
+                view.reported[source.node, default: []].append(report.lacking)
+                view.changing[source.node, default: []].append(report.changing)
+            }
             return view
         }
     }

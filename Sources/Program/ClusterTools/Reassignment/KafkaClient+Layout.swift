@@ -38,14 +38,15 @@ extension KafkaClient {
     private func layoutOnce() async throws(KafkaClientError) -> ClusterLayout {
         // The controller may have changed since the last call.
         _ = try await cluster()
-        // The replicas first: a partition that has its target here and is not listed as moving afterwards has arrived.
+        // Metadata lists the old and the new replicas of a reassignment, which may begin or end between two requests.
+        let earlier = try await reassignments()
         let request = MetadataRequest.with {
             $0.topics = nil
             $0.allowAutoTopicCreation = false
         }
         let view = ClusterView(try await send(request, to: .controller))
         try view.requireDirectListener()
-        let moves = try await reassignments()
+        let moves = earlier.merging(try await reassignments()) { _, later in later }
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
             let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
@@ -57,23 +58,23 @@ extension KafkaClient {
         let partitions = view.topics.flatMap { topic in
             topic.partitions.map { partition in
                 let place = TopicPartition(topic.name, partition.index)
-                let move = moves[place]
-                // Apache Kafka also lists the replicas that are being removed.
-                let replicas = partition.replicas.filter { !(move?.removing.contains($0) ?? false) }
+                let move = moves[place]?.move
+                let replicas = (moves[place]?.replicas ?? partition.replicas).filter { !(move?.removing.contains($0) ?? false) }
                 return ClusterLayout.Partition(place: place, replicas: replicas, hasLeader: partition.leader >= 0, move: move)
             }
         }
         return ClusterLayout(nodes: nodes, partitions: partitions)
     }
 
-    private func reassignments() async throws(KafkaClientError) -> [TopicPartition: ClusterLayout.Move] {
+    private func reassignments() async throws(KafkaClientError) -> [TopicPartition: (replicas: [Int32], move: ClusterLayout.Move)] {
         let response = try await send(ListPartitionReassignmentsRequest.with { $0.topics = nil }, to: .controller)
         try response.errorCode.require("partition reassignments", response.errorMessage)
-        var moves: [TopicPartition: ClusterLayout.Move] = [:]
+        var moves: [TopicPartition: (replicas: [Int32], move: ClusterLayout.Move)] = [:]
         for topic in response.topics {
             for partition in topic.partitions {
-                moves[TopicPartition(topic.name, partition.partitionIndex)] = ClusterLayout.Move(
-                    adding: partition.addingReplicas, removing: partition.removingReplicas)
+                moves[TopicPartition(topic.name, partition.partitionIndex)] = (
+                    partition.replicas, ClusterLayout.Move(adding: partition.addingReplicas, removing: partition.removingReplicas)
+                )
             }
         }
         return moves

@@ -102,6 +102,11 @@ struct ClusterSurvey {
                         former: newest?.formerReplicas[TopicPartition(topic.name, partition.index)]?.map { NodeID($0) }))
             }
         }
+        // The user may not see all topics, so the cluster must also report the node as empty.
+        let holders = Set(facts.partitions.lazy.flatMap(\.replicas)).union(facts.metadataVoters)
+        for (index, node) in facts.nodes.enumerated() {
+            facts.nodes[index].holdsNothing = !holders.contains(node.id) && newest?.storedBytes[node.id.rawValue] == 0
+        }
         return facts
     }
 

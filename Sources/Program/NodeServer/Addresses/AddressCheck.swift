@@ -1,10 +1,12 @@
+import ClusterMetadata
 import Environment
+import Gateway
 import NameResolution
 import Node
 import PeerCalls
 import TransportSecurity
 
-/// Soon after startup, asks other nodes to connect to this node's advertised addresses, and logs the problems that clients would hit later.
+/// Asks other nodes to connect to this node's advertised addresses. A node that they cannot reach logs that, and gives up leading.
 struct AddressCheck {
     let node: Node
     let addresses: [ClientAddress]
@@ -54,31 +56,58 @@ struct AddressCheck {
         }
     }
 
-    /// Returns when the node is found reachable, when all attempts are used, or when the task is cancelled.
+    /// Returns when the node is found reachable, or when the task is cancelled.
     func run() async {
-        guard !addresses.isEmpty else { return }
+        guard !addresses.isEmpty, await !checkAtStart() else { return }
+        while true {
+            do { try await Task.sleep(for: Self.pause * Self.looks) } catch { return }
+            // If no node is reachable from the others, the addresses are meant for another network.
+            let states = conditions.current.addresses
+            guard let peer = node.nodes.living.filter({ states[$0] == .reached }).randomElement() else { continue }
+            guard await verdict(of: peer)?.isReached == true else { continue }
+            conditions.note(.reached, of: node.configuration.id)
+            return node.environment.log(.info, "node \(peer) now reaches this node at its advertised address")
+        }
+    }
+
+    private var conditions: ConditionTable { node.gateway.liveCluster.conditionTable }
+
+    /// An operator may have corrected the addresses since the start.
+    private func verdict(of peer: NodeID) async -> AddressVerdict? {
+        let record = node.gateway.metadata.current.nodes[node.configuration.id]
+        let current = addresses.map {
+            ClientAddress(record?.endpoint(listener: $0.endpoint.listener) ?? $0.endpoint, speaksTLS: $0.speaksTLS)
+        }
+        return await ask(peer, toTry: current).flatMap { AddressVerdict(current, $0, by: peer) }
+    }
+
+    /// - Returns: whether the node was found reachable.
+    private func checkAtStart() async -> Bool {
         var failure: AddressVerdict?
         var look = 0
         let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }
         let earliestError = ContinuousClock.now + (usesDNS ? max(Self.dnsCacheTime, node.configuration.leaderReturnDelay) : .zero)
         while look < Self.looks || ContinuousClock.now < earliestError {
-            do { try await Task.sleep(for: Self.pause) } catch { return }
+            do { try await Task.sleep(for: Self.pause) } catch { return false }
             let living = node.nodes.living
             guard !living.isEmpty else { continue }
             let peer = living[look % living.count]
             look += 1
-            guard let troubles = await ask(peer), let verdict = AddressVerdict(addresses, troubles, by: peer) else { continue }
+            guard let verdict = await verdict(of: peer) else { continue }
             if verdict.isReached {
                 if let note = verdict.note { node.environment.log(.info, note) }
-                return
+                conditions.note(.reached, of: node.configuration.id)
+                return true
             }
             failure = verdict
+            if look >= Self.looks { conditions.note(.unreachable, of: node.configuration.id) }
         }
         if let note = failure?.note { node.environment.log(.error, note) }
+        return false
     }
 
     /// Nil if the peer does not respond in time, for example because it runs an older release.
-    private func ask(_ peer: NodeID) async -> [String]? {
+    private func ask(_ peer: NodeID, toTry addresses: [ClientAddress]) async -> [String]? {
         let (responses, response) = AsyncStream.makeStream(of: [String].self)
         let forget = node.addresses.ask(peer, toTry: addresses) { response.yield($0) }
         let patience = Task {

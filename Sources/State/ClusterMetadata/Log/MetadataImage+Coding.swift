@@ -8,10 +8,10 @@ import Quotas
 extension MetadataImage {
     /// Version 2 added the coordinator shards; 3 the nodes' data directories and reassignments; 4 feature levels; 5 the transaction
     /// coordinator's shards; 6 users and the former replicas of shards; 7 ACLs; 8 quotas and delegation tokens; 9 the nodes' security
-    /// settings; 10 mirrors; 11 unclean elections; 12 manual placements and balancing.
+    /// settings; 10 mirrors; 11 unclean elections; 12 manual placements and balancing; 13 the replicas before healing.
     private static let versions = FormatVersions(
         since: .first, .first, .first, .first, FeatureLevel.transactions, FeatureLevel.users, FeatureLevel.rules, FeatureLevel.quotas,
-        FeatureLevel.nodeSecurity, FeatureLevel.mirrors, FeatureLevel.recoveryNotices, FeatureLevel.balancing)
+        FeatureLevel.nodeSecurity, FeatureLevel.mirrors, FeatureLevel.recoveryNotices, FeatureLevel.balancing, FeatureLevel.replicaHomes)
 
     /// The image as a checkpoint stores it, in the format version of its feature level. Collections are sorted, so equal images give equal
     /// bytes.
@@ -78,7 +78,7 @@ extension MetadataImage {
         if format >= 9 { writer.clusterSecurity(security) }
         if format >= 10 { writer.mirrors(mirrors) }
         if format >= 11 { writer.flag(hasHadUncleanElection) }
-        if format >= 12 { writer.placementState(placement) }
+        if format >= 12 { writer.placementState(placement, withHomes: format >= 13) }
         return writer.buffer
     }
 
@@ -154,7 +154,7 @@ extension MetadataImage {
         if format >= 9 { security = try reader.clusterSecurity() }
         if format >= 10 { mirrors = try reader.mirrors() }
         if format >= 11 { hasHadUncleanElection = try reader.flag() }
-        if format >= 12 { try reader.placementState(into: &placement) }
+        if format >= 12 { try reader.placementState(into: &placement, withHomes: format >= 13) }
     }
 }
 

@@ -1,4 +1,5 @@
 import Environment
+import HashTreeCollections
 
 extension MetadataDelta {
     /// The difference between two images, for a snapshot that replaces the image as a whole. Partitions are in order of topic name.
@@ -19,6 +20,7 @@ extension MetadataDelta {
             }
             if let known = old.topic(id: topic.id), known.configs != topic.configs { topicsConfigured.insert(topic.id) }
         }
+        homesChanged = old.placement.homes != new.placement.homes
         linksChanged = old.mirrors.links != new.mirrors.links
         noteMirrored(new.mirrors.contents.topics.compactMap { linksChanged || old.mirrors[$0.key] != $0.value ? $0.key : nil })
         brokersConfigured = old.brokerConfigs != new.brokerConfigs

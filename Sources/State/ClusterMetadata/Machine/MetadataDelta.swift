@@ -14,6 +14,8 @@ package struct MetadataDelta: Sendable {
     package var removed: [RaftGroupID] = []
     /// Partitions whose target replicas changed.
     package var moved: [Created] = []
+    /// Whether healing has begun or ended for some partitions: see ``PlacementState/homes``.
+    package var homesChanged = false
     /// The names of the topics that these commands deleted.
     package var topicsDeleted: [String] = []
     /// The same topics, as they were.
@@ -36,12 +38,13 @@ package struct MetadataDelta: Sendable {
 
     package var isEmpty: Bool {
         created.isEmpty && removed.isEmpty && topicsDeleted.isEmpty && topicsConfigured.isEmpty && !brokersConfigured && !nodesChanged
-            && !shardsPlaced && moved.isEmpty && !linksChanged
+            && !shardsPlaced && moved.isEmpty && !homesChanged && !linksChanged
     }
 
     /// Notes what `command` will change in `image`, before it is replayed.
     mutating func note(_ command: MetadataCommand, before image: MetadataImage) {
         switch command {
+        case .placement(.setHomes): homesChanged = true
         case .formCluster, .allocateProducerIDs, .setGroupConfigs, .endMoves, .setCredential, .addRules, .removeRules, .setQuotas,
             .setToken, .noteUncleanElection, .placement:
             break

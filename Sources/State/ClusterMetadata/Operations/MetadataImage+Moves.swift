@@ -67,9 +67,9 @@ extension MetadataImage {
     /// Ends the reassignments whose Raft groups have reached these replicas, unless a partition has been reassigned again since.
     package func endMoves(arrivedAt replicas: [RaftGroupID: [NodeID]]) -> MetadataDecision<Void> {
         let ended = topics.values.flatMap { topic in
-            topic.partitions.filter { replicas[$0.group] == $0.replicas && moves[$0.group] != nil }.map(\.group)
+            topic.partitions.filter { replicas[$0.group] == $0.replicas && moves[$0.group] != nil }
         }
-        return MetadataDecision(ended.isEmpty ? [] : [.endMoves(ended.sorted())], ())
+        return MetadataDecision(placement.arrival(of: ended), ())
     }
 
     /// Unregisters a node. It must have no replicas and no votes.
@@ -99,6 +99,11 @@ extension MetadataImage {
     /// The number of current or target replicas on a node, including those of coordinator shards.
     package func holdings(of node: NodeID) -> Int {
         partitionsHeld(by: node) + coordinators.reduce(0) { $0 + ($1.replicas.contains(node) ? Int($1.count) : 0) }
+    }
+
+    /// Whether ``holdings(of:)`` is zero. It does not visit the partitions.
+    package func holdsNothing(_ node: NodeID) -> Bool {
+        placement.totals.replicas(on: node) == 0 && shards?.replicas.contains(node) == false && !moves.values.joined().contains(node)
     }
 
     func partitionsHeld(by node: NodeID) -> Int {

@@ -48,7 +48,8 @@ package struct MovePlan: Sendable {
         for topic in topics {
             let partitions = topic.partitions.map {
                 PlacedPartition(
-                    $0.replicas, former: image.moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: image.placement.manual[$0.group])
+                    $0.replicas, former: image.moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: image.placement.manual[$0.group],
+                    home: image.placement.homes[$0.group])
             }
             placed.append(partitions)
             for (index, partition) in topic.partitions.enumerated() {
@@ -83,7 +84,7 @@ extension MetadataImage {
     /// replication factor. Lower feature levels do not record who has begun a reassignment.
     func formerReplicas(ofAutomaticMove partition: PartitionRecord) -> [NodeID]? {
         guard let former = moves[partition.group], former.count == partition.replicas.count, featureLevel >= .balancing,
-            placement.manual[partition.group] != .replicas
+            placement.manual[partition.group] != .replicas || placement.homes[partition.group] != nil
         else { return nil }
         return former
     }

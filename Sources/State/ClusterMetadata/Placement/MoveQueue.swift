@@ -30,8 +30,12 @@ package struct MoveQueue: Sendable {
     /// The moves that fit into the window now. Call it again only when the image reflects them.
     package mutating func take(in image: MetadataImage, _ conditions: NodeConditions) -> [PlannedReassignment] {
         running.removeAll { image.moves[$0.group] == nil }
-        // A move that waits for a node must not hold up the others.
-        var used = running.filter { $0.adding.allSatisfy { conditions.outages[$0] == nil } }.reduce(0) { $0 + Self.cost(of: $1) }
+        func isUp(_ node: NodeID) -> Bool { conditions.outages[node] == nil }
+        // A move that waits for a node or for a majority must not hold up the others.
+        var copying = running.filter { $0.adding.allSatisfy(isUp) && $0.from.count(where: isUp) > $0.from.count / 2 }
+        // Nor does healing wait for the moves of healthy partitions, which may be throttled.
+        if case .deadNode = waiting.first?.reason { copying.removeAll { $0.from.allSatisfy(isUp) } }
+        var used = copying.reduce(0) { $0 + Self.cost(of: $1) }
         var taken: [PlannedReassignment] = []
         while let next = waiting.first, next.reason == nil || used + Self.cost(of: next) <= Self.window {
             if next.reason != nil { used += Self.cost(of: next) }
@@ -49,27 +53,40 @@ package struct MoveQueue: Sendable {
     }
 
     /// Begins those of the moves whose partitions and nodes are still as the plan found them.
-    package static func begin(_ moves: [PlannedReassignment], in image: MetadataImage) -> MetadataDecision<Void> {
+    /// - Returns: those moves.
+    package static func begin(_ moves: [PlannedReassignment], in image: MetadataImage) -> MetadataDecision<[PlannedReassignment]> {
         let receivers = Set(image.nodesForReplicas.map(\.id))
         let current = moves.filter { move in
             guard let partition = image.partition(move.topic, move.partition), partition.group == move.group,
                 partition.replicas == move.from
             else { return false }
             guard let reason = move.reason else { return image.formerReplicas(ofAutomaticMove: partition) == move.to }
+            if case .returnedNode = reason, image.placement.homes[move.group] == nil { return false }
             return move.adding.allSatisfy(receivers.contains) && reason.mayChange(image.placement.manual[move.group])
         }
         let commands = Dictionary(grouping: current, by: \.topic).sorted { $0.key < $1.key }.map { _, moves in
             MetadataCommand.moveReplicas(topic: moves[0].topicID, moves.map { ReplicaMove(partition: $0.partition, replicas: $0.to) })
         }
-        return MetadataDecision(commands, ())
+        let homes = image.featureLevel >= .replicaHomes ? current.compactMap { home(after: $0, in: image) } : []
+        return MetadataDecision(commands + (homes.isEmpty ? [] : [.placement(.setHomes(homes))]), current)
+    }
+
+    /// A reassignment deletes the partition's entry in ``PlacementState/homes``, so those of healing write it again.
+    private static func home(after move: PlannedReassignment, in image: MetadataImage) -> PartitionRecord? {
+        let known = image.placement.homes[move.group]
+        switch move.reason {
+        case .deadNode: return PartitionRecord(group: move.group, replicas: known ?? move.from)
+        case .returnedNode, .rackMajority, nil: return known.map { PartitionRecord(group: move.group, replicas: $0) }
+        case .leavingNode, .fillingDisk, .replicas, .bytes, .leaders: return nil
+        }
     }
 }
 
 extension MoveReason {
     fileprivate func mayChange(_ manual: ManualPlacement?) -> Bool {
         switch self {
-        case .leavingNode: true
-        case .deadNode, .rackMajority: manual != .replicas
+        case .deadNode, .leavingNode, .returnedNode: true
+        case .rackMajority: manual != .replicas
         case .fillingDisk, .replicas, .bytes, .leaders: manual == nil
         }
     }

@@ -1,6 +1,11 @@
 package import Environment
 package import Placement
 
+/// Whether other nodes reach a node at an address that it advertises to clients.
+package enum AddressState: Sendable {
+    case unchecked, reached, unreachable
+}
+
 /// What one node knows about all nodes beyond the metadata. A node without an entry is up, and its disk is unknown.
 package struct NodeConditions: Sendable {
     package enum Outage: Sendable, Comparable {
@@ -11,6 +16,8 @@ package struct NodeConditions: Sendable {
         case dead
     }
 
+    /// The results of other nodes' attempts to connect to each node's advertised addresses.
+    package var addresses: [NodeID: AddressState] = [:]
     package var outages: [NodeID: Outage] = [:]
     package var disks: [NodeID: DiskSpace] = [:]
     /// The nodes that report `cordoned.log.dirs`, which may be in their configuration files.
@@ -20,22 +27,29 @@ package struct NodeConditions: Sendable {
         for node in down { outages[node] = .down }
     }
 
-    /// Whether the node must get no new replicas. It has one directory, so any entry of the setting names that.
+    /// The nodes that clients probably cannot reach. If most nodes fail the check, their addresses are meant for another network.
+    package func wronglyAdvertised(in image: MetadataImage) -> Set<NodeID> {
+        let unreachable = image.nodes.keys.filter { addresses[$0] == .unreachable }
+        return unreachable.count <= image.nodes.keys.count { addresses[$0] == .reached } ? Set(unreachable) : []
+    }
+
+    /// Whether the node must get no new replicas. Only the node knows its directory, so a path counts once the node has reported it.
     package func isCordoned(_ node: NodeID, in image: MetadataImage) -> Bool {
         let dynamic = BrokerConfigs.cordonedLogDirs.parse(image.brokerConfigs[node]?[BrokerConfigs.cordonedLogDirs.name])
-        return dynamic.map { !$0.isEmpty } ?? cordoned.contains(node)
+        return dynamic?.contains("*") == true || dynamic != [] && cordoned.contains(node)
     }
 
     /// The registered nodes, and voters that are no longer registered. None counts as dead.
     func nodes(of image: MetadataImage) -> [PlacementNode] {
-        Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
+        let unreachable = wronglyAdvertised(in: image)
+        return Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
             var node = PlacementNode(id, rack: image.nodes[id]?.rack)
             if image.nodes[id] == nil || image.state(of: id) == .leaving {
                 node.fate = .leaves(acceptsFewerRacks: image.nodes[id] == nil || image.allowsLowerFaultTolerance(id))
             }
             node.isUp = image.nodes[id] != nil && outages[id] == nil
             node.isCordoned = isCordoned(id, in: image)
-            node.servesAllClients = image.servesAllClients(id)
+            node.servesAllClients = image.servesAllClients(id) && !unreachable.contains(id)
             node.disk = disks[id]
             return node
         }

@@ -29,7 +29,7 @@ package struct PlacementRules: Sendable {
         let mode = image.placement.isBalanceRequested ? .balance : mode
         guard mode != .off else { return }
         let longDown = nodes.indices.filter { nodes[$0].fate == .stays && conditions.outages[nodes[$0].id] == .dead }
-        let reasons = longDown.map { upgrade ?? outage(around: nodes[$0]) }
+        let reasons = longDown.map { upgrade ?? reasonToAwait(nodes[$0]) }
         for (index, reason) in zip(longDown, reasons) where reason == nil { nodes[index].fate = .dead }
         healingPause =
             zip(longDown, reasons).compactMap { index, reason in reason.map { "node \(nodes[index].id) is not replaced: \($0)" } }.first
@@ -44,9 +44,18 @@ package struct PlacementRules: Sendable {
         return isLevel ? nil : "not all nodes run the same release, 0.6.0 or later"
     }
 
+    private func reasonToAwait(_ node: PlacementNode) -> String? {
+        if image.state(of: node.id) == .drained {
+            return "it is drained for maintenance. If it will not return soon, run `martlet cluster activate \(node.id)`"
+        }
+        return hasPartitions(node) ? outage(around: node) : nil
+    }
+
+    private func hasPartitions(_ node: PlacementNode) -> Bool { image.placement.totals.replicas(on: node.id) > 0 }
+
     /// Many nodes that are down together will probably return, and their replicas would fill the others' disks.
     private func outage(around node: PlacementNode) -> String? {
-        let staying = staying
+        let staying = staying.filter { $0.isUp || hasPartitions($0) }
         guard staying.count(where: \.isUp) > staying.count / 2 else { return "at least half of the nodes are down" }
         let neighbours = staying.filter { $0.rack == node.rack }
         guard let rack = node.rack, neighbours.count > 1, !neighbours.contains(where: \.isUp) else { return nil }
@@ -64,14 +73,14 @@ package struct PlacementRules: Sendable {
 
     /// False if a plan would certainly be empty. It does not look at the partitions.
     package var mayNeedMoves: Bool {
-        if scope == .balance || nodes.contains(where: { $0.fate != .stays && image.placement.totals.replicas(on: $0.id) > 0 }) {
+        if scope == .balance || nodes.contains(where: { $0.fate != .stays && hasPartitions($0) }) {
             return true
         }
         if nodes.contains(where: { $0.fate != .stays && image.shards?.replicas.contains($0.id) == true }) { return true }
         if !image.moves.isEmpty, nodes.contains(where: refusesCopies) { return true }
         let racks = nodes.compactMap(\.rack)
         let distinct = Set(racks).count
-        return scope == .racks && distinct > 1 && distinct < racks.count
+        return scope == .racks && (distinct > 2 && distinct < racks.count || !image.placement.homes.isEmpty)
     }
 
     /// Whether the controller's moves to the node are cancelled.
@@ -97,9 +106,17 @@ extension PlacementRules {
     package var voters: [NodeID] {
         guard let current = image.shards?.replicas else { return [] }
         // Losing a voter is the last step of a removal, so a removal that cannot finish never takes it.
-        return VoterPlanner(nodes).voters(after: current, improves: scope >= .racks) { leaving in
-            leaving.allSatisfy { image.partitionsHeld(by: $0) == 0 }
+        func mayShrink(_ leaving: [NodeID]) -> Bool { leaving.allSatisfy { image.partitionsHeld(by: $0) == 0 } }
+        let needed = VoterPlanner(nodes).voters(after: current, improves: false, mayShrink: mayShrink)
+        guard scope >= .racks, needed == current else { return needed }
+        // A voter coordinates groups, so a node that was merely started must first show that clients can reach it.
+        var candidates = nodes
+        if !image.placement.isBalanceRequested, current.contains(where: { conditions.addresses[$0] == .reached }) {
+            for index in candidates.indices where conditions.addresses[nodes[index].id] != .reached && !current.contains(nodes[index].id) {
+                candidates[index].isCordoned = true
+            }
         }
+        return VoterPlanner(candidates).voters(after: current, improves: true, mayShrink: mayShrink)
     }
 }
 

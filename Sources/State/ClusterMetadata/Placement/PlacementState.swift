@@ -7,6 +7,9 @@ package import Placement
 package struct PlacementState: Sendable {
     /// The partitions whose replicas or leader an operator has chosen.
     package internal(set) var manual = TreeDictionary<RaftGroupID, ManualPlacement>()
+    /// The replicas that partitions had before healing, until they have them again. Any other reassignment ends the claim. Since
+    /// `FeatureLevel.replicaHomes`.
+    package internal(set) var homes = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Whether an operator has requested a balancing run that has not ended.
     package internal(set) var isBalanceRequested = false
     /// Whether the cluster was bootstrapped with healing, and not upgraded to it.
@@ -18,11 +21,36 @@ package struct PlacementState: Sendable {
         switch change {
         case .markManual(let groups, let kind):
             for group in groups where manual[group] != .replicas { manual[group] = kind }
+            for group in groups { homes[group] = nil }
         case .forgetManual: manual = [:]
         case .requestBalance(let isRequested): isBalanceRequested = isRequested
         case .healByDefault: healsByDefault = true
+        case .setHomes(let partitions):
+            for partition in partitions { homes[partition.group] = partition.replicas.isEmpty ? nil : partition.replicas }
         }
     }
+
+    /// - Parameter replicas: empty if the partition is deleted.
+    mutating func replayMove(of partition: PartitionRecord, to replicas: [NodeID]) {
+        totals.remove(partition.replicas)
+        totals.add(replicas)
+        homes[partition.group] = nil
+    }
+
+    mutating func replayRemoval(of node: NodeID) { homes = homes.filter { !$0.value.contains(node) } }
+
+    /// The commands that end the reassignments of these partitions.
+    func arrival(of partitions: [PartitionRecord]) -> [MetadataCommand] {
+        guard !partitions.isEmpty else { return [] }
+        let returned = partitions.filter { homes[$0.group]?.allSatisfy($0.replicas.contains) == true }.map(\.group).sorted()
+        let forgetting = MetadataCommand.placement(.setHomes(returned.map { PartitionRecord(group: $0, replicas: []) }))
+        return (returned.isEmpty ? [] : [forgetting]) + [.endMoves(partitions.map(\.group).sorted())]
+    }
+}
+
+extension FeatureLevel {
+    /// The metadata records which replicas healing has replaced.
+    static let replicaHomes = FeatureLevel(18)
 }
 
 /// Since `FeatureLevel.balancing`.
@@ -31,6 +59,8 @@ package enum PlacementChange: Sendable {
     case forgetManual
     case requestBalance(Bool)
     case healByDefault
+    /// An empty list of replicas deletes the entry. Since `FeatureLevel.replicaHomes`.
+    case setHomes([PartitionRecord])
 }
 
 extension EntryWriter {
@@ -45,16 +75,27 @@ extension EntryWriter {
             int(UInt8(3))
             flag(isRequested)
         case .healByDefault: int(UInt8(4))
+        case .setHomes(let partitions):
+            int(UInt8(5))
+            homes(partitions)
         }
     }
 
-    mutating func placementState(_ state: PlacementState) {
+    private mutating func homes(_ partitions: [PartitionRecord]) {
+        list(partitions) {
+            $0.int($1.group.rawValue)
+            $0.nodes($1.replicas)
+        }
+    }
+
+    mutating func placementState(_ state: PlacementState, withHomes: Bool) {
         list(state.manual.sorted { $0.key < $1.key }) {
             $0.int($1.key.rawValue)
             $0.int($1.value.rawValue)
         }
         flag(state.isBalanceRequested)
         flag(state.healsByDefault)
+        if withHomes { homes(state.homes.sorted { $0.key < $1.key }.map { PartitionRecord(group: $0.key, replicas: $0.value) }) }
     }
 }
 
@@ -68,17 +109,23 @@ extension EntryReader {
         case 2: return .forgetManual
         case 3: return .requestBalance(try flag())
         case 4: return .healByDefault
+        case 5: return try homes()
         default: throw EntryCodingError(description: "a placement change of kind \(kind): written by a newer Martlet; upgrade this node")
         }
     }
 
-    mutating func placementState(into state: inout PlacementState) throws(EntryCodingError) {
+    mutating func placementState(into state: inout PlacementState, withHomes: Bool) throws(EntryCodingError) {
         let manual = try list { (reader: inout EntryReader) throws(EntryCodingError) in
             (RaftGroupID(try reader.int()), try reader.manualPlacement())
         }
         for (group, kind) in manual { state.manual[group] = kind }
         state.isBalanceRequested = try flag()
         state.healsByDefault = try flag()
+        if withHomes { state.replay(try homes()) }
+    }
+
+    private mutating func homes() throws(EntryCodingError) -> PlacementChange {
+        .setHomes(try replicas().map { PartitionRecord(group: $0.0, replicas: $0.1) })
     }
 
     private mutating func manualPlacement() throws(EntryCodingError) -> ManualPlacement {

@@ -211,6 +211,14 @@ import TransactionCoordinator
             report, "85", "0001", "00000001", "0000000000000004", "00000001", "00000003", "00000001", "0000000000000004", "00000009")
     }
 
+    @Test func membersAndTheirAddresses() throws {
+        let changing = [ChangingMembers(group: RaftGroupID(4), voters: [NodeID(3)], caughtUp: [])]
+        let report = LaggingReplicasReport(core: 1, groups: [], changing: changing)
+        try expectRequest(report, "85", "0001", "00000000", "00000000", "00000001", "0000000000000004", "00000001", "00000003", "00000000")
+        let member = MemberAddress(node: NodeID(2), endpoint: Endpoint(listener: "P", host: "h", port: 9093))
+        try expectRequest(MemberAddresses(members: [member]), "a5", "00000001", "00000002", "00000001", "50", "00000001", "68", "2385")
+    }
+
     @Test func highestTermCallsKeepTheirEncoding() throws {
         try expectRequest(HighestTermsCall(groups: Self.groups), "8e", Self.groupBytes)
         try expectResponse(of: HighestTermsCall.self, [Term(5)], "8e", "00000001", "0000000000000005")

@@ -93,6 +93,13 @@ import Testing
         #expect(try secondsUntilCopied(cluster) <= 1)
     }
 
+    @Test(arguments: rates.prefix(2))
+    func healingIsNotThrottled(rate: String) throws {
+        let cluster = try beginMove(rate, "1")
+        try cluster.commit(.placement(.setHomes([PartitionRecord(group: cluster.partition, replicas: [NodeID(1), NodeID(3)])])))
+        #expect(try secondsUntilCopied(cluster) <= 2)
+    }
+
     /// Node 3 has missed records, and nothing commits without it once node 2 is down.
     @Test(arguments: rates.prefix(2))
     func aVoterIsNotThrottled(rate: String) throws {

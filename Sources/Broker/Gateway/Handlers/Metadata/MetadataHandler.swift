@@ -96,8 +96,9 @@ struct MetadataHandler: RequestHandler, Unaudited {
     /// The Raft groups of the requested partitions that have a leader or can elect one.
     private func groups(_ asked: [MetadataRequest.MetadataRequestTopic]) -> [RaftGroupID] {
         let presence = cluster.presence
-        return asked.flatMap { Self.record(of: $0, cluster.metadata)?.partitions ?? [] }
-            .filter { !presence.isOrphaned($0.replicas) }.map(\.group)
+        let image = cluster.metadata
+        return asked.flatMap { Self.record(of: $0, image)?.partitions ?? [] }
+            .filter { !presence.isOrphaned($0.electorate(in: image)) }.map(\.group)
     }
 
     /// Empty if the cluster has too many partitions to visit them on a core.

@@ -25,6 +25,7 @@ package struct TopicDescriber: Sendable {
     private let absent: Set<NodeID>
     private let presence: Presence
     private let sync: SyncTable.View
+    private let image: MetadataImage
 
     package init(_ request: Request, localNode: LocalNode, liveCluster: LiveCluster, cluster: ClusterState) {
         self.liveCluster = liveCluster
@@ -36,6 +37,7 @@ package struct TopicDescriber: Sendable {
         self.absent = cluster.nodes(unlistedFor: request)
         self.presence = cluster.presence
         self.sync = liveCluster.sync
+        self.image = cluster.metadata
     }
 
     /// Fills in the partitions of a response's topics.
@@ -66,16 +68,17 @@ package struct TopicDescriber: Sendable {
     }
 
     private func describe(_ partition: PartitionRecord, _ leader: LeaderTable.Leader?) -> Partition {
-        let replicas = partition.replicas.map(\.rawValue)
-        let offline = partition.replicas.filter { lost.contains($0) || !isSingleAddress && !listening.contains($0) }.map(\.rawValue)
-        let lacking = leader.map { sync.lacking(partition.group, ledBy: $0.node).map(\.rawValue) } ?? []
+        let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader?.node, in: image, sync)
+        let replicas = members.replicas.map(\.rawValue)
+        let offline = members.replicas.filter { lost.contains($0) || !isSingleAddress && !listening.contains($0) }.map(\.rawValue)
+        let lacking = members.outOfSync.map(\.rawValue)
         var described = Partition(
             error: .none, leader: -1, epoch: leader?.term.leaderEpoch ?? -1, replicas: replicas,
             inSync: offline.isEmpty && lacking.isEmpty ? replicas : replicas.filter { !offline.contains($0) && !lacking.contains($0) },
             offline: offline)
         if isSingleAddress {
             // The entry node waits for an election itself. Without an epoch, a leader change does not make clients validate their offsets.
-            let isLed = leader != nil || !presence.lacksMajority(partition.replicas)
+            let isLed = leader != nil || !presence.lacksMajority(members.voters)
             (described.leader, described.error) = isLed ? (NodeID.singleAddress.rawValue, .none) : (-1, .leaderNotAvailable)
             described.epoch = -1
             // This is how tools tell that the election has stalled.

@@ -1,0 +1,36 @@
+package import ClusterMetadata
+package import Environment
+package import Replication
+
+/// The real members of a Raft group. Responses, the readiness check and the health verdict all describe a group from this, because the
+/// metadata has only the target of a reassignment.
+package struct ReplicaSet: Equatable, Sendable {
+    /// As in Kafka: the target, followed by the replicas that are being removed.
+    package let replicas: [NodeID]
+    /// A write needs a majority of these.
+    package let voters: [NodeID]
+    /// Those that the leader reports, and the new replicas that have not caught up.
+    package let outOfSync: [NodeID]
+
+    package init(_ group: RaftGroupID, target: [NodeID], ledBy leader: NodeID?, in image: MetadataImage, _ sync: SyncTable.View) {
+        let lacking = leader.map { sync.lacking(group, ledBy: $0) } ?? []
+        let former = image.moves[group]
+        // The end of a partition's reassignment can overtake the leader's report.
+        let reported = former != nil || !group.isPartition ? leader.flatMap { sync.members(of: group, ledBy: $0) } : nil
+        guard let voters = reported?.voters ?? former else {
+            replicas = target
+            self.voters = target
+            outOfSync = lacking
+            return
+        }
+        let inSync = voters.filter { !lacking.contains($0) } + (reported?.caughtUp ?? [])
+        self.voters = voters
+        replicas = target + voters.filter { !target.contains($0) }
+        outOfSync = replicas.filter { $0 != leader && !inSync.contains($0) }
+    }
+}
+
+extension PartitionRecord {
+    /// The nodes that must elect a leader if there is none. The old replicas of a reassignment vote until its last step.
+    package func electorate(in image: MetadataImage) -> [NodeID] { image.moves[group] ?? replicas }
+}

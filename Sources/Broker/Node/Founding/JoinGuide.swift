@@ -1,0 +1,36 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import PeerCalls
+import Replication
+
+/// Sends the members' addresses to each connected node that is not registered. Runs on the home core.
+///
+/// Only the controller can admit a node, and the node may have the address of just one other member.
+final class JoinGuide: CoreService {
+    private static let interval: Duration = .seconds(1)
+
+    private let context: CoreContext
+    private var next = Instant.origin
+
+    init(_ context: CoreContext) { self.context = context }
+
+    /// The heartbeats between the nodes cause enough turns.
+    func turn(at now: Instant) -> Instant? {
+        guard now >= next, context.hasCaughtUp, context.replication.featureLevel >= .memberAddresses else { return nil }
+        next = now + Self.interval
+        let image = context.gateway.metadata
+        for peer in context.acquaintances where image.voter(on: peer.node) != peer {
+            let members = image.nodesInOrder.compactMap { node in
+                node.endpoint(listener: Endpoint.peers).map { MemberAddress(node: node.id, endpoint: $0) }
+            }
+            if !members.isEmpty { context.peerClient.notify(peer.node, of: MemberAddresses(members: members)) }
+        }
+        return nil
+    }
+}
+
+extension FeatureLevel {
+    /// Members send their addresses to a node that joins.
+    fileprivate static let memberAddresses = FeatureLevel(18)
+}
