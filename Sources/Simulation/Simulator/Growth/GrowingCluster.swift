@@ -8,11 +8,11 @@ import Replication
 import SimulatedDisk
 import Storage
 
-/// The world of a ``GrowthSimulation``, and what an operator can do to it.
+/// The world of a ``GrowthSimulation`` or a ``HealingComparison``, and what an operator can do to it.
 final class GrowingCluster {
     static let founders = 3
     static let manualTopic = "manual"
-    private static let second: Int64 = 1_000_000_000
+    static let second: Int64 = 1_000_000_000
     private static let tinyDiskBytes: Int64 = 4 << 20
 
     let world: SimulatedWorld
@@ -21,9 +21,11 @@ final class GrowingCluster {
     private(set) var laws: PlacementLaws
     private var capacities: [NodeID: Int64] = [:]
 
-    init(seed: UInt64, nodes: Int?, trace: Trace) {
+    /// - Parameter mode: nil lets the seed choose the mode, and disks of different sizes.
+    init(seed: UInt64, nodes: Int?, mode: BalanceMode? = nil, trace: Trace, adjust: (inout Profile) -> Void = { _ in }) {
         var random = SeededRandom(seed: seed ^ 0x4752_4F57_5448)
-        let profile = Self.profile(nodes: max(Self.founders + 1, nodes ?? Int.random(in: 5...9, using: &random)), using: &random)
+        var profile = Self.profile(nodes: max(Self.founders + 1, nodes ?? Int.random(in: 5...9, using: &random)), using: &random)
+        adjust(&profile)
         // The world's own choices of workload depend on its seed. This one selects none of them.
         world = SimulatedWorld(seed: 1, trace: trace) { $0 = profile }
         world.faultRandom = random.fork()
@@ -37,10 +39,11 @@ final class GrowingCluster {
             node.configure {
                 $0.firstVoters = founders
                 $0.rack = rack
-                if seed % 5 == 0 { $0.settings[BrokerConfigs.autoBalanceMode.name] = BalanceMode.balance.rawValue }
+                $0.settings[BrokerConfigs.autoBalanceMode.name] = (mode ?? (seed % 5 == 0 ? .balance : nil))?.rawValue
             }
             let isTiny = seed % 3 == 0 && node.index == Self.founders
             node.disk.faults.capacity = isTiny ? Self.tinyDiskBytes : random.chance(0.25) ? 64 << 20 : 32 << 20
+            if mode != nil { node.disk.faults.capacity = 32 << 20 }
             capacities[node.configuration.id] = node.disk.faults.capacity
         }
         self.random = random
@@ -74,6 +77,7 @@ final class GrowingCluster {
     var image: MetadataImage { world.committed(.metadata).metadata }
     var partitions: [PartitionRecord] { image.topicNamesInOrder.flatMap { image.topics[$0]?.partitions ?? [] } }
     var automaticPartitions: [PartitionRecord] { partitions.filter { image.placement.manual[$0.group] == nil } }
+    var groups: [RaftGroupID] { [.metadata] + image.coordinators.flatMap(\.groups) + partitions.map(\.group) }
     var runningNodes: [NodeID] { world.nodes.filter { $0.alive != nil }.map(\.configuration.id) }
     var acknowledged: Int { partitions.reduce(0) { $0 + world.model($1.group).acknowledgedCount } }
     var verdict: HealthVerdict? { controller?.alive.map { HealthVerdict($0.node.gateway.health.facts) } }
@@ -86,17 +90,21 @@ final class GrowingCluster {
         world.nodes.first { $0.alive?.cores.contains { $0.gateway.controller?.isLeading ?? false } ?? false }
     }
 
-    private func leader(of group: RaftGroupID) -> Replica? {
+    func leader(of group: RaftGroupID) -> Replica? {
         world.nodes.flatMap { $0.alive?.cores ?? [] }.first { $0.replication.isLed(group) }?.replication.replica(group)
     }
 
     // MARK: - Operations
 
-    /// Starts three nodes, creates topics, and starts producers that fill them unevenly.
-    func bootstrap() throws(SimulationFailure) {
+    func form() throws(SimulationFailure) {
         world.queue.post(after: 1, .dials)
         try join(upTo: Self.founders)
         try wait(for: "the feature level to rise") { image.placement.healsByDefault }
+    }
+
+    /// Starts three nodes, creates topics, and starts producers that fill them unevenly.
+    func bootstrap() throws(SimulationFailure) {
+        try form()
         var wanted = (0..<Int.random(in: 1...3, using: &random)).map { number in
             TopicCreation(
                 name: "topic-\(number)", id: .random(using: &random), partitions: Int32.random(in: 1...6, using: &random),
@@ -158,6 +166,13 @@ final class GrowingCluster {
             laws.noteLoss(of: node.configuration.id, at: world.queue.now)
             world.end(node.index, power: true)
         }
+    }
+
+    /// Starts a node that ``stopForGood(_:)`` has stopped.
+    func bringBack(_ node: SimulatedNode) {
+        node.staysDown = false
+        laws.noteReturn(of: node.configuration.id)
+        world.start(node.index)
     }
 
     /// Waits until the controller has had time to plan, and every Raft group has the voters that the metadata gives it.

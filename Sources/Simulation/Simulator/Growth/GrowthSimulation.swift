@@ -4,7 +4,7 @@ import Environment
 import Placement
 
 /// One simulated run of a cluster that grows from three nodes to up to nine, loses one for good, and then loses a rack. The seed chooses
-/// the racks, the disks, the topics and the faults.
+/// the racks, the disks, the topics and the faults. Some seeds run a ``HealingComparison`` instead.
 package struct GrowthSimulation: Sendable {
     package var seed: UInt64
     /// The final number of nodes; nil lets the seed decide.
@@ -17,6 +17,7 @@ package struct GrowthSimulation: Sendable {
     /// A situation that a run has reached.
     package enum Situation: CaseIterable, Sendable {
         case replicaMoved, rackRepaired, votersAdded, controllerLostDuringRun, nodeHealed, nodeDecommissioned, rackLost
+        case shareReturned, diskReplacedWhileHealing, drainedNodeAwaited, healingLeftRoom, healingSavedPartitions
     }
 
     /// The result of a successful run.
@@ -29,6 +30,7 @@ package struct GrowthSimulation: Sendable {
 
     package func run() throws(Simulation.Failed) -> Outcome {
         let trace = Trace(printer: printer)
+        if seed % 20 > 12 { return try HealingComparison(seed: seed, nodes: nodes).run(trace) }
         let cluster = GrowingCluster(seed: seed, nodes: nodes, trace: trace)
         defer { cluster.world.end() }
         do throws(SimulationFailure) {
@@ -64,7 +66,7 @@ package struct GrowthSimulation: Sendable {
         // The node with the tiny disk may be the only one that lacks a partition.
         guard cluster.runningNodes.count(where: cluster.hasLargeDisk) >= GrowingCluster.founders else { return }
         try cluster.wait(for: "the replicas of node \(victim) to be replaced") {
-            cluster.image.moves.isEmpty && cluster.automaticPartitions.allSatisfy { !$0.replicas.contains(victim) }
+            cluster.image.moves.isEmpty && cluster.partitions.allSatisfy { !$0.replicas.contains(victim) }
         }
         cluster.situations.insert(.nodeHealed)
         guard cluster.random.chance(0.5) else { return }
@@ -86,7 +88,7 @@ package struct GrowthSimulation: Sendable {
         guard cluster.verdict?.survival?.rack == true, let node = cluster.runningNodes.randomElement(using: &cluster.random) else { return }
         let nodes = cluster.image.nodes
         cluster.stopForGood(cluster.runningNodes.filter { nodes[$0]?.rack == nodes[node]?.rack })
-        let groups = [.metadata] + cluster.image.coordinators.flatMap(\.groups) + cluster.partitions.map(\.group)
+        let groups = cluster.groups
         try cluster.wait(for: "every Raft group to have a leader without the rack of node \(node)") { groups.allSatisfy(cluster.isLed) }
         cluster.situations.insert(.rackLost)
     }

@@ -14,7 +14,10 @@ struct PlacementLaws {
 
     mutating func noteLoss(of node: NodeID, at now: Int64) { lostAt[node] = now }
 
-    /// No move lowers what a Raft group survives, and none changes a manual placement, unless an operator has removed a node.
+    mutating func noteReturn(of node: NodeID) { lostAt[node] = nil }
+
+    /// No move lowers what a Raft group survives, and none takes a running node out of a manual placement, unless an operator has removed a
+    /// node.
     mutating func check(_ image: MetadataImage, at now: Int64) throws(SimulationFailure) -> Set<GrowthSimulation.Situation> {
         defer { before = image }
         let lost = Set(lostAt.filter { now - $0.value >= Self.noticeTime }.keys)
@@ -23,7 +26,7 @@ struct PlacementLaws {
             guard Set(old) != Set(new), !old.contains(where: { image.state(of: $0) == .leaving }) else { return }
             let was = Self.survival(of: old, without: lost, image)
             let becomes = Self.survival(of: new, without: lost, image)
-            guard !isManual, becomes.nodes >= was.nodes, becomes.rack || !was.rack else {
+            guard !isManual || lost.union(new).isSuperset(of: old), becomes.nodes >= was.nodes, becomes.rack || !was.rack else {
                 throw SimulationFailure(.safety, "\(name) moves from \(old) to \(new): it survived \(was), and now survives \(becomes)")
             }
             if becomes.rack, !was.rack, lost.isEmpty { situations.insert(.rackRepaired) }
