@@ -52,9 +52,11 @@ package final class LiveCluster: Sendable {
     }
 
     /// Whom to report for a partition that was found without a leader.
-    func standIn(for partition: PartitionRecord, _ presence: Presence, unlisted: Set<NodeID> = []) -> LeaderTable.Leader? {
+    func standIn(for partition: PartitionRecord, in image: MetadataImage, _ presence: Presence, unlisted: Set<NodeID> = []) -> LeaderTable
+        .Leader?
+    {
         readOnlyReplica(of: partition, presence)
-            ?? interimLeader(of: partition.group, among: partition.replicas, presence, unlisted: unlisted)
+            ?? interimLeader(of: partition.group, among: partition.electorate(in: image), presence, unlisted: unlisted)
     }
 
     /// The controller, or whom to report during its election.
@@ -74,7 +76,7 @@ package final class LiveCluster: Sendable {
         for shards in image.coordinators { found += unavailable(shards.groups, among: shards.replicas, presence) }
         for topic in image.topics.values {
             for partition in topic.partitions where groups.contains(partition.group) {
-                found += unavailable([partition.group], among: partition.replicas, presence)
+                found += unavailable([partition.group], among: partition.electorate(in: image), presence)
             }
         }
         return found.filter(groups.contains).sorted()

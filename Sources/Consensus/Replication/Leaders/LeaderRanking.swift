@@ -38,9 +38,10 @@ struct LeaderRanking {
     func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
 
     func rankWithoutDisk(of node: NodeID) -> LeaderRank {
-        if withWrongAddress.contains(node) { return .servesNoClient }
+        // Clients may reach an address that the other nodes cannot, so a sick disk is worse.
+        let address: LeaderRank = withWrongAddress.contains(node) ? .lacksListener : .suited
         let clock: LeaderRank = withWrongClock.contains(node) ? .wrongClock : .suited
-        return max(configured[node] ?? .suited, withBrokenLink.contains(node) ? .brokenLink : clock)
+        return max(configured[node] ?? .suited, address, withBrokenLink.contains(node) ? .brokenLink : clock)
     }
 
     /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an

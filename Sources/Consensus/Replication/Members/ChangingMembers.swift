@@ -20,8 +20,7 @@ public struct ChangingMembers: Equatable, Sendable {
         let configuration = replica.configuration
         let voters = (configuration.isJoint ? configuration.outgoing : configuration.voters).map(\.node)
         let joining = wanted.filter { !voters.contains($0.node) }
-        var caughtUp = replica.members.filter { joining.contains($0.id) && $0.state == .replicate && $0.match >= replica.last }.map(
-            \.id.node)
+        var caughtUp = joining.filter { replica.isInSync($0) }.map(\.node)
         // As in Kafka, a reassignment has taken effect when all its new replicas are in sync. The last ones therefore count once they vote.
         if caughtUp.count == joining.count { caughtUp.removeAll { earlier?.caughtUp.contains($0) != true } }
         self.init(group: replica.group, voters: voters, caughtUp: caughtUp)

@@ -27,10 +27,10 @@ package struct NodeConditions: Sendable {
         for node in down { outages[node] = .down }
     }
 
-    /// The nodes that clients probably cannot reach. If most nodes fail the check, their addresses are meant for another network.
+    /// The nodes that clients probably cannot reach. If all nodes fail the check, their addresses are meant for another network.
     package func wronglyAdvertised(in image: MetadataImage) -> Set<NodeID> {
         let unreachable = image.nodes.keys.filter { addresses[$0] == .unreachable }
-        return unreachable.count <= image.nodes.keys.count { addresses[$0] == .reached } ? Set(unreachable) : []
+        return image.nodes.keys.contains { addresses[$0] == .reached } ? Set(unreachable) : []
     }
 
     /// Whether the node must get no new replicas. Only the node knows its directory, so a path counts once the node has reported it.

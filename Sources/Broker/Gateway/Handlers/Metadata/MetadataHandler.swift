@@ -142,7 +142,7 @@ struct MetadataHandler: RequestHandler, Unaudited {
         }
         if cluster.presence.lacksMajority(image.nodes.keys) {
             let leaderless = records.flatMap { $0?.partitions ?? [] }.filter { liveCluster.leader(of: $0.group) == nil }
-            if cluster.isCutOff(from: leaderless.map(\.replicas)) { return request.turnAway() }
+            if cluster.isCutOff(from: leaderless.map { $0.electorate(in: image) }) { return request.turnAway() }
         }
         respond(response, withPartitionsOf: records, request)
     }

@@ -63,7 +63,7 @@ package struct TopicDescriber: Sendable {
         let partitions = topic.partitions[range ?? 0..<topic.partitions.count]
         let known = liveCluster.leaders(of: partitions.lazy.map(\.group))
         return zip(partitions, known).map { partition, leader in
-            describe(partition, leader ?? liveCluster.standIn(for: partition, presence, unlisted: absent))
+            describe(partition, leader ?? liveCluster.standIn(for: partition, in: image, presence, unlisted: absent))
         }
     }
 

@@ -155,6 +155,9 @@ struct RecoverGroups: AsyncParsableCommand {
         for topic in view.topics {
             for partition in topic.partitions { all[TopicPartition(topic.name, partition.index)] = partition }
         }
+        // The new replicas of a reassignment do not vote yet, so a majority does not need them.
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        for (place, voters) in account.formerReplicas { all[place]?.replicas = voters }
         return topic.isEmpty ? all : all.filter { named.contains($0.key) }
     }
 

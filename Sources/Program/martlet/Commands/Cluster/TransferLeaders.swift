@@ -60,7 +60,10 @@ struct TransferLeaders: AsyncParsableCommand {
             guard view.broker(to) != nil else {
                 throw ValidationError("node \(to) is not part of the cluster, or is down: see martlet cluster nodes")
             }
-            let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view)
+            // Metadata also lists the replicas that a reassignment removes. They must not become part of its target.
+            let moving = try await client.layout().partitions.filter { $0.move != nil }
+            let targets = Dictionary(moving.map { ($0.place, $0.replicas) }) { first, _ in first }
+            let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view, targets: targets)
             if !plan.moves.isEmpty {
                 try await client.preflight(note: Console.note) { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
                 try await client.moveReplicas(plan.moves)
@@ -102,18 +105,23 @@ struct LeaderTransfer {
     private(set) var withoutReplica: [TopicPartition] = []
 
     /// - Parameter asked: nil for all partitions.
-    init(to node: Int32, from: Int32?, asked: Set<TopicPartition>?, count: Int?, _ view: ClusterView) {
+    /// - Parameter targets: the new replicas of the partitions that are being reassigned.
+    init(
+        to node: Int32, from: Int32?, asked: Set<TopicPartition>?, count: Int?, _ view: ClusterView,
+        targets: [TopicPartition: [Int32]] = [:]
+    ) {
         for topic in view.topics {
             for partition in topic.partitions where from == nil || partition.leader == from {
                 // A node that only stands in for the preferred leader would lose the partition again.
                 guard partition.leader != node || partition.replicas.first != node else { continue }
                 let place = TopicPartition(topic.name, partition.index)
                 guard asked?.contains(place) ?? true, moves.count < count ?? .max else { continue }
-                guard partition.replicas.contains(node) else {
+                let replicas = targets[place] ?? partition.replicas
+                guard replicas.contains(node) else {
                     withoutReplica.append(place)
                     continue
                 }
-                moves[place] = [node] + partition.replicas.filter { $0 != node }
+                moves[place] = [node] + replicas.filter { $0 != node }
                 if partition.leader != node { transferred.append(place) }
             }
         }
