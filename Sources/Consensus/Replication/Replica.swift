@@ -108,8 +108,8 @@ public final class Replica {
     }
     /// Whether this node's disk is much slower than those of the other nodes, or cannot be written.
     public var hasSickDisk: Bool { core.ranking.sick[node] != nil }
-    /// Whether so many voters have stopped that the group cannot have a leader.
-    public var isOrphaned: Bool { core.presence.orphans(configuration) }
+    /// Whether this node hears a majority of the voters.
+    public var hearsMajority: Bool { configuration.hasMajority { core.presence.isHere($0.node) } }
     /// Whether the journal has committed entries that a checkpoint, now or later, will release.
     public var awaitsCheckpoint: Bool { checkpointing || raft.applied > checkpointed.index || !stalled.isEmpty && halt == nil }
     /// Whether the last checkpoint includes the whole log.

@@ -3,6 +3,7 @@ import Coordination
 package import Environment
 import GroupCoordinator
 package import KafkaMessages
+import KafkaProtocol
 import NIOCore
 package import PeerCalls
 import Replication
@@ -37,9 +38,9 @@ struct ShardLister {
 
     func list<Call: ShardListCall>(
         _ placement: ShardPlacement?, with call: @escaping (RaftGroupID) -> Call,
-        done: @escaping (_ entries: [Call.Entry], _ isComplete: Bool) -> Void
+        done: @escaping (_ entries: [Call.Entry], _ error: ErrorCode) -> Void
     ) {
-        guard let placement else { return done([], true) }
+        guard let placement else { return done([], .none) }
         let began = runtime.now
         let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
         let available = placement.groups.filter { !unavailable.contains($0) }
@@ -48,7 +49,9 @@ struct ShardLister {
             let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
             let shards = liveCluster.shards(available, ledHereSince: began + (.zero - Self.overlap))
             let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
-                done(parts.flatMap { $0 ?? [] }, areAllLed && parts.allSatisfy { $0 != nil })
+                // Java retries ListTransactions only after COORDINATOR_LOAD_IN_PROGRESS.
+                let error: ErrorCode = parts.allSatisfy { $0 != nil } ? .none : .coordinatorLoadInProgress
+                done(parts.flatMap { $0 ?? [] }, areAllLed ? error : .coordinatorNotAvailable)
             }
             for (position, shard) in shards.enumerated() { send(call(shard), until: deadline) { parts.set(position, $0) } }
         }
@@ -64,8 +67,9 @@ struct ShardLister {
         guard leader != localNode.id else { return call.run(on: coordinatorClient, done: finish) }
         runtime.ask(for: LeaderTable.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
             if case .some(.some(let entries)) = outcome { return finish(entries) }
-            // A live node that gives no response runs a release without the call.
-            if liveCluster.isLost(leader) { finish(nil) } else { done(nil) }
+            guard case .some = outcome, !liveCluster.isLost(leader) else { return finish(nil) }
+            // The leader runs a release without the call, and lists the shard in its own response.
+            done([])
         }
     }
 }

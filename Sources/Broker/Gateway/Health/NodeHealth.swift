@@ -88,8 +88,6 @@ package final class NodeHealth: Sendable {
             for (index, known) in liveCluster.leaders(of: partitions.lazy.map(\.group)).enumerated() {
                 let partition = partitions[index]
                 let leader = (known ?? liveCluster.standIn(for: partition, in: image, presence))?.node
-                let lagging = leader.map { sync.lacking(partition.group, ledBy: $0) } ?? []
-                _ = lagging
                 let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader, in: image, sync)
                 let isMoving = image.moves[partition.group] != nil
                 facts.partitions.append(

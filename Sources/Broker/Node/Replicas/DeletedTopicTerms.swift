@@ -9,10 +9,13 @@ import Synchronization
 final class DeletedTopicTerms: Sendable {
     /// Beyond this the oldest names are forgotten, as all are in a restart.
     private static let namesMax = 10_000
+    /// Such terms hold the time of a recovery, and would make a rewind of offsets take the new topic for a recovered one.
+    private static let recoveredTermMin = Term(10_000_000)
 
     private let state = Mutex<(terms: [String: Term], order: Deque<String>)>(([:], []))
 
     func note(_ term: Term, of topic: String) {
+        guard term < Self.recoveredTermMin else { return }
         state.withLock { state in
             let known = state.terms[topic]
             state.terms[topic] = max(term, known ?? .zero)

@@ -62,7 +62,8 @@ extension MetadataMachine {
     /// - Returns: when to call it next.
     package func timePassed(at now: Instant) -> Instant? {
         guard !delegation.isEmpty || !unsettled.isEmpty else { return nil }
-        let canElect = !replica.isOrphaned
+        // On a node that is cut off, a change must not wait: the operator may meanwhile repeat it elsewhere, and then undo it.
+        let canElect = replica.hearsMajority
         unsettled.abandon { $0.hasExpired(at: now, canElect: canElect) }
         for (operation, fate) in unsettled.takeSettled() {
             switch fate {

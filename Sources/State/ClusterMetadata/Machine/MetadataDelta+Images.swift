@@ -12,6 +12,7 @@ extension MetadataDelta {
         let oldReplicas = Dictionary(
             old.topics.values.flatMap { $0.partitions.map { ($0.group, $0.replicas) } }, uniquingKeysWith: { first, _ in first })
         removed = oldGroups.subtracting(newGroups).sorted()
+        deletedRecords = old.topicNamesInOrder.compactMap { old.topics[$0] }.filter { new.topic(id: $0.id) == nil }
         for name in new.topicNamesInOrder {
             guard let topic = new.topics[name] else { continue }
             for (index, record) in topic.partitions.enumerated() where oldReplicas[record.group] != record.replicas {

@@ -30,10 +30,10 @@ struct ListGroupsHandler: RequestHandler, Unaudited {
         let types = Self.few(message.typesFilter, of: ["classic", "consumer", "share", "streams"])
         shardLister.list(cluster.metadata.shards) {
             ListGroupsCall(shard: $0, states: states, types: types)
-        } done: { groups, isComplete in
+        } done: { groups, error in
             var response = ListGroupsResponse()
             response.groups = groups
-            if !isComplete { response.errorCode = ErrorCode(CoordinatorError.notCoordinator(leader: nil), to: request.apiKey) }
+            response.errorCode = error
             let access = accessControl.access(of: request)
             if !access.hasOnCluster(.describe) { response.groups.removeAll { !access.shows(.group, $0.groupId) } }
             response.sendSorted(to: request, on: workers)

@@ -31,11 +31,11 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
         let producers = Set(message.producerIdFilters)
         shardLister.list(cluster.metadata.transactionShards) {
             ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
-        } done: { transactions, isComplete in
+        } done: { transactions, error in
             var response = ListTransactionsResponse()
             response.unknownStateFilters = message.stateFilters.filter { !known.contains($0) }
             response.transactionStates = transactions.filter { producers.isEmpty || producers.contains($0.producerId) }
-            if !isComplete { response.errorCode = ErrorCode(CoordinatorError.notCoordinator(leader: nil), to: request.apiKey) }
+            response.errorCode = error
             let access = accessControl.access(of: request)
             response.transactionStates.removeAll { !access.shows(.transactionalID, $0.transactionalId) }
             guard let pattern = message.transactionalIdPattern, !pattern.isEmpty else {
