@@ -63,7 +63,7 @@ import Testing
     @Test func aFollowerThatIsOneRoundTripBehindIsInSync() throws {
         let cluster = try cluster(roundTrip: .milliseconds(300))
         cluster.world.network.shape(between: 0, and: 1, roundTrip: .milliseconds(1), bytesPerSecond: 1 << 30)
-        let leader = try #require(cluster.replica(on: 1)).replica
+        let leader = try #require(cluster.replica(on: 1)?.replica)
         for _ in 0..<30 {
             for _ in 0..<150 { _ = try cluster.beginAppend(.record(), on: 1) }
             try cluster.run(for: .milliseconds(100))
