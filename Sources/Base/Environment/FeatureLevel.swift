@@ -128,4 +128,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let deletionProtection = FeatureLevel(18)
     /// Nodes confirm received bytes, serve several pieces of a snapshot at once, and let rarely written partitions sleep sooner.
     public static let distantPeers = FeatureLevel(18)
+    /// The metadata records which replicas healing has replaced.
+    public static let replicaHomes = FeatureLevel(18)
+    /// Members send their addresses to a node that joins.
+    public static let memberAddresses = FeatureLevel(18)
 }

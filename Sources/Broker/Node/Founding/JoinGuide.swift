@@ -29,8 +29,3 @@ final class JoinGuide: CoreService {
         return nil
     }
 }
-
-extension FeatureLevel {
-    /// Members send their addresses to a node that joins.
-    fileprivate static let memberAddresses = FeatureLevel(18)
-}

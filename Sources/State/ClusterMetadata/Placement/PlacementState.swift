@@ -48,11 +48,6 @@ package struct PlacementState: Sendable {
     }
 }
 
-extension FeatureLevel {
-    /// The metadata records which replicas healing has replaced.
-    static let replicaHomes = FeatureLevel(18)
-}
-
 /// Since `FeatureLevel.balancing`.
 package enum PlacementChange: Sendable {
     case markManual([RaftGroupID], ManualPlacement)
