@@ -70,7 +70,6 @@ public struct GroupLimits: Sendable {
     public var membersPerConnectionMax = 16
 
     /// The pause between the held heartbeats of a member of the consumer protocol (KIP-848), during which it cannot learn of a change.
-    /// librdkafka needs it as a margin before its request times out, so raise it if the round trip to such clients takes longer.
     /// Setting: operational.
     public var heartbeatPause: Duration = .milliseconds(100)
     /// Heartbeats per second that a core invites from members of the consumer protocol, half of them from small groups. Above this rate
