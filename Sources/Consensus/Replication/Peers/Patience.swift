@@ -14,8 +14,8 @@ struct Patience {
 
     /// With the usual wait, this outlasts a pause of 4 s.
     private static let extraMax: Duration = .seconds(4)
-    /// A peer that was silent for longer had really failed.
-    private static let pauseMax: Duration = .seconds(5)
+    /// A longer silence was no false alarm. A node that keeps failing like that must lose its leaderships, or clients would wait each time.
+    private static let pauseMax: Duration = .milliseconds(2500)
     /// Timers are this late on a healthy machine too.
     static let stallMin: Duration = .milliseconds(50)
     /// A peer on an equally busy machine may need several threads to run before it is heard.
