@@ -28,8 +28,8 @@ import Testing
     @Test(arguments: 0..<100 as Range<UInt64>) func theEstimateIsNearTheTruth(seed: UInt64) throws {
         var frames = RandomFrames(seed: seed)
         let frame = frames.frame()
-        let bytes = try PeerMessage.frame(frame).bytes().readableBytes
-        // Configurations and their like are small and rare.
+        let bytes = try PeerMessage.frame(frame).bytes(version: 1).readableBytes
+        // The estimate bounds memory, so it counts numbers at their full width. Configurations and their like are small and rare.
         #expect(frame.byteEstimate <= 2 * bytes + 400)
         #expect(bytes <= 2 * frame.byteEstimate + 400)
     }
