@@ -18,7 +18,7 @@ struct Delegation {
         var decide: (MetadataImage) -> [MetadataCommand]
         var done: (Result<Void, MetadataError>) -> Void
         var deadline: Instant
-        /// The end of a client's own timeout. It extends `deadline`, unless a majority of the voters has stopped.
+        /// The end of a client's own timeout. It extends `deadline`, while this node hears a majority of the voters.
         var clientDeadline: Instant?
 
         func hasExpired(at now: Instant, canElect: Bool) -> Bool { deadline <= now && (!canElect || clientDeadline ?? deadline <= now) }

@@ -71,12 +71,27 @@ import Testing
             }
             core.gateway.controller?.perform(within: .seconds(60), decide, done: done)
         }
-        try cluster.run(for: .seconds(8))
+        try cluster.run(for: .seconds(3))
         try #require(cluster.core(controller)?.gateway.controller?.isLeading == false && pending.result == nil)
         cluster.healNetwork()
         try cluster.run(until: "the change ends") { pending.result != nil }
         try pending.result?.get()
         #expect(cluster.metadata(on: controller)?.version == before + 1 && decisions == (isReplicated ? 1 : 2))
+    }
+
+    @Test func aChangeOnANodeThatStaysCutOffFailsAndIsNotAppliedLater() throws {
+        let follower = try leadingNode(of: .metadata) % 3 + 1
+        let before = try #require(cluster.metadata(on: follower)).version
+        cluster.isolate(follower)
+        let pending: ScriptedCluster.Pending<Result<Void, MetadataError>> = try cluster.begin(on: follower) { core, done in
+            core.gateway.controller?.perform(within: .seconds(60), { _ in MetadataDecision([.endMoves([])], ()) }, done: done)
+        }
+        try cluster.run(for: .seconds(8))
+        let result = try #require(pending.result)
+        #expect(throws: MetadataError.self) { try result.get() }
+        cluster.healNetwork()
+        try cluster.run(for: .seconds(3))
+        #expect(cluster.metadata(on: follower)?.version == before)
     }
 
     @Test func aMissingLeaderBecomesAnOutageAfterFiveSeconds() throws {
