@@ -83,7 +83,9 @@ struct NetworkDrill {
         let victim = try prepare()
         let partner = (victim + 1) % world.nodes.count
         var outages: [RaftGroupID: Int] = [:]
-        for _ in 0..<4 {
+        // After a false alarm, the nodes may sit out the first outage. Only the second one is then the victim's first loss.
+        let outagesMax = isAnyNodePatient ? 3 : 2
+        for _ in 0..<outagesMax + 2 {
             for partition in topic.partitions where leader(of: partition.group) == victim { outages[partition.group, default: 0] += 1 }
             let end = world.queue.now + (fault == .wrongMTU ? 6 : 3) * Self.second
             LinkFaults(world).begin(fault, on: victim, partner: partner, for: end - world.queue.now)
@@ -92,7 +94,7 @@ struct NetworkDrill {
         }
         // A drained or leaving peer may rank below the victim.
         let image = HealthTruth.newestImage(in: world)
-        if image.nodes.keys.allSatisfy({ image.state(of: $0) == .active }), let group = outages.filter({ $0.value > 2 }).keys.min() {
+        if image.nodes.keys.allSatisfy({ image.state(of: $0) == .active }), let group = outages.filter({ $0.value > outagesMax }).keys.min() {
             throw SimulationFailure(.liveness, "node \(victim) leads group \(group) again before each \(fault)")
         }
         try finish()
@@ -151,6 +153,10 @@ struct NetworkDrill {
 
     private var verdicts: [[HealthProblem]] {
         world.nodes.compactMap { $0.alive.map { HealthVerdict($0.node.gateway.health.facts).problems } }
+    }
+
+    private var isAnyNodePatient: Bool {
+        world.nodes.compactMap(\.alive).contains { $0.node.nodes.extraPatience(at: $0.environment.clock.now) > .zero }
     }
 
     private func leader(of group: RaftGroupID) -> Int? {
