@@ -5,7 +5,8 @@ import Synchronization
 ///
 /// It is the shortest of the last samples. That is the length of the link, without the queues and pauses that come and go.
 public final class RoundTrips: Sendable {
-    private static let samplesKept = 5
+    /// Samples are a second apart. With more, elections would keep the waits of a shorter link for seconds after a route has changed.
+    private static let samplesKept = 2
     /// Waits do not grow beyond those for this round trip, so that an overloaded peer cannot delay an election for long.
     private static let allowanceMax: Duration = .milliseconds(400)
 

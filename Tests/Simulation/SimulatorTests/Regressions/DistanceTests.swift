@@ -92,6 +92,13 @@ import Testing
         try result.get()
     }
 
+    @Test func aLongerRouteIsMeasuredWithinThreeSeconds() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(2))
+        cluster.world.network.shape(between: 0, and: 1, roundTrip: .milliseconds(80), bytesPerSecond: 1 << 30)
+        try cluster.run(for: .seconds(3))
+        #expect(try #require(cluster.world.nodes[0].alive?.node.nodes.roundTrips[NodeID(2)]) >= .milliseconds(79))
+    }
+
     @Test(arguments: [30, 80, 220, 300], 1...3 as ClosedRange<UInt64>)
     func aKilledLeaderIsReplacedWithinFiveRoundTrips(roundTrip: Int, seed: UInt64) throws {
         let cluster = try cluster(roundTrip: .milliseconds(roundTrip), seed: seed)
