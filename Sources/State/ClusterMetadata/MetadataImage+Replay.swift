@@ -12,6 +12,7 @@ extension MetadataImage {
             if directories[node.id]?.last?.directory != node.directory {
                 directories[node.id, default: []].append(DirectoryRecord(directory: node.directory, since: nextGroup))
             }
+            placement.replayRegistration(of: node, in: self)
             nodes[node.id] = node
         case .registerSecurity(let node, let settings):
             replayRegistration(of: settings, on: node)
@@ -20,7 +21,6 @@ extension MetadataImage {
         case .unregisterNode(let id):
             // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
-            placement.replayRemoval(of: id)
             replaySecurityRemoval(of: id)
             aclsVersion = version
         case .placeShards(let placement):

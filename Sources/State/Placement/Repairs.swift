@@ -78,16 +78,20 @@ struct Repairs {
     func restoreHomes(_ assignment: inout Assignment) {
         for (partition, placed) in assignment.partitions.enumerated() {
             let slots = assignment.slots(of: partition)
-            guard let home = placed.home?.compactMap(topology.position), placed.former == nil, assignment.reasons[partition] == nil,
+            guard let home = placed.home?.map(topology.position), placed.former == nil, assignment.reasons[partition] == nil,
                 slots.allSatisfy({ topology.nodes[assignment.nodeOfSlot[$0]].isUp })
             else { continue }
-            for (ownSlot, node) in zip(slots, home) where choice.shares.isMember[node] && assignment.slot(of: node, in: partition) == nil {
+            for case (let ownSlot, let node?) in zip(slots, home) where assignment.slot(of: node, in: partition) == nil {
+                guard choice.shares.isMember[node], !topology.nodes[node].awaitsAddressCheck else { continue }
                 // Its own slot comes first, which also restores the preferred leader.
                 let slot = ([ownSlot] + slots).first { slot in
                     !home.contains(assignment.nodeOfSlot[slot]) && assignment.keepsRacksApart(slot, movingTo: node)
                         && assignment.fits(slot, on: node, assignment.relieves(slot, movingTo: node) ? .necessary : .optional)
                 }
-                if let slot { assignment.move(slot, to: node, because: .returnedNode(topology.nodes[node].id)) }
+                guard let slot else { continue }
+                assignment.move(slot, to: node, because: .returnedNode(topology.nodes[node].id))
+                // If balancing diverted this move, the claim would remain, and every later plan would move the partition again.
+                assignment.isFree[partition] = false
             }
         }
     }

@@ -105,14 +105,72 @@ struct HealingTests {
         #expect(image.topics["t"]?.partitions == before && image.placement.homes.isEmpty && image.placement.manual.count == 1)
     }
 
-    @Test mutating func aReassignmentOrADecommissionEndsADeadNodesClaim() {
-        form("abcd")
-        conditions.outages[NodeID(3)] = .dead
+    private mutating func register(_ id: Int32, rack: String, features: ClosedRange<FeatureLevel> = FeatureLevel.known) {
+        image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: 1, rack: rack, endpoints: [], features: features)))
+        conditions.disks[NodeID(id)] = DiskSpace(volumeBytes: 1 << 40, storedBytes: 0, roomBytes: 1 << 40)
+    }
+
+    private mutating func heal(_ id: Int32) {
+        conditions.outages[NodeID(id)] = .dead
         carryOutPlan()
+        #expect(replicas(on: id) == 0)
+    }
+
+    private func replicas(on id: Int32) -> Int { image.placement.totals.replicas(on: NodeID(id)) }
+
+    @Test mutating func aReassignmentEndsADeadNodesClaim() {
+        form("abcd")
+        heal(3)
         move(0, to: [4, 2, 1])
         #expect(image.placement.homes.count == 5)
-        apply([.unregisterNode(NodeID(3))])
+    }
+
+    @Test(arguments: [true, false]) mutating func aDecommissionLeavesAnotherNodesClaim(isDead: Bool) {
+        form("abcde")
+        func places() -> [Int?]? { image.topics["t"]?.partitions.map { $0.replicas.firstIndex(of: NodeID(3)) } }
+        let before = places()
+        heal(3)
+        if isDead { heal(2) }
+        image.replay(.setBrokerConfigs(node: NodeID(2), [ConfigUpdate(name: NodeState.setting, value: "leaving")]))
+        carryOutPlan()
+        #expect(replicas(on: 2) == 0)
+        apply([.placeShards(ShardPlacement(count: 4, replicas: [1, 4, 5].map { NodeID($0) })), .unregisterNode(NodeID(2))])
+        conditions.outages = [:]
+        carryOutPlan()
+        let after = places()
+        #expect(after == before && plan().moves.isEmpty)
+    }
+
+    @Test(arguments: [true, false]) mutating func aReplacementUnderANewIdGetsTheShareOnceItsAddressWorks(isRemoved: Bool) {
+        form("abcd")
+        conditions.addresses[NodeID(1)] = .reached
+        heal(3)
+        register(5, rack: "e")
+        if isRemoved { apply([.unregisterNode(NodeID(3))]) }
+        register(6, rack: "c")
+        register(7, rack: "c")
+        #expect(plan().moves.isEmpty)
+        for id: Int32 in 5...7 { conditions.addresses[NodeID(id)] = .reached }
+        carryOutPlan()
+        let counts = (Int32(4)...7).map { replicas(on: $0) }
+        #expect(counts == [0, 0, 6, 0])
         #expect(image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func aDeadEmptyNodeOfAnOldReleaseDoesNotPauseHealing() {
+        form("abcde")
+        let newer = FeatureLevel.first...FeatureLevel(FeatureLevel.known.upperBound.rawValue + 1)
+        for (id, rack) in zip(Int32(1)..., "abcd") { register(id, rack: "\(rack)", features: newer) }
+        conditions.outages = [NodeID(3): .dead, NodeID(5): .absent]
+        #expect(plan().isEmpty)
+        conditions.outages[NodeID(5)] = .dead
+        #expect(plan().moves.count == 6 && rules().healingPause == nil)
+    }
+
+    @Test mutating func oneReachableNodeShowsThatTheOthersAreWronglyAdvertised() {
+        form("abc")
+        conditions.addresses = [NodeID(1): .reached, NodeID(2): .unreachable, NodeID(3): .unreachable]
+        #expect(conditions.wronglyAdvertised(in: image) == [NodeID(2), NodeID(3)])
     }
 
     @Test mutating func aDrainedNodeIsReportedAndNotReplaced() {

@@ -64,6 +64,13 @@ struct RepairTests {
         #expect(layout.plan(.racks).moves.count == moves)
     }
 
+    @Test func balancingDoesNotDivertAReturn() {
+        var layout = TestLayout("---")
+        layout.topics.append(Array(repeating: PlacedPartition([NodeID(2)], home: [NodeID(1)]), count: 6))
+        let returns = layout.plan(.balance).moves.filter { $0.reason == .returnedNode(NodeID(1)) }
+        #expect(!returns.isEmpty && returns.allSatisfy { $0.replicas == [NodeID(1)] })
+    }
+
     @Test func aNodeThatIsCopyingItsReplicasAgainKeepsTheSpaceForThem() {
         var layout = TestLayout("----")
         layout.addTopic([[2, 3, 4]], bytes: 80)

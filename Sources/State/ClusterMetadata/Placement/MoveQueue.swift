@@ -76,8 +76,8 @@ package struct MoveQueue: Sendable {
         let known = image.placement.homes[move.group]
         switch move.reason {
         case .deadNode: return PartitionRecord(group: move.group, replicas: known ?? move.from)
-        case .returnedNode, .rackMajority, nil: return known.map { PartitionRecord(group: move.group, replicas: $0) }
-        case .leavingNode, .fillingDisk, .replicas, .bytes, .leaders: return nil
+        case .leavingNode, .returnedNode, .rackMajority, nil: return known.map { PartitionRecord(group: move.group, replicas: $0) }
+        case .fillingDisk, .replicas, .bytes, .leaders: return nil
         }
     }
 }

@@ -42,6 +42,7 @@ package struct NodeConditions: Sendable {
     /// The registered nodes, and voters that are no longer registered. None counts as dead.
     func nodes(of image: MetadataImage) -> [PlacementNode] {
         let unreachable = wronglyAdvertised(in: image)
+        let canCheckAddresses = image.shards?.replicas.contains { addresses[$0] == .reached } ?? false
         return Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
             var node = PlacementNode(id, rack: image.nodes[id]?.rack)
             if image.nodes[id] == nil || image.state(of: id) == .leaving {
@@ -50,6 +51,7 @@ package struct NodeConditions: Sendable {
             node.isUp = image.nodes[id] != nil && outages[id] == nil
             node.isCordoned = isCordoned(id, in: image)
             node.servesAllClients = image.servesAllClients(id) && !unreachable.contains(id)
+            node.awaitsAddressCheck = canCheckAddresses && addresses[id] != .reached
             node.disk = disks[id]
             return node
         }

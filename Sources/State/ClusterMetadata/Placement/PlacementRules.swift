@@ -39,8 +39,11 @@ package struct PlacementRules: Sendable {
 
     private var staying: [PlacementNode] { nodes.filter { $0.fate == .stays } }
 
+    /// A dead node without replicas may never be upgraded, so its release does not count.
     private var upgrade: String? {
-        let isLevel = image.featureLevel >= .balancing && image.nodes.values.allSatisfy { $0.features.upperBound == image.featureLevel }
+        let counted = nodes.filter { conditions.outages[$0.id] != .dead || hasPartitions($0) }
+        let releases = Set(counted.compactMap { image.nodes[$0.id]?.features.upperBound })
+        let isLevel = image.featureLevel >= .balancing && releases.count <= 1 && image.nextFeatureLevel == nil
         return isLevel ? nil : "not all nodes run the same release, 0.6.0 or later"
     }
 
@@ -111,8 +114,8 @@ extension PlacementRules {
         guard scope >= .racks, needed == current else { return needed }
         // A voter coordinates groups, so a node that was merely started must first show that clients can reach it.
         var candidates = nodes
-        if !image.placement.isBalanceRequested, current.contains(where: { conditions.addresses[$0] == .reached }) {
-            for index in candidates.indices where conditions.addresses[nodes[index].id] != .reached && !current.contains(nodes[index].id) {
+        if !image.placement.isBalanceRequested {
+            for index in candidates.indices where nodes[index].awaitsAddressCheck && !current.contains(nodes[index].id) {
                 candidates[index].isCordoned = true
             }
         }

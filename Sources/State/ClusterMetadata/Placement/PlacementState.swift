@@ -7,8 +7,8 @@ package import Placement
 package struct PlacementState: Sendable {
     /// The partitions whose replicas or leader an operator has chosen.
     package internal(set) var manual = TreeDictionary<RaftGroupID, ManualPlacement>()
-    /// The replicas that partitions had before healing, until they have them again. Any other reassignment ends the claim. Since
-    /// `FeatureLevel.replicaHomes`.
+    /// The replicas that partitions had before healing, until they have them again. Balancing or an operator's reassignment ends the claim.
+    /// That of a decommissioned node waits for its replacement. Since `FeatureLevel.replicaHomes`.
     package internal(set) var homes = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Whether an operator has requested a balancing run that has not ended.
     package internal(set) var isBalanceRequested = false
@@ -37,7 +37,22 @@ package struct PlacementState: Sendable {
         homes[partition.group] = nil
     }
 
-    mutating func replayRemoval(of node: NodeID) { homes = homes.filter { !$0.value.contains(node) } }
+    /// A node that joins inherits the claims of one node that healing has replaced: one of its rack, or else a decommissioned one.
+    /// - Parameter image: before the registration.
+    mutating func replayRegistration(of node: NodeRecord, in image: MetadataImage) {
+        guard image.nodes[node.id] == nil, !homes.isEmpty, !homes.values.joined().contains(node.id) else { return }
+        let partitions = image.topics.values.flatMap(\.partitions)
+        func replacedNodes(of partition: PartitionRecord) -> [NodeID] {
+            homes[partition.group]?.filter { !partition.replicas.contains($0) } ?? []
+        }
+        let replaced = Set(partitions.flatMap(replacedNodes))
+        let ofRack = replaced.filter { image.nodes[$0] != nil && image.nodes[$0]?.rack == node.rack }
+        guard let predecessor = ofRack.min() ?? replaced.filter({ image.nodes[$0] == nil }).min() else { return }
+        for partition in partitions where !partition.replicas.contains(predecessor) {
+            guard let home = homes[partition.group] else { continue }
+            homes[partition.group] = home.map { $0 == predecessor ? node.id : $0 }
+        }
+    }
 
     /// The commands that end the reassignments of these partitions.
     func arrival(of partitions: [PartitionRecord]) -> [MetadataCommand] {
