@@ -88,7 +88,7 @@ final class ClockWatch: CoreService {
         let current = agreement.wrongPeers.union(agreement.isWrong ? [context.nodeID] : [])
         guard current != wrongNodes else { return }
         wrongNodes = current
-        for inbox in context.inboxes { inbox.post { $0.steering.adopt(wrongClocks: current) } }
+        for inbox in context.inboxes { inbox.post { $0.steering.adopt(.wrongClock, for: current) } }
     }
 
     private func reportProblem() {

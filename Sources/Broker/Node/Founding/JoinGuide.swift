@@ -20,12 +20,13 @@ final class JoinGuide: CoreService {
         guard now >= next, context.hasCaughtUp, context.replication.featureLevel >= .memberAddresses else { return nil }
         next = now + Self.interval
         let image = context.gateway.metadata
-        for peer in context.acquaintances where image.voter(on: peer.node) != peer {
-            let members = image.nodesInOrder.compactMap { node in
-                node.endpoint(listener: Endpoint.peers).map { MemberAddress(node: node.id, endpoint: $0) }
-            }
-            if !members.isEmpty { context.peerClient.notify(peer.node, of: MemberAddresses(members: members)) }
+        let newcomers = context.acquaintances.filter { image.voter(on: $0.node) != $0 }
+        guard !newcomers.isEmpty else { return nil }
+        let members = image.nodesInOrder.compactMap { node in
+            node.endpoint(listener: Endpoint.peers).map { MemberAddress(node: node.id, endpoint: $0) }
         }
+        guard !members.isEmpty else { return nil }
+        for peer in newcomers { context.peerClient.notify(peer.node, of: MemberAddresses(members: members)) }
         return nil
     }
 }

@@ -67,7 +67,8 @@ final class ConditionWatch: CoreService {
         let nodes = context.liveCluster.conditionTable.current.wronglyAdvertised(in: image)
         guard nodes != wronglyAdvertised else { return }
         wronglyAdvertised = nodes
-        for inbox in context.inboxes { inbox.post { $0.steering.adopt(wrongAddresses: nodes) } }
+        // Clients may reach an address that the other nodes cannot, so a sick disk ranks worse.
+        for inbox in context.inboxes { inbox.post { $0.steering.adopt(.lacksListener, for: nodes) } }
     }
 
     private func reportDisk() {

@@ -104,14 +104,8 @@ final class ReplicaSteering: CoreService {
     }
 
     /// Moves the leaderships away from these nodes in the next rounds, and back to those that are no longer among them.
-    func adopt(wrongClocks nodes: Set<NodeID>) {
-        LeaderChoice(context.replication).adopt(wrongClocks: nodes)
-        agenda.watchAll()
-    }
-
-    /// The same for the nodes that clients cannot reach.
-    func adopt(wrongAddresses nodes: Set<NodeID>) {
-        LeaderChoice(context.replication).adopt(wrongAddresses: nodes)
+    func adopt(_ rank: LeaderRank, for nodes: Set<NodeID>) {
+        LeaderChoice(context.replication).adopt(rank, for: nodes)
         agenda.watchAll()
     }
 

@@ -21,11 +21,8 @@ public struct LeaderChoice {
     /// Sets the ranks that follow from the metadata. Steering acts on them gradually.
     public func adopt(configured ranks: [NodeID: LeaderRank]) { core.ranking.configured = ranks.filter { $0.value != .suited } }
 
-    /// Sets the nodes whose clocks are wrong. Steering acts on them gradually.
-    public func adopt(wrongClocks nodes: Set<NodeID>) { core.ranking.withWrongClock = nodes }
-
-    /// Sets the nodes that clients cannot reach. Steering acts on them gradually.
-    public func adopt(wrongAddresses nodes: Set<NodeID>) { core.ranking.withWrongAddress = nodes }
+    /// Sets the nodes in which a check has found the defect of this rank. Steering acts on them gradually.
+    public func adopt(_ rank: LeaderRank, for nodes: Set<NodeID>) { core.ranking.observed[rank] = nodes.isEmpty ? nil : nodes }
 
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
     /// - Parameter number: counts the calls.

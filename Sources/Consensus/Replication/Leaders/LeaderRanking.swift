@@ -10,7 +10,7 @@ public enum LeaderRank: Comparable, Sendable {
     case inactive
     /// Its node has no link to another running node, so it can neither replicate to that node nor serve its calls.
     case brokenLink
-    /// Clients of one of the cluster's listeners cannot reach its node.
+    /// Clients of one of the cluster's listeners cannot reach its node, or the node has failed the address check.
     case lacksListener
     /// Some of its records are damaged, and another replica has them.
     case damaged
@@ -18,7 +18,7 @@ public enum LeaderRank: Comparable, Sendable {
     case slowDisk
     /// Its node has run out of disk space, inodes or file descriptors.
     case cannotWrite
-    /// Its node's security settings are weaker than the cluster's, or its advertised addresses are wrong.
+    /// Its node's security settings are weaker than the cluster's.
     case servesNoClient
 }
 
@@ -30,18 +30,16 @@ struct LeaderRanking {
     var sick: [NodeID: LeaderRank] = [:]
     /// See ``BrokenLinks/unfit``.
     var withBrokenLink: Set<NodeID> = []
-    var withWrongClock: Set<NodeID> = []
-    var withWrongAddress: Set<NodeID> = []
+    /// The nodes that have failed the check of their clocks or addresses, by the resulting rank.
+    var observed: [LeaderRank: Set<NodeID>] = [:]
     /// The nodes that were lost while they led a Raft group, and when, until it is known whether they have failed.
     var lostLeaders: [NodeID: Instant] = [:]
 
     func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
 
     func rankWithoutDisk(of node: NodeID) -> LeaderRank {
-        // Clients may reach an address that the other nodes cannot, so a sick disk is worse.
-        let address: LeaderRank = withWrongAddress.contains(node) ? .lacksListener : .suited
-        let clock: LeaderRank = withWrongClock.contains(node) ? .wrongClock : .suited
-        return max(configured[node] ?? .suited, address, withBrokenLink.contains(node) ? .brokenLink : clock)
+        let worst = observed.lazy.filter { $0.value.contains(node) }.map(\.key).max()
+        return max(configured[node] ?? .suited, worst ?? .suited, withBrokenLink.contains(node) ? .brokenLink : .suited)
     }
 
     /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an
