@@ -24,10 +24,10 @@ extension ConsolePages {
         var groups: [String]?
         var groupCount: Int?
 
-        init(_ topic: ClusterView.Topic, _ contents: TopicContents?) {
+        init(_ topic: ClusterView.Topic, _ contents: TopicContents?, _ factors: ReplicationFactors) {
             name = topic.name
             partitions = topic.partitions.count
-            replicas = topic.partitions.first?.replicas.count ?? 0
+            replicas = factors[topic]
             lacking = topic.partitions.count { $0.leader < 0 || $0.inSync.count < $0.replicas.count }
             guard let held = contents?.partitions[name]?.values, held.count == partitions else { return }
             records = held.reduce(Int64(0)) { $0 + $1.end - $1.start }
@@ -46,6 +46,7 @@ extension ConsolePages {
     func topics() async throws -> TopicsPage {
         let needle = Needle(query["search"] ?? "")
         let all = try await client.cluster(topics: nil).topics.filter { needle.isIn($0.name) }
+        let factors = try await ReplicationFactors.of(all, client)
         let column = query.sortColumn(standard: "name")
         var notes: [String] = []
         // The column that decides the order is read for all topics, and the others only for those that are shown.
@@ -57,18 +58,18 @@ extension ConsolePages {
         let shown = try SortedPage(
             all, query, standard: "name",
             columns: [
-                "name": { .text($0.name) }, "size": { .number(TopicRow($0, allContents).bytes) },
-                "records": { .number(TopicRow($0, allContents).records) }, "rate": { .rate(rates[$0.name]) },
-                "partitions": { .count($0.partitions.count) }, "replicas": { .count($0.partitions.first?.replicas.count) },
+                "name": { .text($0.name) }, "size": { .number(TopicRow($0, allContents, factors).bytes) },
+                "records": { .number(TopicRow($0, allContents, factors).records) }, "rate": { .rate(rates[$0.name]) },
+                "partitions": { .count($0.partitions.count) }, "replicas": { .count(factors[$0]) },
                 "policy": { .text(allPolicies?[$0.name]) }, "groups": { .count(readers?[$0.name].count) },
-                "health": { .count(TopicRow($0, nil).lacking) },
+                "health": { .count(TopicRow($0, nil, factors).lacking) },
             ])
         let contents = if let allContents { allContents } else { await TopicContents(of: shown.rows, client) }
         let policies = await part("cleanup policies are not shown", &notes) {
             if let allPolicies { allPolicies } else { try await CleanupPolicies.of(shown.rows.map(\.name), client) }
         }
         let rows = shown.rows.map { topic in
-            var row = TopicRow(topic, contents)
+            var row = TopicRow(topic, contents, factors)
             row.rate = rates[topic.name]
             row.policy = policies?[topic.name]
             row.groups = readers.map { Array($0[topic.name].prefix(2)) }
@@ -107,9 +108,10 @@ extension ConsolePages {
 
     func topic() async throws -> TopicPage {
         let topic = try await client.topic(query.text("name"))
+        let factors = try await ReplicationFactors.of([topic], client)
         let contents = await TopicContents(of: [topic], client)
         let may = try await allowed { try await TopicPermissions(of: topic.name, client).bits }
-        var page = TopicPage(topic: TopicRow(topic, contents), may: may, notes: contents.problems)
+        var page = TopicPage(topic: TopicRow(topic, contents, factors), may: may, notes: contents.problems)
         switch try query.choice("tab", of: "records", "partitions", "groups", "schemas", "settings") {
         case "partitions":
             let shown = try await partitions(of: topic, contents)

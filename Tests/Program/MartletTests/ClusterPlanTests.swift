@@ -5,7 +5,7 @@ import Testing
 @testable import KafkaClient
 @testable import martlet
 
-/// What `cluster transfer` asks for.
+/// What the commands conclude from Metadata.
 struct ClusterPlanTests {
     private static func view(_ nodes: ClosedRange<Int32>, _ partitions: [[Int32]]) -> ClusterView {
         ClusterView(
@@ -40,5 +40,34 @@ struct ClusterPlanTests {
         view.topics[0].partitions[0].leader = 3
         let plan = LeaderTransfer(to: 3, from: nil, asked: nil, count: nil, view)
         #expect(plan.moves == [TopicPartition("t", 0): [3, 1]] && plan.transferred.isEmpty)
+    }
+
+    @Test func aTransferKeepsTheTargetOfAReassignment() {
+        let view = Self.view(1...4, [[1, 2, 4, 3]])
+        let place = TopicPartition("t", 0)
+        func transfer(to node: Int32) -> LeaderTransfer {
+            LeaderTransfer(to: node, from: nil, asked: nil, count: nil, view, targets: [place: [1, 2, 4]])
+        }
+        #expect(transfer(to: 2).moves == [place: [2, 1, 4]])
+        #expect(transfer(to: 3).withoutReplica == [place])
+    }
+
+    @Test(arguments: [([1, 2], false), ([1, 4], true)] as [([Int32], Bool)])
+    func aRecoveryCountsOnlyTheVotersOfAMovingPartition(inSync: [Int32], lacksMajority: Bool) {
+        var view = Self.view(1...5, [[1, 4, 5, 2, 3]])
+        view.topics[0].partitions[0].inSync = inSync
+        let partitions = RecoverGroups.partitions(in: view, voters: [TopicPartition("t", 0): [1, 2, 3]])
+        #expect(RecoverGroups.orphans(among: partitions).isEmpty != lacksMajority)
+    }
+
+    @Test(arguments: [[1, 2, 3], [1, 2, 4, 3], [1, 2, 4]] as [[Int32]])
+    func aMoveDoesNotChangeTheReplicationFactor(listed: [Int32]) {
+        var move = ListPartitionReassignmentsResponse.OngoingPartitionReassignment()
+        move.replicas = [1, 2, 4, 3]
+        move.addingReplicas = [4]
+        var response = ListPartitionReassignmentsResponse()
+        response.topics = [.with { $0.name = "t" }]
+        response.topics[0].partitions = [move]
+        #expect(ReplicationFactors(response)[Self.view(1...4, [listed]).topics[0]] == 3)
     }
 }

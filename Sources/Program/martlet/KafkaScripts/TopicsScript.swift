@@ -1,3 +1,4 @@
+import ClusterTools
 import KafkaClient
 import KafkaMessages
 import KafkaProtocol
@@ -30,7 +31,9 @@ enum TopicsScript: KafkaScript {
             case ("list", _): Console.line(topics.map(\.name).joined(separator: "\n"))
             case ("delete", _): if !topics.isEmpty { try await client.deleteTopics(topics.map(\.name)) }
             case ("alter", let count?): for topic in topics { try await client.createPartitions(topic.name, count: count) }
-            default: for topic in topics { try await describe(topic, arguments, client) }
+            default:
+                let factors = try await ReplicationFactors.of(topics, client)
+                for topic in topics { try await describe(topic, factors, arguments, client) }
             }
         }
     }
@@ -61,7 +64,9 @@ enum TopicsScript: KafkaScript {
         return topics
     }
 
-    private static func describe(_ topic: ClusterView.Topic, _ arguments: ScriptArguments, _ client: KafkaClient) async throws {
+    private static func describe(
+        _ topic: ClusterView.Topic, _ factors: ReplicationFactors, _ arguments: ScriptArguments, _ client: KafkaClient
+    ) async throws {
         let configs = try await client.topicConfigs(topic.name)
         let overrides = configs.filter { $0.configSource != ScriptConfigSource.standard.rawValue }.map {
             "\($0.name)=\($0.value ?? "null")"
@@ -71,7 +76,7 @@ enum TopicsScript: KafkaScript {
         if !isFiltered, !showsOnlyOverrides || !overrides.isEmpty {
             Console.line(
                 "Topic: \(topic.name)\tTopicId: \(topic.id)\tPartitionCount: \(topic.partitions.count)\t"
-                    + "ReplicationFactor: \(topic.partitions.first?.replicas.count ?? 0)\tConfigs: \(overrides.joined(separator: ","))")
+                    + "ReplicationFactor: \(factors[topic])\tConfigs: \(overrides.joined(separator: ","))")
         }
         let least = configs.first { $0.name == "min.insync.replicas" }?.value.flatMap { Int($0) } ?? 1
         func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ",") }
@@ -79,7 +84,7 @@ enum TopicsScript: KafkaScript {
             let inSync = partition.inSync.count
             let isOffline = partition.leader < 0
             // In the order of `filters`.
-            let matches = [inSync < partition.replicas.count, isOffline, isOffline || inSync < least, inSync == least]
+            let matches = [inSync < factors[topic.name, partition], isOffline, isOffline || inSync < least, inSync == least]
             guard !isFiltered || zip(filters, matches).contains(where: { arguments.has($0) && $1 }) else { continue }
             Console.line(
                 "\tTopic: \(topic.name)\tPartition: \(partition.index)\tLeader: \(isOffline ? "none" : "\(partition.leader)")\t"

@@ -151,18 +151,27 @@ struct RecoverGroups: AsyncParsableCommand {
         var named: Set<TopicPartition> = []
         for selection in topic { named.formUnion(try await selection.places(client)) }
         let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
+        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
+        let all = Self.partitions(in: view, voters: account.formerReplicas)
+        return topic.isEmpty ? all : all.filter { named.contains($0.key) }
+    }
+
+    /// The partitions with only their voters. The new replicas of a reassignment do not count toward a majority, even if they are in sync.
+    /// - Parameter voters: of the partitions that are being reassigned.
+    static func partitions(in view: ClusterView, voters: [TopicPartition: [Int32]]) -> [TopicPartition: ClusterView.Partition] {
         var all: [TopicPartition: ClusterView.Partition] = [:]
         for topic in view.topics {
             for partition in topic.partitions { all[TopicPartition(topic.name, partition.index)] = partition }
         }
-        // The new replicas of a reassignment do not vote yet, so a majority does not need them.
-        let account = try await client.retrying { () async throws(KafkaClientError) in try await client.connection(to: .any).account() }
-        for (place, voters) in account.formerReplicas { all[place]?.replicas = voters }
-        return topic.isEmpty ? all : all.filter { named.contains($0.key) }
+        for (place, nodes) in voters {
+            all[place]?.replicas = nodes
+            all[place]?.inSync.removeAll { !nodes.contains($0) }
+        }
+        return all
     }
 
     /// Those that have no leader or no majority. A partition without a majority still reports a leader, which serves reads.
-    private static func orphans(among partitions: [TopicPartition: ClusterView.Partition]) -> [TopicPartition] {
+    static func orphans(among partitions: [TopicPartition: ClusterView.Partition]) -> [TopicPartition] {
         partitions.filter { $1.leader < 0 || $1.inSync.count <= $1.replicas.count / 2 }.keys.sorted()
     }
 

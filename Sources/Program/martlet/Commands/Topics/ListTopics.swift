@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterTools
 import KafkaClient
 
 struct ListTopics: AsyncParsableCommand {
@@ -27,10 +28,11 @@ struct ListTopics: AsyncParsableCommand {
     func run() async throws {
         try await cluster.withClient { client in
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: nil) }
+            let factors = try await ReplicationFactors.of(view.topics, client)
             let lines = view.topics.filter { self.internal || !$0.isInternal }.map { topic in
                 Line(
                     topic: topic.name, id: topic.id.isZero ? nil : "\(topic.id)", partitions: topic.partitions.count,
-                    replicationFactor: topic.partitions.first?.replicas.count ?? 0, internal: topic.isInternal)
+                    replicationFactor: factors[topic], internal: topic.isInternal)
             }
             switch output {
             case .json: try Console.json(lines)

@@ -1,0 +1,22 @@
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaProtocol
+import Replication
+import Testing
+
+struct ReplicaSetTests {
+    @Test func theOldReplicasElectTheLeaderUntilAReassignmentEnds() throws {
+        var image = MetadataImage()
+        let id = KafkaUUID(high: 1, low: 1)
+        let before = PartitionRecord(group: .firstPartition, replicas: [NodeID(1)])
+        image.replay(.createTopic(TopicRecord(name: "t", id: id, partitions: [before], configs: [:])))
+        image.replay(.moveReplicas(topic: id, [ReplicaMove(partition: 0, replicas: [NodeID(3)])]))
+        let moving = try #require(image.partition("t", 0))
+        let members = ReplicaSet(moving.group, target: moving.replicas, ledBy: nil, in: image, SyncTable().view)
+        #expect(members.replicas == [NodeID(3), NodeID(1)] && members.outOfSync == [NodeID(3)])
+        #expect(members.voters == before.replicas && moving.electorate(in: image) == before.replicas)
+        image.replay(.endMoves([moving.group]))
+        #expect(moving.electorate(in: image) == moving.replicas)
+    }
+}
