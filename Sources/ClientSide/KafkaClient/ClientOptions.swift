@@ -24,6 +24,8 @@ public struct ClientOptions: Sendable {
     public var login: ClientLogin?
     /// How long a new connection waits for its first response; nil for `requestTimeout`. A frozen node still accepts connections.
     package var handshakeTimeout: Duration?
+    /// Any other broker rejects the connection with `REBOOTSTRAP_REQUIRED`, before authentication (KIP-1242). Older servers do not check.
+    package var expectedBroker: (clusterID: String, id: Int32)?
     /// How long to wait for metadata; nil for `requestTimeout`. A value below `retryTimeout` leaves time to try another node.
     package var metadataTimeout: Duration?
 

@@ -12,9 +12,6 @@ import Platform
 final class NodeListeners: CustomStringConvertible {
     /// The advertised address of each listener.
     let addresses: [ClientAddress]
-    /// The addresses of the listeners without SASL. Other nodes have no password with which to probe the rest. A single-address
-    /// listener is left out too, because its address may lead to any node.
-    let openAddresses: [ClientAddress]
     let description: String
     private let configurations: [ClientListener.Configuration]
     private let cores: EventLoopCores
@@ -45,8 +42,6 @@ final class NodeListeners: CustomStringConvertible {
             )
         }
         self.addresses = addresses
-        let shared = BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() }
-        openAddresses = zip(addresses, options.listeners).filter { $1.login == nil && !shared.contains($1.name) }.map(\.0)
         description = texts.joined(separator: ", ")
         let securities = try ClientTLS.make(
             options.listeners, tls: tls, cores: cores, environment: environment, limits: limits, audit: audit)

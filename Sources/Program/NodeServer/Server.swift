@@ -171,7 +171,7 @@ package struct Server {
         }
         let probes = entry.mesh.map { _ in AddressCheck.serveProbes(on: node, certificate: options.peerTLS?.files) }
         if entry.mesh != nil {
-            let check = AddressCheck(node: node, addresses: listeners.openAddresses)
+            let check = AddressCheck(node: node, addresses: listeners.addresses, options)
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }

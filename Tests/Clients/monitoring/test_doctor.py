@@ -64,10 +64,11 @@ def test_nodes_that_are_down_or_advertise_wrong_addresses_are_named(new_cluster)
 @pytest.mark.timeout(120)
 def test_a_node_says_at_its_start_that_clients_cannot_reach_it(new_cluster, tmp_path):
     """As the others find it, over TLS and without: one node is told right, one tells addresses of which none leads to it, one has a listener for itself."""
-    cluster = new_cluster(certificates=Certificates(tmp_path / "certificates"))
+    cluster = new_cluster(config={"sasl.enabled.mechanisms": "SCRAM-SHA-256"}, certificates=Certificates(tmp_path / "certificates"))
     first, second, third = cluster.nodes
     nowhere = f"127.0.0.1:{free_ports(1)[0]}"
-    second.arguments += ["--advertised", f"PLAINTEXT://{nowhere},SSL://127.0.0.1:{first.tls_port},MUTUAL://127.0.0.1:{first.mutual_port}"]
+    of_first = f"SSL://127.0.0.1:{first.tls_port},MUTUAL://127.0.0.1:{first.mutual_port},LOGIN://127.0.0.1:{first.login_port}"
+    second.arguments += ["--advertised", f"PLAINTEXT://{nowhere},{of_first}"]
     third.arguments += ["--advertised", f"PLAINTEXT://{first.address}"]
     for node in (second, third):
         assert node.stop() == 0
@@ -86,6 +87,8 @@ def test_a_node_says_at_its_start_that_clients_cannot_reach_it(new_cluster, tmp_
     assert f"{nowhere} refuses connections (listener PLAINTEXT)" in alarm
     assert f"127.0.0.1:{first.tls_port} leads to node 1" in alarm and f"127.0.0.1:{first.mutual_port} leads to node 1" in alarm
     assert " info " in note and f"{first.address} leads to node 1" in note and "MUTUAL" not in note
+    assert f"127.0.0.1:{first.login_port} leads to node 1" in alarm and "LOGIN" not in note
+    assert "before the client had authenticated" not in first.log.read_text()
     assert said(first) == []
 
 

@@ -14,24 +14,24 @@ struct AddressTests {
     private let now = WallTime(milliseconds: 1_800_000_000_000)
 
     /// What node 2 says of an address of node 1.
-    private func trouble(_ visit: Visit, at host: String = "n1") -> String? {
-        AddressVisitor.trouble(visit, at: BrokerAddress(host: host, port: 9092), of: NodeID(1), own: NodeID(2), clusterID: "c", now)
+    private func trouble(reaching arrival: AddressVisitor.Arrival, at host: String = "n1") -> String? {
+        AddressVisitor.trouble(arrival, at: BrokerAddress(host: host, port: 9092), of: NodeID(1), own: NodeID(2), now)
     }
 
-    private func answer(_ node: Int32?, _ cluster: String? = "c") -> Visit {
-        var account = NodeAccount()
-        account.node = node
-        account.clusterID = cluster
-        return .answered(Visit.Answer(account: account))
+    private func trouble(_ visit: Visit) -> String? { trouble(reaching: .failure(visit)) }
+
+    @Test func aSingleAddressCountsOnlyWithoutADirectListener() {
+        let addresses = ["SHARED", "DIRECT"].map { ClientAddress(Endpoint(listener: $0, host: "h", port: 9092), speaksTLS: false) }
+        #expect(AddressCheck.probed(among: addresses, shared: ["SHARED"]).map(\.endpoint.listener) == ["DIRECT"])
+        #expect(AddressCheck.probed(among: [addresses[0]], shared: ["SHARED"]).count == 1)
     }
 
     @Test func anAddressIsGoodOnlyIfItLeadsToTheNodeItself() {
-        #expect(trouble(answer(1)) == nil)
-        #expect(trouble(answer(3)) == "n1:9092 leads to node 3")
+        #expect(trouble(reaching: .node(NodeID(1))) == nil && trouble(reaching: .singleAddress) == nil)
+        #expect(trouble(reaching: .node(NodeID(3))) == "n1:9092 leads to node 3")
         // The classic: loopback leads everybody home.
-        #expect(trouble(answer(2), at: "127.0.0.1") == "127.0.0.1:9092 leads to node 2 itself")
-        #expect(trouble(answer(1, "other")) == "n1:9092 leads to another cluster")
-        #expect(trouble(answer(nil)) == "n1:9092 leads to another cluster")
+        #expect(trouble(reaching: .node(NodeID(2)), at: "127.0.0.1") == "127.0.0.1:9092 leads to node 2 itself")
+        #expect(trouble(reaching: .otherCluster) == "n1:9092 leads to another cluster")
         #expect(trouble(.failed(.refused)) == "n1:9092 refuses connections")
         #expect(trouble(.failed(.unknownHost("n1")))?.contains("n1") == true)
         #expect(trouble(.mute("it is silent"))?.contains("does not respond as a Kafka listener") == true)

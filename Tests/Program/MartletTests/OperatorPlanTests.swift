@@ -123,6 +123,14 @@ struct OperatorPlanTests {
         #expect(RemovalCheck(node: 3, voters: []).status(moving) == .init(left: 1))
     }
 
+    @Test func leadershipDoesNotMoveToAWronglyAdvertisedNode() {
+        let pair = layout(3, [[1, 2]]) { $0.nodes[2]?.isWronglyAdvertised = true }
+        #expect(refusal { try DrainNode.check(1, pair) }.contains("advertised address"))
+        #expect(refusal { try TransferLeaders.check(2, pair) }.contains("advertised address"))
+        let three = layout(3, [[1, 2, 3]]) { $0.nodes[2]?.isWronglyAdvertised = true }
+        #expect(refusal { try DrainNode.check(1, three) } == "accepted")
+    }
+
     @Test func leadershipMovesOnlyToAnActiveNode() {
         let drained = layout(2, [[1, 2]]) { $0.nodes[2]?.state = .drained }
         #expect(refusal { try DrainNode.check(1, drained) }.contains("cannot be drained"))

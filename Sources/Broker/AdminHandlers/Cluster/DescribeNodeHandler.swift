@@ -95,12 +95,14 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
             }
         }
         let conditions = cluster.conditions
+        let wronglyAdvertised = conditions.wronglyAdvertised(in: image)
         response.nodeStates = image.nodesInOrder.map { record in
             .with {
                 $0.nodeId = record.id.rawValue
                 $0.state = image.state(of: record.id).rawValue
                 $0.rack = record.rack
                 $0.isCordoned = conditions.isCordoned(record.id, in: image)
+                $0.isWronglyAdvertised = wronglyAdvertised.contains(record.id)
                 // Its last report is from before its replicas were replaced.
                 if conditions.outages[record.id] != nil, image.holdsNothing(record.id) { return $0.storedBytes = 0 }
                 guard let disk = conditions.disks[record.id] else { return }

@@ -36,7 +36,7 @@ public enum PipeConnector {
             }
             .flatMap { pipe in
                 let known = loop.makePromise(of: Void.self)
-                requestVersions(pipe.value, version: 3, options, known)
+                requestVersions(pipe.value, version: options.expectedBroker == nil ? 3 : 5, options, known)
                 return known.futureResult.map { pipe }
             }
     }
@@ -49,6 +49,8 @@ public enum PipeConnector {
         let request = ApiVersionsRequest.with {
             $0.clientSoftwareName = options.software.name
             $0.clientSoftwareVersion = options.software.version
+            $0.clusterId = options.expectedBroker?.clusterID
+            $0.nodeId = options.expectedBroker?.id ?? -1
         }
         let timeout = options.handshakeTimeout.map { min($0, options.requestTimeout) }
         pipe.sendForBody(request, version: version, timeout: timeout) { result in

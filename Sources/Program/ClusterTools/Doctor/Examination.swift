@@ -106,13 +106,8 @@ package struct Examination: Sendable {
         let connection: KafkaConnection
         do throws(KafkaClientError) {
             connection = try await connect(address, options)
-        } catch .cannotConnect(_, let failure) where failure != .tls(.noTLS) {
-            return .failed(failure)
-        } catch let error where error.code.map(Self.loginErrors.contains) ?? false {
-            return .loginRejected("\(error)")
         } catch {
-            // A TLS listener closes a plaintext connection, and the reverse.
-            return await speaksOtherwise(address) ?? .mute("\(error)")
+            return await explain(error, connectingTo: address)
         }
         defer { connection.close() }
         do throws(KafkaClientError) {
@@ -123,6 +118,13 @@ package struct Examination: Sendable {
             }
             return .mute("\(error)")
         }
+    }
+
+    package func explain(_ error: KafkaClientError, connectingTo address: BrokerAddress) async -> Visit {
+        if case .cannotConnect(_, let failure) = error, failure != .tls(.noTLS) { return .failed(failure) }
+        if let code = error.code, Self.loginErrors.contains(code) { return .loginRejected("\(error)") }
+        // A TLS listener closes a plaintext connection, and the reverse.
+        return await speaksOtherwise(address) ?? .mute("\(error)")
     }
 
     /// A SASL listener closes the connection of a client that has not authenticated. It lists its mechanisms to one that asks for an

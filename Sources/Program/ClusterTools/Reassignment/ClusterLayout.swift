@@ -11,6 +11,8 @@ package struct ClusterLayout: Sendable {
         /// Active also if the node did not report its state. The controller enforces it in any case.
         package var state = NodeState.active
         package var isCordoned = false
+        /// It has failed the address check, so even a drained node keeps leading in its place.
+        package var isWronglyAdvertised = false
         var disk: DiskSpace?
     }
 

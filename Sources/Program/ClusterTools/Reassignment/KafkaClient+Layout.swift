@@ -147,6 +147,7 @@ extension ClusterLayout.Node {
         self.init(rack: broker.rack, isUp: isHeard && !broker.isFenced)
         guard let node = status.nodeStates.first(where: { $0.nodeId == broker.brokerId }) else { return }
         isCordoned = node.isCordoned
+        isWronglyAdvertised = node.isWronglyAdvertised
         if node.volumeBytes > 0 {
             disk = DiskSpace(volumeBytes: node.volumeBytes, storedBytes: node.storedBytes, roomBytes: node.roomBytes)
         }

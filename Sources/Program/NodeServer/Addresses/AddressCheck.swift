@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import NameResolution
 import Node
+import NodeConfig
 import PeerCalls
 import TransportSecurity
 
@@ -10,6 +11,8 @@ import TransportSecurity
 struct AddressCheck {
     let node: Node
     let addresses: [ClientAddress]
+    /// The SASL and single-address listeners. Releases up to 0.6.0 cannot probe them, and would report them as wrong.
+    private let needNewPeer: Set<String>
 
     /// The delay before each attempt. DNS names and published ports take a moment to become available.
     private static let pause: Duration = .seconds(3)
@@ -20,12 +23,25 @@ struct AddressCheck {
     /// How long another node may take to probe all addresses.
     private static let patience: Duration = .seconds(30)
 
+    init(node: Node, addresses: [ClientAddress], _ options: ServeOptions) {
+        self.node = node
+        let shared = Set(BrokerConfigs.singleAddressListeners.value(in: options.node.settings).map { $0.uppercased() })
+        self.addresses = Self.probed(among: addresses, shared: shared)
+        needNewPeer = shared.union(options.listeners.filter { $0.login != nil }.map(\.name))
+    }
+
+    /// - Parameter shared: the single-address listeners. Any node may respond there, which would hide that all direct addresses are wrong.
+    static func probed(among addresses: [ClientAddress], shared: Set<String>) -> [ClientAddress] {
+        let direct = addresses.filter { !shared.contains($0.endpoint.listener) }
+        return direct.isEmpty ? addresses : direct
+    }
+
     /// Starts to probe other nodes' advertised addresses at their request.
     /// - Parameter certificate: presented to listeners that require a client certificate.
     /// - Returns: the task that owns all probes. Cancelling it cancels them.
     static func serveProbes(on node: Node, certificate: TLSFiles?) -> Task<Void, Never> {
         let visitor = AddressVisitor(
-            own: node.configuration.id, clusterID: { [gateway = node.gateway] in "\(gateway.metadata.current.clusterID)" },
+            own: node.configuration.id, metadata: { [gateway = node.gateway] in gateway.metadata.current },
             certificate: certificate)
         // The buffer is bounded, because the node accepts one request per peer at a time.
         let (requests, queue) = AsyncStream.makeStream(of: ProbeRequest.self)
@@ -74,8 +90,10 @@ struct AddressCheck {
 
     /// An operator may have corrected the addresses since the start.
     private func verdict(of peer: NodeID) async -> AddressVerdict? {
-        let record = node.gateway.metadata.current.nodes[node.configuration.id]
-        let current = addresses.map {
+        let nodes = node.gateway.metadata.current.nodes
+        let record = nodes[node.configuration.id]
+        let isNewPeer = nodes[peer].map { $0.features.upperBound >= .memberAddresses } ?? false
+        let current = addresses.filter { isNewPeer || !needNewPeer.contains($0.endpoint.listener) }.map {
             ClientAddress(record?.endpoint(listener: $0.endpoint.listener) ?? $0.endpoint, speaksTLS: $0.speaksTLS)
         }
         return await ask(peer, toTry: current).flatMap { AddressVerdict(current, $0, by: peer) }

@@ -1,7 +1,10 @@
+import ClusterMetadata
 import ClusterTools
 import Environment
 import Foundation
+import Gateway
 import KafkaClient
+import KafkaProtocol
 import NIOPosix
 import Node
 import PeerCalls
@@ -9,9 +12,18 @@ import TransportSecurity
 
 /// Probes other nodes' advertised addresses, as a client on this machine would.
 struct AddressVisitor: Sendable {
+    /// Where an address leads.
+    enum Arrival {
+        case node(NodeID)
+        /// A single-address listener of this cluster, on any node.
+        case singleAddress
+        case otherCluster
+        case failure(Visit)
+    }
+
     /// This node's id.
     let own: NodeID
-    let clusterID: @Sendable () -> String
+    let metadata: @Sendable () -> MetadataImage
     /// Presented to listeners that require a client certificate.
     let certificate: TLSFiles?
 
@@ -30,28 +42,45 @@ struct AddressVisitor: Sendable {
             options.requestTimeout = Self.patience
             if address.speaksTLS { options.tls = tls }
             let place = BrokerAddress(host: address.endpoint.host, port: Int(address.endpoint.port))
-            let visit = await Examination(addresses: [], options: options, loops: loops).visit(place, expecting: nil)
+            let arrival = await follow(place, expecting: node, options, loops)
             let now = WallTime(milliseconds: Int64(Date().timeIntervalSince1970 * 1000))
-            troubles.append(Self.trouble(visit, at: place, of: node, own: own, clusterID: clusterID(), now) ?? "")
+            troubles.append(Self.trouble(arrival, at: place, of: node, own: own, now) ?? "")
         }
         try await loops.shutdownGracefully()
         return troubles
     }
 
+    /// Names one broker after another in ApiVersions, until the listener accepts. That needs neither a password nor an ACL.
+    private func follow(
+        _ address: BrokerAddress, expecting node: NodeID, _ options: ClientOptions, _ loops: MultiThreadedEventLoopGroup
+    ) async -> Arrival {
+        let image = metadata()
+        let shared = BrokerListing.singleAddressIDs.first { image.nodes[$0] == nil }
+        let others = image.nodes.keys.filter { $0 != node && $0 != own }.sorted()
+        for broker in [node, shared, own].compactMap(\.self) + others {
+            var expecting = options
+            expecting.expectedBroker = ("\(image.clusterID)", broker.rawValue)
+            do throws(KafkaClientError) {
+                try await KafkaConnection.connect(to: address, on: loops, options: expecting).close()
+                return broker == shared ? .singleAddress : .node(broker)
+            } catch {
+                if error.code == .rebootstrapRequired { continue }
+                return .failure(await Examination(addresses: [], options: options, loops: loops).explain(error, connectingTo: address))
+            }
+        }
+        return .otherCluster
+    }
+
     /// The problem with an address that should lead to `node`; nil if there is none. A response alone is not enough, because 127.0.0.1
     /// leads every node to itself.
-    static func trouble(
-        _ visit: Visit, at address: BrokerAddress, of node: NodeID, own: NodeID, clusterID: String, _ now: WallTime
-    ) -> String? {
-        switch visit {
-        case .answered(let response):
-            let account = response.account
-            guard account.clusterID == clusterID, let found = account.node else { return "\(address) leads to another cluster" }
-            if found == node.rawValue { return nil }
-            return "\(address) leads to node \(found)\(found == own.rawValue ? " itself" : "")"
+    static func trouble(_ arrival: Arrival, at address: BrokerAddress, of node: NodeID, own: NodeID, _ now: WallTime) -> String? {
+        switch arrival {
+        case .node(node), .singleAddress: return nil
+        case .node(let found): return "\(address) leads to node \(found)\(found == own ? " itself" : "")"
+        case .otherCluster: return "\(address) leads to another cluster"
         // A TLS listener is there, but this node may lack the certificate that it requires.
-        case .failed(.tls): return nil
-        default: return Diagnosis.trouble(visit, at: address, now)?.what
+        case .failure(.failed(.tls)): return nil
+        case .failure(let visit): return Diagnosis.trouble(visit, at: address, now)?.what
         }
     }
 }

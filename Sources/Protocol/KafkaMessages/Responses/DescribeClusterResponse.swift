@@ -658,6 +658,8 @@ extension DescribeClusterResponse {
         public var storedBytes: Int64 = -1
         /// All versions, tag 4.
         public var roomBytes: Int64 = -1
+        /// All versions, tag 5.
+        public var isWronglyAdvertised: Bool = false
 
         public init() {}
 
@@ -678,6 +680,8 @@ extension DescribeClusterResponse {
                     self.storedBytes = try reader.int64()
                 case 4:
                     self.roomBytes = try reader.int64()
+                case 5:
+                    self.isWronglyAdvertised = try reader.bool()
                 default: reader.skipTag()
                 }
                 try reader.closeTag(tag)
@@ -699,6 +703,8 @@ extension DescribeClusterResponse {
             if hasStoredBytes { tags += 1 }
             let hasRoomBytes = self.roomBytes != -1
             if hasRoomBytes { tags += 1 }
+            let hasIsWronglyAdvertised = self.isWronglyAdvertised != false
+            if hasIsWronglyAdvertised { tags += 1 }
             writer.tagCount(tags)
             if hasRack {
                 let mark = writer.beginTag(0)
@@ -723,6 +729,11 @@ extension DescribeClusterResponse {
             if hasRoomBytes {
                 let mark = writer.beginTag(4)
                 writer.int64(self.roomBytes)
+                writer.endTag(mark)
+            }
+            if hasIsWronglyAdvertised {
+                let mark = writer.beginTag(5)
+                writer.bool(self.isWronglyAdvertised)
                 writer.endTag(mark)
             }
         }

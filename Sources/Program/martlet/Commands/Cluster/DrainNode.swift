@@ -29,12 +29,12 @@ struct DrainNode: AsyncParsableCommand {
         }
         guard layout.isUp(node) else { return }
         for partition in layout.partitions where partition.replicas.count > 1 && partition.replicas.contains(node) {
-            guard !partition.replicas.contains(where: { $0 != node && layout.isUp($0) && layout.nodes[$0]?.state == .active }) else {
-                continue
-            }
-            throw CommandRefusal(
-                "node \(node) cannot be drained: the other replicas of \(partition.place) are down, drained or being decommissioned",
-                isTransient: true)
+            let heirs = partition.replicas.filter { $0 != node && layout.isUp($0) && layout.nodes[$0]?.state == .active }
+            guard heirs.allSatisfy({ layout.nodes[$0]?.isWronglyAdvertised == true }) else { continue }
+            let reason =
+                heirs.first.map { "node \($0) would lead \(partition.place), but cannot be reached at its advertised address" }
+                ?? "the other replicas of \(partition.place) are down, drained or being decommissioned"
+            throw CommandRefusal("node \(node) cannot be drained: \(reason)", isTransient: true)
         }
     }
 

@@ -46,6 +46,9 @@ struct TransferLeaders: AsyncParsableCommand {
 
     static func check(_ node: Int32, _ layout: ClusterLayout) throws(CommandRefusal) {
         guard layout.isUp(node) else { throw CommandRefusal("node \(node) is down", isTransient: true) }
+        guard layout.nodes[node]?.isWronglyAdvertised != true else {
+            throw CommandRefusal("node \(node) cannot be reached at its advertised address, so it must not lead", isTransient: true)
+        }
         guard let state = layout.nodes[node]?.state, state != .active else { return }
         throw CommandRefusal(
             "node \(node) is \(state.rawValue), so it leads nothing until `martlet cluster activate \(node)`", isTransient: true)
