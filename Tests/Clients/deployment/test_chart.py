@@ -1,6 +1,8 @@
 """What the Helm chart renders. scripts/suites/kubernetes runs it on a real Kubernetes."""
 
 import base64
+import os
+import pathlib
 import re
 import subprocess
 
@@ -102,6 +104,17 @@ def test_a_single_node_with_another_name_is_its_own_only_peer() -> None:
     resources = render(replicas=1, fullnameOverride="kafka", enabled=True)
     assert all("kafka" in name and "martlet" not in name for name in resources)
     assert yaml.safe_load(resources["ConfigMap/kafka"]["data"]["martlet.yaml"])["peers"] == ["0@kafka-0.prod.svc:9094"]
+
+
+@pytest.mark.parametrize(("pod", "peers"), [(2, 0), (3, 3), (6, 6)])
+def test_an_added_pod_joins_through_all_pods_before_it(tmp_path: pathlib.Path, pod: int, peers: int) -> None:
+    (tmp_path / "replicas").write_text("7")
+    (tmp_path / "martlet").write_text('#!/bin/sh\necho "$@"\n')
+    (tmp_path / "martlet").chmod(0o755)
+    script = (CHART / "files/start.sh").read_text().replace("/etc/martlet/chart", str(tmp_path))
+    variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "POD": f"my-kafka-{pod}", "NAMESPACE": "prod", "BOOTSTRAP": "SSL://my-kafka:9092"}
+    arguments = subprocess.check_output(["bash", "-c", script], env=variables, text=True).strip()
+    assert arguments.partition(" --join-only --peers ")[2] == ",".join(f"{node}@my-kafka-{node}.prod.svc:9094" for node in range(peers))
 
 
 def test_scaling_and_declarations_restart_no_pod() -> None:

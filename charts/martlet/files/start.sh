@@ -22,5 +22,10 @@ if [ -s /tmp/rack ]; then set -- "$@" --set "broker.rack=$(cat /tmp/rack)"; fi
 # The first three nodes bootstrap the cluster, but only once all pods have shown that they have none.
 # A variable, because an older image would reject the flag.
 export MARTLET_EXPECTED_NODES="$replicas"
-if [ "$id" -ge 3 ]; then set -- "$@" --join-only; fi
+if [ "$id" -ge 3 ]; then
+    # Any pod may be the controller, and the first three may be down. Scaling never removes a pod before this one.
+    peers=""
+    for other in $(seq 0 $((id - 1))); do peers=$peers,$other@${POD%-*}-$other.$NAMESPACE.svc:9094; done
+    set -- "$@" --join-only --peers "${peers#,}"
+fi
 exec martlet serve "$@"

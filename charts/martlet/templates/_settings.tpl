@@ -12,7 +12,7 @@
 {{- end }}
 {{- end }}
 
-{{/* The settings that follow from the values. Scaling changes none, so it restarts no node. */}}
+{{/* The settings that follow from the values. Scaling changes none, so it restarts no node. start.sh gives later pods more peers. */}}
 {{- define "martlet.ownSettings" -}}
 {{- $config := dict }}
 {{- include "martlet.flatten" (list $config "" .Values.config) }}
