@@ -105,11 +105,6 @@ class Operations(Scenario):
                 release.kubectl("uncordon", machine)
         release.await_rollout()
 
-    def evict(self, node: int) -> str:
-        name = self.release.pod(node)
-        eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
-        return self.release.kubectl("create", "--raw", f"/api/v1/namespaces/{self.release.name}/pods/{name}/eviction", "-f", "-", stdin=eviction)
-
     def lose_volume(self) -> None:
         """A lost volume heals by itself, and evictions wait for that"""
         release, claim = self.release, f"pvc/data-{self.release.pod(1)}"
@@ -117,9 +112,9 @@ class Operations(Scenario):
         release.kubectl("delete", claim, "--wait=false")
         release.kubectl("delete", "pod", release.pod(1))
         with refused("disruption budget"):
-            self.evict(2)
+            release.evict(2)
         evicted = release.get("pod", release.pod(2))["metadata"]["uid"]
-        until("the next pod may be evicted", lambda: self.evict(2))
+        until("the next pod may be evicted", lambda: release.evict(2))
         until("that pod is gone", lambda: evicted not in self.pod_ids())
         release.await_rollout()
         require(release.get(claim)["metadata"]["uid"] != before, "the volume was not replaced")

@@ -1,6 +1,6 @@
 """Tests the Helm chart on a real Kubernetes, under librdkafka clients. It takes about an hour, and needs kubectl, Helm 4 and openssl.
 
-The cluster needs three machines in three zones, and a default storage class with 40 volumes. Each scenario works in a new namespace, which it deletes.
+The cluster needs three machines in three zones, and a default storage class with 50 volumes. Each scenario works in a new namespace, which it deletes.
 `operations` cordons each machine briefly, and evicts only its own pods. Run it with the DNS cache times that matter to you.
 The last line has the count of checks, and the longest time for which planned work delayed a record.
 """
@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 from former_chart import FormerChart
+from growth import Growth
 from installation import Development, Manual
 from machines import DownPod, LostMachine, Throttling
 from operations import Operations
@@ -23,6 +24,7 @@ SCENARIOS: dict[str, type[Scenario]] = {
     "manual": Manual,
     "development": Development,
     "operations": Operations,
+    "growth": Growth,
     "pods": Pods,
     "authentication": Authentication,
     "declarations": Declarations,

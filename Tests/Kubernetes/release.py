@@ -151,6 +151,11 @@ class Release:
             raise
         self.values = json.loads(run(*self.helm_command, "get", "values", self.name, "--output", "json"))
 
+    def evict(self, node: int) -> str:
+        name = self.pod(node)
+        eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}})
+        return self.kubectl("create", "--raw", f"/api/v1/namespaces/{self.name}/pods/{name}/eviction", "-f", "-", stdin=eviction)
+
     def await_rollout(self) -> None:
         self.kubectl("rollout", "status", f"statefulset/{self.name}", f"--timeout={TIMEOUT}s")
 
