@@ -21,6 +21,7 @@ extension MetadataImage {
         case .unregisterNode(let id):
             // The node's settings stay, because `node.state=leaving` prevents it from registering again.
             nodes[id] = nil
+            placement.replayRemoval(of: id, in: self)
             replaySecurityRemoval(of: id)
             aclsVersion = version
         case .placeShards(let placement):

@@ -118,11 +118,14 @@ struct HealingTests {
 
     private func replicas(on id: Int32) -> Int { image.placement.totals.replicas(on: NodeID(id)) }
 
-    @Test mutating func aReassignmentEndsADeadNodesClaim() {
+    @Test mutating func aReassignmentOrADecommissionEndsADeadNodesClaim() {
         form("abcd")
         heal(3)
         move(0, to: [4, 2, 1])
         #expect(image.placement.homes.count == 5)
+        apply([.unregisterNode(NodeID(3))])
+        register(5, rack: "c")
+        #expect(image.placement.homes.isEmpty && plan().moves.isEmpty)
     }
 
     @Test(arguments: [true, false]) mutating func aDecommissionLeavesAnotherNodesClaim(isDead: Bool) {
@@ -138,7 +141,7 @@ struct HealingTests {
         conditions.outages = [:]
         carryOutPlan()
         let after = places()
-        #expect(after == before && plan().moves.isEmpty)
+        #expect(after == before && plan().moves.isEmpty && image.placement.homes.isEmpty)
     }
 
     @Test(arguments: [true, false]) mutating func aReplacementUnderANewIdGetsTheShareOnceItsAddressWorks(isRemoved: Bool) {
@@ -146,8 +149,8 @@ struct HealingTests {
         conditions.addresses[NodeID(1)] = .reached
         heal(3)
         register(5, rack: "e")
-        if isRemoved { apply([.unregisterNode(NodeID(3))]) }
         register(6, rack: "c")
+        if isRemoved { apply([.unregisterNode(NodeID(3))]) }
         register(7, rack: "c")
         #expect(plan().moves.isEmpty)
         for id: Int32 in 5...7 { conditions.addresses[NodeID(id)] = .reached }

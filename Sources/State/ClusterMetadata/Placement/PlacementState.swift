@@ -8,7 +8,7 @@ package struct PlacementState: Sendable {
     /// The partitions whose replicas or leader an operator has chosen.
     package internal(set) var manual = TreeDictionary<RaftGroupID, ManualPlacement>()
     /// The replicas that partitions had before healing, until they have them again. Balancing or an operator's reassignment ends the claim.
-    /// That of a decommissioned node waits for its replacement. Since `FeatureLevel.replicaHomes`.
+    /// Since `FeatureLevel.replicaHomes`.
     package internal(set) var homes = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Whether an operator has requested a balancing run that has not ended.
     package internal(set) var isBalanceRequested = false
@@ -37,7 +37,18 @@ package struct PlacementState: Sendable {
         homes[partition.group] = nil
     }
 
-    /// A node that joins inherits the claims of one node that healing has replaced: one of its rack, or else a decommissioned one.
+    /// Ends the claims of a decommissioned node in favour of the nodes that have its replicas. The claims of other nodes remain.
+    mutating func replayRemoval(of node: NodeID, in image: MetadataImage) {
+        for partition in image.topics.values.lazy.flatMap(\.partitions) {
+            guard var home = homes[partition.group], let slot = home.firstIndex(of: node) else { continue }
+            // The replica in the same position comes first.
+            let candidates = Array(partition.replicas.dropFirst(slot)) + partition.replicas
+            if let holder = candidates.first(where: { !home.contains($0) }) { home[slot] = holder }
+            homes[partition.group] = home.allSatisfy(partition.replicas.contains) ? nil : home
+        }
+    }
+
+    /// A node that joins inherits the claims of one node of its rack that healing has replaced.
     /// - Parameter image: before the registration.
     mutating func replayRegistration(of node: NodeRecord, in image: MetadataImage) {
         guard image.nodes[node.id] == nil, !homes.isEmpty, !homes.values.joined().contains(node.id) else { return }
@@ -46,8 +57,7 @@ package struct PlacementState: Sendable {
             homes[partition.group]?.filter { !partition.replicas.contains($0) } ?? []
         }
         let replaced = Set(partitions.flatMap(replacedNodes))
-        let ofRack = replaced.filter { image.nodes[$0] != nil && image.nodes[$0]?.rack == node.rack }
-        guard let predecessor = ofRack.min() ?? replaced.filter({ image.nodes[$0] == nil }).min() else { return }
+        guard let predecessor = replaced.filter({ image.nodes[$0]?.rack == node.rack }).min() else { return }
         for partition in partitions where !partition.replicas.contains(predecessor) {
             guard let home = homes[partition.group] else { continue }
             homes[partition.group] = home.map { $0 == predecessor ? node.id : $0 }
