@@ -20,6 +20,19 @@ struct AddressTests {
 
     private func trouble(_ visit: Visit) -> String? { trouble(reaching: .failure(visit)) }
 
+    @Test func anOlderServerIsIdentifiedByItsOwnAccount() {
+        func found(_ node: Int32?, _ cluster: String) -> String? {
+            var account = NodeAccount()
+            account.node = node
+            account.clusterID = cluster
+            return trouble(reaching: AddressVisitor.arrival(after: .answered(Visit.Answer(account: account)), clusterID: "c"))
+        }
+        #expect(found(1, "c") == nil)
+        #expect(found(3, "c") == "n1:9092 leads to node 3")
+        #expect(found(1, "other") == "n1:9092 leads to another cluster")
+        #expect(found(nil, "c") == "n1:9092 leads to another cluster")
+    }
+
     @Test func aSingleAddressCountsOnlyWithoutADirectListener() {
         let addresses = ["SHARED", "DIRECT"].map { ClientAddress(Endpoint(listener: $0, host: "h", port: 9092), speaksTLS: false) }
         #expect(AddressCheck.probed(among: addresses, shared: ["SHARED"]).map(\.endpoint.listener) == ["DIRECT"])

@@ -57,18 +57,30 @@ struct AddressVisitor: Sendable {
         let image = metadata()
         let shared = BrokerListing.singleAddressIDs.first { image.nodes[$0] == nil }
         let others = image.nodes.keys.filter { $0 != node && $0 != own }.sorted()
+        let examination = Examination(addresses: [], options: options, loops: loops)
         for broker in [node, shared, own].compactMap(\.self) + others {
             var expecting = options
             expecting.expectedBroker = ("\(image.clusterID)", broker.rawValue)
             do throws(KafkaClientError) {
-                try await KafkaConnection.connect(to: address, on: loops, options: expecting).close()
+                let connection = try await KafkaConnection.connect(to: address, on: loops, options: expecting)
+                connection.close()
+                // A server without v5 accepts any name.
+                guard connection.versions[.apiVersions]?.contains(5) == true else {
+                    return Self.arrival(after: await examination.visit(address, expecting: nil), clusterID: "\(image.clusterID)")
+                }
                 return broker == shared ? .singleAddress : .node(broker)
             } catch {
                 if error.code == .rebootstrapRequired { continue }
-                return .failure(await Examination(addresses: [], options: options, loops: loops).explain(error, connectingTo: address))
+                return .failure(await examination.explain(error, connectingTo: address))
             }
         }
         return .otherCluster
+    }
+
+    static func arrival(after visit: Visit, clusterID: String) -> Arrival {
+        guard case .answered(let response) = visit else { return .failure(visit) }
+        guard response.account.clusterID == clusterID, let found = response.account.node else { return .otherCluster }
+        return .node(NodeID(found))
     }
 
     /// The problem with an address that should lead to `node`; nil if there is none. A response alone is not enough, because 127.0.0.1
