@@ -1,6 +1,7 @@
 import Environment
 import Gateway
 import Glibc
+import Logging
 import NodeConfig
 import Platform
 import Synchronization
@@ -71,5 +72,24 @@ extension ServeOptions {
                 throw error
             }
         }
+    }
+}
+
+extension AuditLog {
+    /// Runs until it is cancelled.
+    func reportGapsPeriodically() async {
+        while true {
+            do { try await Task.sleep(for: .seconds(60)) } catch { return }
+            reportGaps()
+        }
+    }
+
+    /// Waits up to a second for the last events.
+    func finish(logger: Logger) async {
+        reportGaps()
+        for _ in 0..<100 where !isIdle {
+            do { try await Task.sleep(for: .milliseconds(10)) } catch { break }
+        }
+        if !isIdle { logger.warning("the last events of the audit log may be lost, because its output is too slow") }
     }
 }

@@ -137,7 +137,7 @@ package struct Server {
         tls.attach(to: node)
         watcher?.report(to: node.problems)
         entry.open(node)
-        var updates: [Task<Void, Never>] = []
+        var updates: [Task<Void, Never>] = [Task { await audit?.reportGapsPeriodically() }]
         // Fetch concurrently, because each unresponsive provider costs a timeout.
         for (keys, begun) in tokenKeys.map({ keys in (keys, Task { await keys.begin() }) }) {
             let areRead = await begun.value
@@ -201,8 +201,7 @@ package struct Server {
         try await admin.close()
         try await cores.shutdown()
         try await store?.close()
-        for _ in 0..<100 where audit?.isIdle == false { await pause(.milliseconds(10)) }
-        if audit?.isIdle == false { logger.warning("the last events of the audit log are lost, because its output is too slow") }
+        await audit?.finish(logger: logger)
         logger.info("stopped")
     }
 

@@ -406,6 +406,18 @@ def test_changes_do_not_fill_a_standard_error_that_nobody_reads(tmp_path: pathli
         os.close(reader)
 
 
+def test_a_node_that_stops_reports_the_commits_that_it_has_skipped(new_node: NewNode) -> None:
+    node = new_node()
+    node.martlet("topics", "create", "t")
+    with Wire(node.host, node.port) as wire:
+        until("the coordinator is ready", lambda: wire.commit("g", "t", {0: 0}) == [0])
+        for offset in range(1, 10):
+            assert wire.commit("g", "t", {0: offset}) == [0]
+    assert node.stop() == 0
+    found = [json.loads(line) for line in node.log.read_text().splitlines() if '"action":"EventsNotLogged"' in line]
+    assert sum(event["skippedEvents"] for event in found) == 7
+
+
 def test_the_log_can_be_turned_off(new_node: NewNode) -> None:
     node = new_node({"audit.events": "none"})
     node.martlet("topics", "create", "t")

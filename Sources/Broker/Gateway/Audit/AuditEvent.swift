@@ -39,6 +39,30 @@ package struct AuditEvent: Sendable {
         }
     }
 
+    /// What a client's id says about a request that both operators and applications send.
+    enum Sender: Sendable {
+        /// Java's `Admin` with its default id, Kafka Connect's, or Martlet's client.
+        case tool
+        /// Web UIs have "admin" in their ids, but so may an application.
+        case likelyTool
+        case application
+
+        init(clientID: String) {
+            if clientID.contains("adminclient") || clientID.hasPrefix("martlet") {
+                self = .tool
+            } else {
+                self = clientID.contains("admin") || clientID.contains("Admin") ? .likelyTool : .application
+            }
+        }
+    }
+
+    /// The events of one kind that the log lacks since the previous one.
+    struct Gap: Sendable {
+        /// Omitted or lost.
+        var missed = 0
+        var skipped = 0
+    }
+
     private struct Resource {
         var type: String
         var name: String
@@ -58,8 +82,8 @@ package struct AuditEvent: Sendable {
 
     package let kind: Kind
     package var action: String
-    /// Whether applications send such a change in their ordinary work. It then has a rate limit, and a limited list of resources.
-    var isRoutine = false
+    /// Set if applications send such a change in their ordinary work. It then has a rate limit, and a limited list of resources.
+    var routineSender: Sender?
     let client: Client
     private var resources: [Resource] = []
     private var omitted = 0
@@ -87,7 +111,7 @@ package struct AuditEvent: Sendable {
     package mutating func add(
         _ type: String, _ name: String, _ outcome: Outcome, error: String? = nil, _ details: @autoclosure () -> [String] = []
     ) {
-        let isLimited = isRoutine || !outcome.mayHaveEffect
+        let isLimited = routineSender != nil || !outcome.mayHaveEffect
         outcomes.insert(outcome)
         guard !isLimited || limitedBytes < Self.limitedBytesMax else { return omitted += 1 }
         var rest = details()[...]
@@ -112,8 +136,7 @@ package struct AuditEvent: Sendable {
     }
 
     /// One JSON object for each line, with the fields that all lines of a node's log have in `log-format=json`.
-    /// - Parameter missed: the events of this kind that were lost or omitted since the previous one.
-    func lines(at time: WallTime, on node: NodeID, missed: Int) -> [String] {
+    func lines(at time: WallTime, on node: NodeID, after gap: Gap) -> [String] {
         let milliseconds = Int(max(0, time.milliseconds))
         let head = Self.members([
             "time": LogTime.text(seconds: milliseconds / 1000, milliseconds: milliseconds % 1000), "level": "info", "message": "audit",
@@ -133,8 +156,9 @@ package struct AuditEvent: Sendable {
                 parts.append(text)
             }
         }
+        let absent = [("omittedResources", omitted), ("missedEvents", gap.missed), ("skippedEvents", gap.skipped)]
         return parts.enumerated().map { index, part in
-            var counts = index == 0 ? [("omittedResources", omitted), ("missedEvents", missed)].filter { $0.1 > 0 } : []
+            var counts = index == 0 ? absent.filter { $0.1 > 0 } : []
             if parts.count > 1 { counts += [("part", index + 1), ("parts", parts.count)] }
             return #"{\#(head)\#(counts.map { #","\#($0.0)":\#($0.1)"# }.joined()),"resources":[\#(part)]}"#
         }

@@ -19,6 +19,9 @@ package final class AuditLog: Sendable {
     private struct Budget: Hashable {
         var kind: AuditEvent.Kind
         var hasSucceeded: Bool
+        /// Routine changes have a budget for each action and sender, so that an application's requests do not displace an operator's.
+        var action: String?
+        var sender: AuditEvent.Sender?
         var client: [String] = []
     }
 
@@ -31,12 +34,12 @@ package final class AuditLog: Sendable {
         var waitingSince: Instant?
         var counts: [Fate: [AuditEvent.Kind: Int]] = [:]
         /// The events that are not written, and that no line has reported yet.
-        var missed: [AuditEvent.Kind: Int] = [:]
+        var gaps: [AuditEvent.Kind: AuditEvent.Gap] = [:]
         var lastLoss: (cause: String, at: Instant)?
         var lastOmission: Instant?
     }
 
-    /// How much of a budget's rate a burst may use. All bursts together stay below the 10,000 lines after which systemd's journal drops a
+    /// How much of a budget's rate a burst may use. Five bursts together stay below the 10,000 lines after which systemd's journal drops a
     /// service's lines.
     private static let burst: Duration = .seconds(300)
     private static let clientsPerBudget = 4
@@ -75,35 +78,51 @@ package final class AuditLog: Sendable {
 
     package func record(_ event: AuditEvent) {
         guard records(event.kind), let outcome = event.outcome else { return }
-        let isChange = event.kind == .change && outcome.mayHaveEffect && !event.isRoutine
+        let isChange = event.kind == .change && outcome.mayHaveEffect
         let now = clock.now
-        let missed = state.withLock { state -> Int? in
-            guard isChange || charge(event, outcome, at: now, in: &state) else {
-                // Applications also repeat requests that fail, such as creating a topic that exists.
-                if event.kind == .change && outcome != .denied {
-                    state.counts[.skipped, default: [:]][.change, default: 0] += 1
-                } else {
-                    Self.noteOmission(of: event.kind, at: now, in: &state)
-                }
-                return nil
+        let isAdmitted = state.withLock { state -> Bool in
+            if (isChange && event.routineSender == nil) || charge(event, outcome, at: now, in: &state) { return true }
+            // Applications also repeat requests that fail, such as creating a topic that exists.
+            if event.kind == .change && outcome != .denied {
+                Self.noteSkip(in: &state)
+            } else {
+                Self.noteOmission(of: event.kind, at: now, in: &state)
             }
+            return false
+        }
+        if isAdmitted { enqueue(event, isChange: isChange && (event.routineSender == nil || event.routineSender == .tool), at: now) }
+    }
+
+    /// Writes the numbers of missing events that no later event has reported. The host calls it periodically, and before it exits.
+    package func reportGaps() {
+        for kind in AuditEvent.Kind.allCases where state.withLock({ $0.gaps[kind] != nil }) {
+            var event = AuditEvent(kind, "EventsNotLogged", by: .init("Node:\(node)", at: "", on: nil))
+            event.add("cluster", "", .unknown)
+            enqueue(event, isChange: true, at: clock.now)
+        }
+    }
+
+    /// - Parameter isChange: whether it waits in the queue of changes.
+    private func enqueue(_ event: AuditEvent, isChange: Bool, at now: Instant) {
+        let gap = state.withLock { state -> AuditEvent.Gap? in
             guard isChange ? state.changeBytes < limits.queuedChangeBytesMax : state.otherBytes < limits.queuedOtherBytesMax else {
                 Self.noteLoss(of: event.kind, "its output is too slow", at: now, in: &state)
                 return nil
             }
             if isChange { state.changeBytes += event.bytes } else { state.otherBytes += event.bytes }
             state.waitingSince = state.waitingSince ?? now
-            return state.missed.removeValue(forKey: event.kind) ?? 0
+            return state.gaps.removeValue(forKey: event.kind) ?? AuditEvent.Gap()
         }
-        guard let missed else { return }
+        guard let gap else { return }
         lane.run { [self, time = clock.wallTime] in
-            let result = Result { for line in event.lines(at: time, on: node, missed: missed) { try write(line) } }
+            let result = Result { for line in event.lines(at: time, on: node, after: gap) { try write(line) } }
             let now = clock.now
             state.withLock { state in
                 if isChange { state.changeBytes -= event.bytes } else { state.otherBytes -= event.bytes }
                 state.waitingSince = state.changeBytes + state.otherBytes > 0 ? now : nil
                 guard case .failure(let error) = result else { return state.counts[.written, default: [:]][event.kind, default: 0] += 1 }
-                state.missed[event.kind, default: 0] += missed
+                state.gaps[event.kind, default: .init()].missed += gap.missed
+                state.gaps[event.kind, default: .init()].skipped += gap.skipped
                 Self.noteLoss(of: event.kind, "\(error)", at: now, in: &state)
             }
         }
@@ -116,7 +135,7 @@ package final class AuditLog: Sendable {
         state.withLock { Self.noteOmission(of: kind, at: now, in: &$0) }
     }
 
-    func skipRepetition() { state.withLock { $0.counts[.skipped, default: [:]][.change, default: 0] += 1 } }
+    func skipRepetition() { state.withLock { Self.noteSkip(in: &$0) } }
 
     /// Since the node started.
     package func count(of kind: AuditEvent.Kind, _ fate: Fate) -> Int { state.withLock { $0.counts[fate]?[kind] ?? 0 } }
@@ -126,7 +145,11 @@ package final class AuditLog: Sendable {
 
     /// - Returns: false if the event is over its rate, or over its client's share of that.
     private func charge(_ event: AuditEvent, _ outcome: AuditEvent.Outcome, at now: Instant, in state: inout State) -> Bool {
-        let shared = Budget(kind: event.kind, hasSucceeded: outcome.mayHaveEffect)
+        var shared = Budget(kind: event.kind, hasSucceeded: outcome.mayHaveEffect)
+        if outcome.mayHaveEffect, let sender = event.routineSender {
+            shared.action = event.action
+            shared.sender = sender
+        }
         var own = shared
         // A client that has failed to authenticate can claim any name.
         let isProven = event.kind != .authentication || outcome == .succeeded
@@ -140,15 +163,20 @@ package final class AuditLog: Sendable {
         return true
     }
 
+    private static func noteSkip(in state: inout State) {
+        state.counts[.skipped, default: [:]][.change, default: 0] += 1
+        state.gaps[.change, default: .init()].skipped += 1
+    }
+
     private static func noteOmission(of kind: AuditEvent.Kind, at now: Instant, in state: inout State) {
         state.counts[.omitted, default: [:]][kind, default: 0] += 1
-        state.missed[kind, default: 0] += 1
+        state.gaps[kind, default: .init()].missed += 1
         state.lastOmission = now
     }
 
     private static func noteLoss(of kind: AuditEvent.Kind, _ cause: String, at now: Instant, in state: inout State) {
         state.counts[.lost, default: [:]][kind, default: 0] += 1
-        state.missed[kind, default: 0] += 1
+        state.gaps[kind, default: .init()].missed += 1
         state.lastLoss = (cause, now)
     }
 }

@@ -38,8 +38,10 @@ package struct AuditScope {
     fileprivate let clientID: String
     fileprivate let log: AuditLog
 
-    /// Java's `Admin` has this in its default id, and Kafka Connect in the ids of its own.
-    fileprivate var isAdminClient: Bool { clientID.contains("adminclient") }
+    fileprivate var sender: AuditEvent.Sender { AuditEvent.Sender(clientID: clientID) }
+
+    /// Martlet's commands share their id with the consumers of its library, and need no exemption: each run has a new connection.
+    private var mayResetRepeatedly: Bool { clientID.hasPrefix("martlet") ? clientID == "martlet-console" : sender != .application }
 
     /// A commit by a non-member. The protocol does not tell a reset from the commit of a consumer that assigns its own partitions, but such
     /// a consumer commits again and again on one connection.
@@ -48,7 +50,7 @@ package struct AuditScope {
         let committer = Committer(connection: connection.id, group: Name(group).hashValue)
         let now = connection.coreConnections.environment.clock.now
         // With a full table, `admit` would reject a first commit too.
-        if log.commits.isExhausted(committer, at: now), !isAdminClient {
+        if log.commits.isExhausted(committer, at: now), !mayResetRepeatedly {
             log.skipRepetition()
             return nil
         }
@@ -129,9 +131,8 @@ final class PendingChange<Reply>: ResponseAddition {
     init(_ change: AuditedChange<Reply>, action: String, of request: Request, _ scope: AuditScope, accessControl: AccessControl) {
         log = scope.log
         var event = AuditEvent(.change, action, by: .init(of: request))
-        if change.isOfApplicationsToo {
-            let isTool = scope.isAdminClient || scope.clientID.hasPrefix("martlet")
-            event.isRoutine = !isTool || !accessControl.access(of: request).hasOnCluster(.alter)
+        if change.isOfApplicationsToo, scope.sender != .tool || !accessControl.access(of: request).hasOnCluster(.alter) {
+            event.routineSender = scope.sender
         }
         self.event = event
         self.change = change

@@ -87,6 +87,38 @@ import Testing
         #expect(omitted > 0 && last.contains("192.0.2.2") && last.contains(#""missedEvents":\#(omitted),"#))
     }
 
+    private func routine(_ action: String, of clientID: String) -> AuditEvent {
+        var event = event(.change, .succeeded)
+        event.action = action
+        event.routineSender = AuditEvent.Sender(clientID: clientID)
+        return event
+    }
+
+    @Test(arguments: [
+        ("InitProducerId", "rdkafka", "rdkafka"), ("InitProducerId", "martlet", "martlet"), ("OffsetCommit", "rdkafka", "kafka-ui-admin-1"),
+        ("OffsetCommit", "admin-service", "martlet"),
+    ])
+    func aUsersApplicationsDoNotDisplaceItsResets(action: String, application: String, tool: String) {
+        let log = output.makeLog()
+        for _ in 0..<1000 { log.record(routine(action, of: application)) }
+        let skipped = 1000 - output.take().count
+        for _ in 0..<10 { log.record(routine("OffsetCommit", of: tool)) }
+        let lines = output.take()
+        #expect(skipped > 0 && lines.count == 10)
+        #expect(lines.first?.contains(#""skippedEvents":\#(skipped),"#) == true)
+    }
+
+    @Test func aGapThatNoEventFollowsIsReportedOnce() throws {
+        let log = output.makeLog()
+        for _ in 0..<2 { log.skipRepetition() }
+        log.omit(.denial)
+        for _ in 0..<2 { log.reportGaps() }
+        let lines = output.take()
+        try #require(lines.count == 2)
+        #expect(lines[0].contains(#""kind":"change","action":"EventsNotLogged""#) && lines[0].contains(#""skippedEvents":2,"#))
+        #expect(lines[1].contains(#""kind":"denial""#) && lines[1].contains(#""missedEvents":1,"#))
+    }
+
     @Test func aStalledOutputKeepsRoomForChangesAndCountsWhatIsLost() {
         var limits = AuditLimits()
         limits.queuedOtherBytesMax = 1
@@ -162,6 +194,22 @@ import Testing
         for _ in 0..<10 { let _: OffsetCommitResponse = try fixture.ask(commit, version: 8, on: fixture.connect()) }
         #expect(output.take().reduce(0) { $0 + $1.utf8.count } < 24 << 10 && log.count(of: .change, .skipped) == 8)
         #expect(output.problems(of: log).isEmpty)
+    }
+
+    @Test(arguments: ["kafka-ui-admin-1", "adminclient-1", "martlet-console"])
+    func everyResetOnAToolsConnectionIsLogged(clientID: String) throws {
+        let fixture = try node()
+        let client = fixture.connect()
+        var commit = OffsetCommitRequest.wide(at: 1)
+        commit.topics[0].name = NodeFixture.topic
+        for _ in 0..<5 {
+            var writer = WireWriter()
+            let frame = try commit.frame(correlationId: 7, clientId: clientID, version: 8, with: &writer).joined()
+            client.connection.received(try #require(frame), at: fixture.environment.clock.now)
+            fixture.settle()
+            fixture.advance(by: .milliseconds(100))
+        }
+        #expect(try output.takeSummaries() == Array(repeating: "OffsetCommit succeeded", count: 5))
     }
 
     @Test func bothFormsOfAnOperationAreLoggedAndItsPollsAreNot() throws {
