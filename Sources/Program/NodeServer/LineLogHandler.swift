@@ -8,7 +8,7 @@ import Metrics
 import NodeConfig
 import Platform
 
-/// Writes each message as one line to standard error.
+/// Writes each message as one line to standard error, on a worker thread.
 struct LineLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     /// Shared by all copies, so that the level can be changed at run time.
@@ -26,6 +26,10 @@ struct LineLogHandler: LogHandler {
     /// One counter per ``LogLevel``. Handlers are created only after swift-metrics is bootstrapped.
     private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
 
+    private static let queue = LogQueue(bytesMax: 4 << 20, lane: LogLane(name: "log")) {
+        try LogOutput.standardError.append($0, unreadPercentMax: 50)
+    }
+
     init(threshold: LogThreshold, format: LogFormat, recent: RecentLog) {
         self.threshold = threshold
         self.recent = recent
@@ -39,15 +43,22 @@ struct LineLogHandler: LogHandler {
 
     func log(event: LogEvent) {
         Self.lines[LogLevel(event.level).rawValue].increment()
+        let line = stampedLine(event.level, "\(event.message)", metadata: metadata.merging(event.metadata ?? [:]) { $1 })
+        recent.append(line)
+        Self.queue.append(line) { count in
+            stampedLine(
+                .warning, "log lines lost because standard error was too slow or failed: \(count)", metadata: metadata)
+        }
+    }
+
+    /// A line with the current time, and with its newline.
+    private func stampedLine(_ level: Logger.Level, _ message: String, metadata: Logger.Metadata) -> String {
         var time = timespec()
         clock_gettime(CLOCK_REALTIME, &time)
-        let all = metadata.merging(event.metadata ?? [:]) { $1 }
         let line = Self.line(
-            format, time: LogTime.text(seconds: Int(time.tv_sec), milliseconds: Int(time.tv_nsec) / 1_000_000), level: "\(event.level)",
-            message: "\(event.message)", metadata: all.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
-        recent.append(line + "\n")
-        // A failure to write the log cannot be reported anywhere.
-        do { try LogOutput.standardError.append(line + "\n") } catch { return }
+            format, time: LogTime.text(seconds: Int(time.tv_sec), milliseconds: Int(time.tv_nsec) / 1_000_000), level: "\(level)",
+            message: message, metadata: metadata.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 })
+        return line + "\n"
     }
 
     /// A longer message is shortened. Messages contain names that clients choose.

@@ -6,7 +6,7 @@ import NodeConfig
 import Platform
 import Synchronization
 
-/// Where lines are written: standard error, or a file. Any thread.
+/// Where lines are written: standard error, or a file. A write may block, so no event loop may use it.
 final class LogOutput: Sendable {
     struct Failure: Error, CustomStringConvertible {
         var description: String
@@ -44,12 +44,22 @@ final class LogOutput: Sendable {
         if code != 0 { throw failure(code) }
     }
 
-    /// Like ``append(_:)``, but waits while a quarter of a pipe is unread. The rest is for the node's log, whose threads must not block.
-    func appendLeavingRoom(_ text: String) throws(Failure) {
-        let capacity = path == nil ? fcntl(STDERR_FILENO, Self.getPipeSize) : -1
-        var unread: Int32 = 0
-        while capacity > 0, ioctl(STDERR_FILENO, UInt(FIONREAD), &unread) == 0, unread > capacity / 4 { usleep(2000) }
+    /// Like ``append(_:)``, but first waits while more than this share of a pipe or socket is unread. The rest is for more urgent text:
+    /// a crashing thread writes its message directly, and the process would not end if that blocked.
+    func append(_ text: String, unreadPercentMax: Int) throws(Failure) {
+        while path == nil, Self.unreadPercent > unreadPercentMax { usleep(2000) }
         try append(text)
+    }
+
+    /// How full the buffer of standard error is; 0 if it is neither a pipe nor a socket.
+    private static var unreadPercent: Int {
+        var capacity = fcntl(STDERR_FILENO, getPipeSize)
+        let isPipe = capacity > 0
+        var length = socklen_t(MemoryLayout<Int32>.size)
+        guard isPipe || getsockopt(STDERR_FILENO, SOL_SOCKET, SO_SNDBUF, &capacity, &length) == 0 else { return 0 }
+        var unread: Int32 = 0
+        guard capacity > 0, ioctl(STDERR_FILENO, UInt(isPipe ? FIONREAD : TIOCOUTQ), &unread) == 0 else { return 0 }
+        return Int(unread) * 100 / Int(capacity)
     }
 
     private func failure(_ code: Int32) -> Failure {
@@ -63,12 +73,12 @@ extension ServeOptions {
     func openAuditLog() throws -> AuditLog? {
         guard !auditedEvents.isEmpty else { return nil }
         let output = auditFile.map { LogOutput(path: $0) } ?? .standardError
-        do { try output.append("") } catch { throw ConfigurationError("\(OwnKey.auditFile.rawValue): \(error)") }
-        return AuditLog(auditedEvents, node: node.id, limits: node.limits.audit, clock: MachineClock(), lane: ThreadLane(name: "audit")) {
+        do { if auditFile != nil { try output.append("") } } catch { throw ConfigurationError("\(OwnKey.auditFile.rawValue): \(error)") }
+        return AuditLog(auditedEvents, node: node.id, limits: node.limits.audit, clock: MachineClock(), lane: LogLane(name: "audit")) {
             line in
-            do { try output.appendLeavingRoom(line + "\n") } catch {
+            do { try output.append(line + "\n", unreadPercentMax: 25) } catch {
                 // The counters end with the process, so the node's log keeps what the file lacks.
-                if output !== LogOutput.standardError { try LogOutput.standardError.appendLeavingRoom(line + "\n") }
+                if output !== LogOutput.standardError { try LogOutput.standardError.append(line + "\n", unreadPercentMax: 25) }
                 throw error
             }
         }

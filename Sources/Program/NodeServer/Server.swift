@@ -60,6 +60,7 @@ package struct Server {
     }
 
     package func run() async throws {
+        defer { LogLane.flush() }
         MemoryTuning.apply()
         signal(SIGPIPE, SIG_IGN)
         let filesMax = OpenFiles.raiseLimit()
@@ -175,6 +176,8 @@ package struct Server {
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }
+        // A program that has waited for the node may read its log next.
+        LogLane.flush()
         try readyFile?.write(options, node)
         announceReadiness()
         for await _ in termination { break }

@@ -1,5 +1,6 @@
 import Dispatch
 import Foundation
+import Platform
 
 /// Waits for POSIX signals, or runs handlers for them.
 package enum Signals {
@@ -17,7 +18,10 @@ package enum Signals {
             // The handler holds its source: it lives as long as the process.
             source.setEventHandler {
                 withExtendedLifetime(source) {
-                    if case .terminated = arrivals.yield() { exit(130) }
+                    if case .terminated = arrivals.yield() {
+                        LogLane.flush()
+                        exit(130)
+                    }
                     arrivals.finish()
                 }
             }

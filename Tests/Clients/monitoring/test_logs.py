@@ -1,9 +1,16 @@
 """What nodes tell their logs: one line for what happens, with its cause and how long it took, and none for a request."""
 
+import contextlib
 import json
+import os
+import pathlib
 import re
+import signal
+import socket
 import subprocess
 import time
+from collections.abc import Iterator
+from typing import BinaryIO
 
 import pytest
 from confluent_kafka import Consumer
@@ -64,6 +71,45 @@ def test_rebalances_and_elections_are_logged_once_with_cause_and_duration(new_cl
             time.sleep(0.05)
         assert len(told) == 1 and re.search(r"leaders: \d+ groups, after \d+ ms$", told[0]), told
         assert len(said(node, f"node {number} is unresponsive: the Raft groups that it led")) == 1
+
+
+@contextlib.contextmanager
+def node_with_full_output(directory: pathlib.Path, kind: str) -> Iterator[tuple[Node, BinaryIO]]:
+    """A node that has served requests although its standard error has no room, and the other end of that pipe or socket."""
+    reader, writer = os.pipe() if kind == "pipe" else (end.detach() for end in socket.socketpair())
+    os.set_blocking(writer, False)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(writer, b"\n" * 4096)
+    os.set_blocking(writer, True)
+    node = Node(directory, {})
+    command = [binary(), "serve", "--listen", node.listen, "--admin-listen", "127.0.0.1:0", "--data-dir", str(directory / "data"), "--log-level", "debug"]
+    node.process = subprocess.Popen(command, stderr=writer, cwd=directory, env={**os.environ, "SWIFT_BACKTRACE": "enable=no"})
+    os.close(writer)
+    with open(reader, "rb") as output:
+        try:
+            node.wait_ready()
+            with Wire(node.host, node.port) as wire:
+                assert wire.create_topic("orders", 1) == 0
+            yield node, output
+        finally:
+            node.kill()
+
+
+@pytest.mark.parametrize(("kind", "ending"), [("socket", signal.SIGABRT), ("pipe", signal.SIGTERM)])
+def test_a_node_serves_while_its_log_is_unread_and_writes_it_before_it_ends(tmp_path: pathlib.Path, kind: str, ending: signal.Signals) -> None:
+    with node_with_full_output(tmp_path, kind) as (node, output):
+        os.kill(node.pid, ending)
+        time.sleep(0.1)
+        log = subprocess.run(["cat"], stdin=output, capture_output=True, text=True, check=True, timeout=DEADLINE).stdout
+    assert " debug client " in log and '"action":"CreateTopics"' in log
+    assert (" info stopped" in log) == (ending == signal.SIGTERM)
+
+
+def test_a_crash_ends_a_node_whose_log_is_never_read(tmp_path: pathlib.Path) -> None:
+    with node_with_full_output(tmp_path, "socket") as (node, _):
+        os.kill(node.pid, signal.SIGABRT)
+        assert node.process is not None and node.process.wait(DEADLINE) == -signal.SIGABRT
 
 
 def test_the_shell_completes_commands():

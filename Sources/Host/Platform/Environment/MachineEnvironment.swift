@@ -83,8 +83,11 @@ package final class MachineEnvironment: NodeEnvironment {
         logger.log(level: Logger.Level(level), "\(message())")
     }
 
-    /// Exits immediately with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
+    /// Exits with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
     package static let exit: @Sendable (String) -> Void = { reason in
+        LogLane.flush()
+        // SIGALRM ends the process if the write blocks.
+        alarm(10)
         let line = Array("martlet: \(reason)\n".utf8)
         _ = write(STDERR_FILENO, line, line.count)
         _exit(70)
