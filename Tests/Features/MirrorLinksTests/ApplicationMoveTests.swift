@@ -99,6 +99,18 @@ extension LinkedPair {
         try pair.run { try pair.join(on: mirror).errorCode == .none }
     }
 
+    @Test(arguments: [false, true]) func aGroupDoesNotWaitForAnInternalTopic(isSubscriptionKnown: Bool) throws {
+        let topics = ["orders", "payments", "__consumer_offsets", "_vendor_state"]
+        var group = SourceGroup(kind: .consumer, hasProtocol: true, subscription: isSubscriptionKnown ? topics : [])
+        for topic in topics { group.offsets[GroupPartition(topic: topic, partition: 0)] = CopiedOffset(0) }
+        let catalog = SourceCatalog([SourceTopic(name: "_vendor_state", id: .zero, isInternal: true, partitionCount: 0)])
+        let link = try #require(mirror.image.mirrors.link("old"))
+        let facts = GroupFacts(
+            name: "g", link: link, image: mirror.image, catalog: catalog, watch: CommitWatch(group, at: .origin), now: .origin,
+            quiet: .seconds(3))
+        #expect(facts.unmirroredTopics == ["payments"])
+    }
+
     private func joinWorker(on node: NodeFixture) throws -> JoinGroupResponse {
         var join = JoinGroupRequest.with {
             ($0.groupId, $0.sessionTimeoutMs, $0.rebalanceTimeoutMs, $0.protocolType) = ("workers", 60_000, 60_000, "connect")

@@ -98,7 +98,7 @@ struct GroupFacts {
         var read: [String] = watch.subscription.isEmpty ? source.offsets.keys.map(\.topic) : watch.subscription
         let deadLetters = ShareDeliveryConfigs.deadLetterTopic.value(in: settings ?? image.groupConfigs[name] ?? [:])
         if source.kind == .share, catalog.contains(deadLetters) { read.append(deadLetters) }
-        var missing = Set(read).filter { !catalog.isPresent($0, in: image) }.sorted()
+        var missing = Set(read).filter { !catalog.isInternal($0) && !catalog.isPresent($0, in: image) }.sorted()
         if !missing.isEmpty { missing = LinkFilter(notExcludedBy: link).select(missing) }
         let state: [String] = catalog.stateTopics(of: name).filter {
             !catalog.isPresent($0, in: image) && !TopicsOption.names($0, in: link.settings.excludedTopics)

@@ -14,7 +14,11 @@ struct SourceCatalog {
     /// Whether Kafka Streams deletes the records that it has read from a topic of this name.
     static func isPurged(_ topic: String) -> Bool { purgedSuffixes.contains { topic.hasSuffix($0) } }
 
+    /// Whether a topic of this name is internal, even if the source does not list it or mark it so.
+    static func isAlwaysInternal(_ name: String) -> Bool { TopicName.isReserved(name) || !ReplicatedState(topic: name).contract.isMirrored }
+
     private let ids: [String: KafkaUUID]
+    private let internalTopics: Set<String>
     /// By each group id that their names could begin with.
     private var statesByGroup: [String: [String]] = [:]
 
@@ -22,6 +26,7 @@ struct SourceCatalog {
     ///   `billing-stats` if that is one of them, and then not to `billing`.
     init(_ topics: [SourceTopic], applications: Set<String> = []) {
         ids = Dictionary(topics.filter { $0.partitionCount > 0 }.map { ($0.name, $0.id) }) { first, _ in first }
+        internalTopics = Set(topics.filter(\.isInternal).map(\.name))
         for name in ids.keys.sorted() {
             guard let suffix = Self.stateSuffixes.first(where: { name.hasSuffix($0) }) else { continue }
             let stem = name.dropLast(suffix.count)
@@ -37,6 +42,9 @@ struct SourceCatalog {
     var ambiguousGroups: [String] { statesByGroup.keys.filter { $0.contains("-") }.sorted() }
 
     func contains(_ name: String) -> Bool { ids[name] != nil }
+
+    /// No link can mirror such a topic, so no group waits for it. librdkafka's `^.*` matches `__consumer_offsets`, for example.
+    func isInternal(_ name: String) -> Bool { internalTopics.contains(name) || Self.isAlwaysInternal(name) }
 
     /// The internal topics of the Kafka Streams application with this group id. It commits no offsets in its changelogs.
     func stateTopics(of group: String) -> [String] { statesByGroup[group] ?? [] }

@@ -16,8 +16,9 @@ struct SourceTopics {
                 result.map { response in
                     response.topics.compactMap { topic -> SourceTopic? in
                         guard let name = topic.name else { return nil }
-                        let isInternal = topic.isInternal || TopicName.isReserved(name) || !ReplicatedState(topic: name).contract.isMirrored
-                        return SourceTopic(name: name, id: topic.topicId, partitionCount: isInternal ? 0 : topic.partitions.count)
+                        let isInternal = topic.isInternal || SourceCatalog.isAlwaysInternal(name)
+                        return SourceTopic(
+                            name: name, id: topic.topicId, isInternal: isInternal, partitionCount: isInternal ? 0 : topic.partitions.count)
                     }.sorted { $0.name < $1.name }
                 })
         }

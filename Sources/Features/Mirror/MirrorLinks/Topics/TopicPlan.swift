@@ -18,6 +18,8 @@ struct SourceTopic: Sendable {
 
     var name: String
     var id: KafkaUUID
+    /// Whether it belongs to the source cluster itself, so that no link can mirror it.
+    var isInternal = false
     var partitionCount: Int
     /// Nil if they were not read in this round.
     var settings: [Setting]?
