@@ -8,7 +8,7 @@ import Metrics
 import NodeConfig
 import Platform
 
-/// Writes each message as one line to standard error, on a worker thread.
+/// Writes each message as one line to standard error.
 struct LineLogHandler: LogHandler {
     var metadata: Logger.Metadata = [:]
     /// Shared by all copies, so that the level can be changed at run time.
@@ -26,9 +26,9 @@ struct LineLogHandler: LogHandler {
     /// One counter per ``LogLevel``. Handlers are created only after swift-metrics is bootstrapped.
     private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
 
-    private static let queue = LogQueue(bytesMax: 4 << 20, lane: LogLane(name: "log")) {
-        try LogOutput.standardError.append($0, unreadPercentMax: 50)
-    }
+    private static let queue = LogQueue(
+        bytesMax: 4 << 20, lane: LogLane(name: "log"), writeAtOnce: { LogOutput.appendToStandardErrorAtOnce($0, unreadPercentMax: 50) },
+        write: { try LogOutput.standardError.append($0, unreadPercentMax: 50) })
 
     init(threshold: LogThreshold, format: LogFormat, recent: RecentLog) {
         self.threshold = threshold

@@ -6,7 +6,7 @@ import NodeConfig
 import Platform
 import Synchronization
 
-/// Where lines are written: standard error, or a file. A write may block, so no event loop may use it.
+/// Where lines are written: standard error, or a file. `append` may block, so no event loop may call it.
 final class LogOutput: Sendable {
     struct Failure: Error, CustomStringConvertible {
         var description: String
@@ -30,35 +30,56 @@ final class LogOutput: Sendable {
         guard descriptor >= 0 else { throw failure(errno) }
         defer { if path != nil { close(descriptor) } }
         guard path == nil || fcntl(descriptor, F_SETFL, O_APPEND) == 0 else { throw failure(errno) }
-        let code = isMidLine.withLock { isMidLine -> Int32 in
-            var rest = Array((isMidLine ? "\n" + text : text).utf8)[...]
-            while !rest.isEmpty {
-                let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-                if count < 0, errno == EINTR { continue }
-                guard count > 0 else { return count < 0 ? errno : EIO }
-                isMidLine = rest[rest.startIndex + count - 1] != UInt8(ascii: "\n")
-                rest = rest.dropFirst(count)
-            }
-            return 0
-        }
+        let code = isMidLine.withLock { Self.writeAll(text, to: descriptor, isMidLine: &$0) }
         if code != 0 { throw failure(code) }
+    }
+
+    /// Writes to a regular file, or to a pipe or socket that has room. A terminal does not report how much room it has.
+    /// - Returns: false if the write could have waited for a reader, or has failed.
+    static func appendToStandardErrorAtOnce(_ text: String, unreadPercentMax: Int) -> Bool {
+        var status = stat()
+        if fstat(STDERR_FILENO, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
+            return standardError.isMidLine.withLock { writeAll(text, to: STDERR_FILENO, isMidLine: &$0) == 0 }
+        }
+        // The audit log's thread may be blocked while it holds the lock.
+        let isWritten = standardError.isMidLine.withLockIfAvailable { isMidLine -> Bool in
+            guard let unread = unreadPercent, unread <= unreadPercentMax else { return false }
+            // `poll` promises room for only `PIPE_BUF` bytes.
+            var output = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+            guard text.utf8.count < Int(PIPE_BUF), poll(&output, 1, 0) > 0 else { return false }
+            return writeAll(text, to: STDERR_FILENO, isMidLine: &isMidLine) == 0
+        }
+        return isWritten ?? false
+    }
+
+    /// - Returns: 0, or the error number.
+    private static func writeAll(_ text: String, to descriptor: Int32, isMidLine: inout Bool) -> Int32 {
+        var rest = Array((isMidLine ? "\n" + text : text).utf8)[...]
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { return count < 0 ? errno : EIO }
+            isMidLine = rest[rest.startIndex + count - 1] != UInt8(ascii: "\n")
+            rest = rest.dropFirst(count)
+        }
+        return 0
     }
 
     /// Like ``append(_:)``, but first waits while more than this share of a pipe or socket is unread. The rest is for more urgent text:
     /// a crashing thread writes its message directly, and the process would not end if that blocked.
     func append(_ text: String, unreadPercentMax: Int) throws(Failure) {
-        while path == nil, Self.unreadPercent > unreadPercentMax { usleep(2000) }
+        while path == nil, let unread = Self.unreadPercent, unread > unreadPercentMax { usleep(2000) }
         try append(text)
     }
 
-    /// How full the buffer of standard error is; 0 if it is neither a pipe nor a socket.
-    private static var unreadPercent: Int {
+    /// How full the buffer of standard error is; nil if it is neither a pipe nor a socket.
+    private static var unreadPercent: Int? {
         var capacity = fcntl(STDERR_FILENO, getPipeSize)
         let isPipe = capacity > 0
         var length = socklen_t(MemoryLayout<Int32>.size)
-        guard isPipe || getsockopt(STDERR_FILENO, SOL_SOCKET, SO_SNDBUF, &capacity, &length) == 0 else { return 0 }
+        guard isPipe || getsockopt(STDERR_FILENO, SOL_SOCKET, SO_SNDBUF, &capacity, &length) == 0 else { return nil }
         var unread: Int32 = 0
-        guard capacity > 0, ioctl(STDERR_FILENO, UInt(isPipe ? FIONREAD : TIOCOUTQ), &unread) == 0 else { return 0 }
+        guard capacity > 0, ioctl(STDERR_FILENO, UInt(isPipe ? FIONREAD : TIOCOUTQ), &unread) == 0 else { return nil }
         return Int(unread) * 100 / Int(capacity)
     }
 

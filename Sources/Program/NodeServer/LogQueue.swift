@@ -2,7 +2,7 @@ import DequeModule
 import Environment
 import Synchronization
 
-/// The lines of the node's log that wait for their output. Any thread may add one, and none waits for the output.
+/// Writes a line of the node's log at once if the output has room, so that a crash does not lose it, and queues it otherwise. Any thread.
 final class LogQueue: Sendable {
     private struct State {
         var lines: Deque<String> = []
@@ -14,30 +14,36 @@ final class LogQueue: Sendable {
 
     private let bytesMax: Int
     private let lane: any Lane
+    private let writeAtOnce: @Sendable (String) -> Bool
     private let write: @Sendable (String) throws -> Void
     private let state = Mutex(State())
 
     /// - Parameters:
-    ///   - bytesMax: above it the oldest lines are dropped, because the newest explain a crash.
+    ///   - bytesMax: above it the oldest lines are dropped.
+    ///   - writeAtOnce: returns false instead of waiting or failing.
     ///   - write: only `lane` calls it.
-    init(bytesMax: Int, lane: any Lane, write: @escaping @Sendable (String) throws -> Void) {
+    init(
+        bytesMax: Int, lane: any Lane, writeAtOnce: @escaping @Sendable (String) -> Bool, write: @escaping @Sendable (String) throws -> Void
+    ) {
         self.bytesMax = bytesMax
         self.lane = lane
+        self.writeAtOnce = writeAtOnce
         self.write = write
     }
 
     /// - Parameter describeLoss: returns the line that takes the place of this many lost ones.
     func append(_ line: String, describeLoss: @escaping @Sendable (Int) -> String) {
-        let wasDraining = state.withLock { state -> Bool in
+        let startsDraining = state.withLock { state -> Bool in
+            if !state.isDraining, state.lost == 0, writeAtOnce(line) { return false }
             state.bytes += line.utf8.count
             while state.bytes > bytesMax, let oldest = state.lines.popFirst() {
                 state.bytes -= oldest.utf8.count
                 state.lost += 1
             }
             state.lines.append(line)
-            return exchange(&state.isDraining, with: true)
+            return !exchange(&state.isDraining, with: true)
         }
-        if !wasDraining { lane.run { self.drain(describeLoss: describeLoss) } }
+        if startsDraining { lane.run { self.drain(describeLoss: describeLoss) } }
     }
 
     private func drain(describeLoss: (Int) -> String) {

@@ -176,8 +176,6 @@ package struct Server {
             updates.append(Task { await check.run() })
         }
         let returning = Task { await returnMemory(of: node) }
-        // A program that has waited for the node may read its log next.
-        LogLane.flush()
         try readyFile?.write(options, node)
         announceReadiness()
         for await _ in termination { break }

@@ -1,6 +1,5 @@
 import Dispatch
 import Foundation
-import Platform
 
 /// Waits for POSIX signals, or runs handlers for them.
 package enum Signals {
@@ -18,10 +17,7 @@ package enum Signals {
             // The handler holds its source: it lives as long as the process.
             source.setEventHandler {
                 withExtendedLifetime(source) {
-                    if case .terminated = arrivals.yield() {
-                        LogLane.flush()
-                        exit(130)
-                    }
+                    if case .terminated = arrivals.yield() { exit(130) }
                     arrivals.finish()
                 }
             }

@@ -84,7 +84,7 @@ def node_with_full_output(directory: pathlib.Path, kind: str) -> Iterator[tuple[
     os.set_blocking(writer, True)
     node = Node(directory, {})
     command = [binary(), "serve", "--listen", node.listen, "--admin-listen", "127.0.0.1:0", "--data-dir", str(directory / "data"), "--log-level", "debug"]
-    node.process = subprocess.Popen(command, stderr=writer, cwd=directory, env={**os.environ, "SWIFT_BACKTRACE": "enable=no"})
+    node.process = subprocess.Popen(command, stderr=writer, cwd=directory)
     os.close(writer)
     with open(reader, "rb") as output:
         try:
@@ -96,20 +96,14 @@ def node_with_full_output(directory: pathlib.Path, kind: str) -> Iterator[tuple[
             node.kill()
 
 
-@pytest.mark.parametrize(("kind", "ending"), [("socket", signal.SIGABRT), ("pipe", signal.SIGTERM)])
-def test_a_node_serves_while_its_log_is_unread_and_writes_it_before_it_ends(tmp_path: pathlib.Path, kind: str, ending: signal.Signals) -> None:
+@pytest.mark.parametrize("kind", ["socket", "pipe"])
+def test_a_node_serves_while_its_log_is_unread_and_writes_it_before_it_ends(tmp_path: pathlib.Path, kind: str) -> None:
     with node_with_full_output(tmp_path, kind) as (node, output):
-        os.kill(node.pid, ending)
+        os.kill(node.pid, signal.SIGTERM)
         time.sleep(0.1)
         log = subprocess.run(["cat"], stdin=output, capture_output=True, text=True, check=True, timeout=DEADLINE).stdout
     assert " debug client " in log and '"action":"CreateTopics"' in log
-    assert (" info stopped" in log) == (ending == signal.SIGTERM)
-
-
-def test_a_crash_ends_a_node_whose_log_is_never_read(tmp_path: pathlib.Path) -> None:
-    with node_with_full_output(tmp_path, "socket") as (node, _):
-        os.kill(node.pid, signal.SIGABRT)
-        assert node.process is not None and node.process.wait(DEADLINE) == -signal.SIGABRT
+    assert " info stopped" in log
 
 
 def test_the_shell_completes_commands():

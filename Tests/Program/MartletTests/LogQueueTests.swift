@@ -17,6 +17,12 @@ struct LogQueueTests {
             text.withLock { $0 += line }
         }
 
+        /// Has no room for "b", and marks what it writes by upper case.
+        func writeAtOnce(_ line: String) -> Bool {
+            if line != "b" { text.withLock { $0 += line.uppercased() } }
+            return line != "b"
+        }
+
         /// Returns what the waiting jobs write.
         func resume() -> String {
             for job in jobs.withLock({ exchange(&$0, with: []) }) { job() }
@@ -24,10 +30,19 @@ struct LogQueueTests {
         }
     }
 
+    @Test func aLineIsWrittenAtOnceUnlessItWouldWaitOrOvertake() {
+        let output = StalledLogOutput()
+        let queue = LogQueue(bytesMax: 3, lane: output, writeAtOnce: { output.writeAtOnce($0) }, write: { try output.write($0) })
+        for _ in 0..<2 {
+            for line in ["a", "b", "c"] { queue.append(line) { "(\($0) lost)" } }
+            #expect(output.resume() == "Abc")
+        }
+    }
+
     @Test(arguments: [("abc", "abc"), ("abcde", "(2 lost)cde"), ("a!c", "a(1 lost)c"), ("ab!de", "(3 lost)de")])
     func aStalledLogKeepsItsNewestLinesAndCountsTheOthers(lines: String, expected: String) {
         let output = StalledLogOutput()
-        let queue = LogQueue(bytesMax: 3, lane: output) { try output.write($0) }
+        let queue = LogQueue(bytesMax: 3, lane: output, writeAtOnce: { _ in false }, write: { try output.write($0) })
         for _ in 0..<2 {
             for line in lines { queue.append(String(line)) { "(\($0) lost)" } }
             #expect(output.resume() == expected)

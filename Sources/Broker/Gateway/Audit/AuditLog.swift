@@ -104,8 +104,10 @@ package final class AuditLog: Sendable {
 
     /// - Parameter isChange: whether it waits in the queue of changes.
     private func enqueue(_ event: AuditEvent, isChange: Bool, at now: Instant) {
+        // Any client can use a tool's id, so routine changes get only half of that queue.
+        let changeBytesMax = limits.queuedChangeBytesMax / (event.routineSender == nil ? 1 : 2)
         let gap = state.withLock { state -> AuditEvent.Gap? in
-            guard isChange ? state.changeBytes < limits.queuedChangeBytesMax : state.otherBytes < limits.queuedOtherBytesMax else {
+            guard isChange ? state.changeBytes < changeBytesMax : state.otherBytes < limits.queuedOtherBytesMax else {
                 Self.noteLoss(of: event.kind, "its output is too slow", at: now, in: &state)
                 return nil
             }

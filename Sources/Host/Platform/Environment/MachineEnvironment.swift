@@ -83,13 +83,15 @@ package final class MachineEnvironment: NodeEnvironment {
         logger.log(level: Logger.Level(level), "\(message())")
     }
 
-    /// Exits with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
+    /// Exits immediately with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
     package static let exit: @Sendable (String) -> Void = { reason in
-        LogLane.flush()
-        // SIGALRM ends the process if the write blocks.
+        // The other threads still run, so this one waits for no reader. SIGALRM ends the process if a file or terminal stalls.
         alarm(10)
-        let line = Array("martlet: \(reason)\n".utf8)
-        _ = write(STDERR_FILENO, line, line.count)
+        let line = Array("martlet: \(reason)\n".utf8.prefix(Int(PIPE_BUF)))
+        var output = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+        if send(STDERR_FILENO, line, line.count, Int32(MSG_DONTWAIT)) < 0, poll(&output, 1, 0) > 0 {
+            _ = write(STDERR_FILENO, line, line.count)
+        }
         _exit(70)
     }
 }

@@ -108,6 +108,18 @@ import Testing
         #expect(lines.first?.contains(#""skippedEvents":\#(skipped),"#) == true)
     }
 
+    @Test func routineChangesWithAToolsIDLeaveRoomInAStalledQueue() {
+        var limits = AuditLimits()
+        limits.queuedChangeBytesMax = 4096
+        let log = output.makeLog(limits)
+        output.lane.hold()
+        defer { output.lane.release() }
+        for _ in 0..<100 { log.record(routine("InitProducerId", of: "martlet")) }
+        let lost = log.count(of: .change, .lost)
+        log.record(event(.change, .succeeded))
+        #expect(lost > 0 && log.count(of: .change, .lost) == lost)
+    }
+
     @Test func aGapThatNoEventFollowsIsReportedOnce() throws {
         let log = output.makeLog()
         for _ in 0..<2 { log.skipRepetition() }
