@@ -118,7 +118,13 @@ def test_each_library_is_refused_for_the_cause_that_is_named(node, certificates,
     foreign = Certificates(tmp_path / "foreign")
     certificates.make("client", "past", days=0)
     certificates.make("client", "stranger")
-    for made, name in ((foreign.certificate(), "stranger.pem"), (foreign.key(), "stranger.key")):
+    # Most libraries present a certificate only if its issuer has the name of a CA that the node advertises.
+    namesake = Certificates(tmp_path / "namesake")
+    subject = subprocess.check_output(["openssl", "x509", "-in", certificates.ca, "-noout", "-subject", "-nameopt", "RFC2253"], text=True)
+    renamed = ["-key", namesake.key("ca/ca"), "-subj", subject.strip().replace("subject=", "/"), "-out", namesake.certificate("ca/ca")]
+    subprocess.run(["openssl", "req", "-x509", "-new", *renamed], check=True, timeout=DEADLINE)
+    namesake.make("client", "stranger")
+    for made, name in ((namesake.certificate("stranger"), "stranger.pem"), (namesake.key("stranger"), "stranger.key")):
         (certificates.directory / name).write_bytes(pathlib.Path(made).read_bytes())
     time.sleep(1.1)
     # (whom the client trusts, what it shows, where it connects): what the node says. Go's and Java's TLS do not say why they reject a certificate.
@@ -142,6 +148,12 @@ def test_each_library_is_refused_for_the_cause_that_is_named(node, certificates,
 
 def test_a_plaintext_client_is_named_as_such(node):
     assert "it does not use TLS: set security.protocol=SSL" in the_line(node, attempt(node.tls_port, None))
+
+
+def test_the_node_advertises_its_cas_to_clients_with_several_keys(node, certificates):
+    command = ["openssl", "s_client", "-connect", f"127.0.0.1:{node.mutual_port}", "-cert", certificates.certificate(), "-key", certificates.key()]
+    shown = subprocess.run(command, input="", capture_output=True, text=True, timeout=DEADLINE).stdout
+    assert "Martlet CA" in shown.partition("Acceptable client certificate CA names\n")[2].partition("\n")[0], shown
 
 
 def test_a_missing_certificate_is_named(node, certificates):

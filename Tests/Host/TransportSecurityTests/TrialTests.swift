@@ -46,7 +46,9 @@ import Testing
         try expectRejected(both, "which is not a valid CA in") { try folder.issue(by: foreign) }
         try expectRejected(both, "which is not a valid CA in") { try folder.shell("cp '\(foreign.file("ca.pem"))' ca.pem") }
         try expectRejected(both, "does not name node-1") { try folder.issue(name: "node-2") }
-        try expectRejected(both, "fails a handshake between nodes") { try folder.issue(key: Self.p521) }
+        let ecdsaOnly = TLSPolicy(versions: .tls12 ... .tls12, suites: [.ecdsaAES128GCM], peerCertificate: .required)
+        try expectRejected([.peer(ecdsaOnly, NodeID(1))], "fails a handshake between nodes") { try folder.issue(key: "-algorithm RSA") }
+        try expectAdopted(both) { try folder.issue(key: Self.p521) }
     }
 
     @Test func aCertificateThatClientsCannotUseIsRejected() throws {

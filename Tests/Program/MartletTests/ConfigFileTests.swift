@@ -87,7 +87,6 @@ struct ConfigFileTests {
             "controller.quorum.bootstrap.servers is not supported: nodes find each other through the peers setting"
         ),
         ("advertised.host.name=x", "advertised.host.name is not supported: set advertised.listeners"),
-        ("ssl.keystore.key=secret", "ssl.keystore.key is not supported: put the key into a PEM file, and set tls.key to its path"),
         (
             "listeners=CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER",
             "listeners has only controller listeners, but every node"

@@ -68,6 +68,42 @@ struct ListenerTests {
         #expect(new?.versions == .tls13 ... .tls13)
     }
 
+    private func tls(_ listener: ListenerOptions) -> TLSOptions? { if case .tls(let tls) = listener.security { tls } else { nil } }
+
+    @Test func aListOfSuitesEnablesNoOthers() throws {
+        let suites = "TLS_AES_256_GCM_SHA384,TLS_DHE_RSA_WITH_AES_256_GCM_SHA384"
+        let read = try options("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: \(suites)")
+        let policy = try #require(tls(read.listeners[0])).policy
+        #expect(policy.tls13Suites == [.aes256] && policy.versions.lowerBound == .tls13)
+        #expect(read.warnings.contains { $0.hasSuffix("never enabled: TLS_DHE_RSA_WITH_AES_256_GCM_SHA384") })
+    }
+
+    @Test func pemTextsReplaceFilesAndStaySecret() throws {
+        let read = try options(
+            """
+            listen: SSL://:1
+            peers: 1@a:2,2@b:2
+            ssl.keystore.certificate.chain: hush-chain
+            ssl.keystore.key: hush-key
+            tls.ca: nodes.pem
+            listener.name.ssl.ssl.truststore.certificates: hush-ca
+            """)
+        let files = try #require(tls(read.listeners[0])).files
+        let texts = [files.certificate, files.key, files.authorities ?? ""].map { String(decoding: files.texts[$0] ?? [], as: UTF8.self) }
+        #expect(texts == ["hush-chain", "hush-key", "hush-ca"])
+        #expect(read.peerTLS?.files.authorities == "nodes.pem" && read.peerTLS?.files.texts.count == 2)
+        #expect(!"\(read.warnings) \(read.given.map(\.shownValue)) \(read.describedSettings) \(read.node.settings)".contains("hush"))
+    }
+
+    @Test(arguments: [nil, "none", "required"] as [String?])
+    func aSASLListenerRequiresCertificatesUntilTheOperatorChooses(choice: String?) throws {
+        let key = "listener.name.sasl_ssl.ssl.client.auth"
+        let general = "listen: SSL://:1,SASL_SSL://:2\ntls: {certificate: a, ca: b}\nssl.client.auth: required\n"
+        let read = try options(general + "sasl.enabled.mechanisms: SCRAM-SHA-512\n" + (choice.map { "\(key): \($0)" } ?? ""))
+        #expect(read.listeners.map { tls($0)?.policy.peerCertificate == .required } == [true, choice != "none"])
+        #expect(read.warnings.contains { $0.contains("set \(key) to none") } == (choice == nil))
+    }
+
     @Test func peersUsePlaintextOnlyOnOneMachineOrWhenConfigured() throws {
         #expect(try options("peers: 1@127.0.0.1:1,2@localhost:2").peerTLS == nil)
         #expect(try options("peers: 1@10.0.0.1:1,2@10.0.0.2:1\npeer-security: plaintext").peerTLS == nil)
@@ -106,7 +142,9 @@ struct ListenerTests {
         ("listen: SSL://:1\ntls.certificate: a\nssl.client.auth: maybe", "expected one of none, requested, required"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.keystore.type: PKCS11", "expected PEM, PKCS12 or JKS"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: DES", "expected a list of TLS_AES_128_GCM_SHA256"),
-        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256", "cipher suites cannot be chosen separately"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_RSA_WITH_AES_128_GCM_SHA256", "expected a list of"),
+        ("listen: SSL://:1\ntls.certificate: a\nssl.cipher.suites: TLS_AES_128_GCM_SHA256,TLS_AES", "expected a list of"),
+        ("listen: SSL://:1\ntls.certificate: a\ntls.ca: b\nssl.truststore.certificates: c", "are alternatives"),
         ("listen: SSL://:1\ntls.certificate: a\nssl.principal.mapping.rules: RULE:x", "RULE:PATTERN/REPLACEMENT/"),
         ("listen: SSL://:1\ntls.certificate: a\ntls.principal: name", "expected subject, host, email, uri"),
         ("peers: 1@10.0.0.1:1,2@10.0.0.2:1", "nodes on different machines use TLS between them: set tls.certificate"),

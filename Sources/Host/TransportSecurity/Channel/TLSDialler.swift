@@ -5,8 +5,8 @@ package import NIOSSL
 /// Client-side TLS: the trusted CAs and the client certificate. One value serves all connections of a program.
 public struct TLSDialler: Sendable {
     private let context: NIOSSLContext
-    /// For libraries that set up TLS themselves.
-    package let configuration: TLSConfiguration
+    /// For libraries that set up TLS themselves. They need a root among the CAs, and offer all TLS 1.3 suites.
+    package var configuration: TLSConfiguration { context.configuration }
 
     /// Reads the files; blocks on the disk.
     ///
@@ -44,7 +44,7 @@ public struct TLSDialler: Sendable {
         if let identity { try Self.show(identity, texts: texts, by: &configuration) }
         policy?.apply(to: &configuration)
         do {
-            try self.init(configuration)
+            try self.init(configuration, tls13Suites: policy?.tls13Suites ?? [])
         } catch {
             if let identity, (error as? NIOSSLError) == .failedToLoadPrivateKey {
                 throw TLSProblem("\(identity.key) is not the key of the certificate in \(identity.certificate)")
@@ -61,9 +61,8 @@ public struct TLSDialler: Sendable {
         try self.init(configuration)
     }
 
-    private init(_ configuration: TLSConfiguration) throws {
-        context = try NIOSSLContext(configuration: configuration)
-        self.configuration = configuration
+    private init(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = []) throws {
+        context = try JavaTLSRules.context(configuration, tls13Suites: tls13Suites)
     }
 
     private static func show(_ files: TLSFiles, texts: [String: [UInt8]] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)

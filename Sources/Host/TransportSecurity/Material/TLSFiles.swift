@@ -12,6 +12,8 @@ public struct TLSFiles: Hashable, Sendable {
     public var storePassword: String?
     /// The password of ``authorities``, if that is a store.
     public var authoritiesPassword: String?
+    /// PEM texts by name. A name that is in it stands for those bytes, not for a file.
+    package var texts: [String: [UInt8]] = [:]
 
     public init(certificate: String, key: String, keyPassword: String? = nil, authorities: String? = nil) {
         self.certificate = certificate
@@ -23,7 +25,9 @@ public struct TLSFiles: Hashable, Sendable {
     /// The paths, each once.
     var paths: [String] {
         var paths: [String] = []
-        for path in [certificate, key, authorities].compactMap(\.self) where !paths.contains(path) { paths.append(path) }
+        for path in [certificate, key, authorities].compactMap(\.self) where texts[path] == nil && !paths.contains(path) {
+            paths.append(path)
+        }
         return paths
     }
 }

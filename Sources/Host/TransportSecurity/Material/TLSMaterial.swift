@@ -15,7 +15,10 @@ struct TLSMaterial: Sendable {
     init(_ files: TLSFiles) throws(TLSProblem) {
         self.files = files
         (chain, key) = try Self.identity(files)
-        authorities = if let path = files.authorities { try Self.authorities(path, password: files.authoritiesPassword) } else { [] }
+        authorities =
+            if let path = files.authorities { try Self.authorities(path, password: files.authoritiesPassword, texts: files.texts) } else {
+                []
+            }
         chainDetails = try Self.details(chain, files.certificate)
         authorityDetails = try Self.details(authorities, files.authorities ?? "")
     }
@@ -39,10 +42,11 @@ struct TLSMaterial: Sendable {
                 throw TLSProblem("peer certificates are requested, but no CA is configured to verify them: set tls.ca")
             }
             configuration.trustRoots = .certificates(authorities)
+            configuration.sendCANameList = JavaTLSRules.canAdvertise(authorityDetails)
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            return try NIOSSLContext(configuration: configuration)
+            return try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites)
         } catch NIOSSLError.failedToLoadPrivateKey {
             throw TLSProblem("\(files.key) is not the key of the certificate in \(files.certificate)")
         } catch {
@@ -58,6 +62,7 @@ struct TLSMaterial: Sendable {
         _ files: TLSFiles, texts: [String: [UInt8]] = [:]
     ) throws(TLSProblem) -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let path = files.certificate
+        let texts = texts.merging(files.texts) { given, _ in given }
         let bytes = try read(files.certificate, texts)
         if JavaKeyStore.isOne(bytes) {
             let store = try JavaKeyStore(bytes, path: path, password: files.storePassword, setting: PKCS12Store.Password().setting)

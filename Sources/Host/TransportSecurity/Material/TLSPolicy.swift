@@ -25,9 +25,11 @@ public struct TLSPolicy: Hashable, Sendable {
     }
 
     public var versions: ClosedRange<Version>
-    /// The TLS 1.2 suites. The three TLS 1.3 suites are always enabled.
+    /// The TLS 1.2 suites.
     public var suites: [CipherSuite]
     public var peerCertificate: PeerCertificate
+    /// In order of preference, each once; empty for all.
+    package var tls13Suites: [TLS13Suite] = []
 
     public init(
         versions: ClosedRange<Version> = .tls12 ... .tls13, suites: [CipherSuite] = CipherSuite.preferred,
@@ -38,7 +40,7 @@ public struct TLSPolicy: Hashable, Sendable {
         self.peerCertificate = peerCertificate
     }
 
-    /// Sets the versions and the cipher suites.
+    /// Sets the versions and the TLS 1.2 suites.
     func apply(to configuration: inout TLSConfiguration) {
         configuration.minimumTLSVersion = versions.lowerBound.value
         configuration.maximumTLSVersion = versions.upperBound.value

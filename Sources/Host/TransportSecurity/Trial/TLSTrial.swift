@@ -31,12 +31,6 @@ struct TLSTrial {
     /// The system's clock, by which the handshakes judge certificates too.
     static var now: WallTime { WallTime(milliseconds: Int64(time(nil)) * 1000) }
 
-    /// What other TLS libraries verify. BoringSSL leaves out P-521 and Ed25519 by default.
-    private static let signatures: [SignatureAlgorithm] = [
-        .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256, .rsaPssRsaeSha384,
-        .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512,
-    ]
-
     private let certificateFile: String
     private let authoritiesFile: String
     private(set) var faults: [Fault] = []
@@ -95,7 +89,6 @@ struct TLSTrial {
         var server = configuration
         server.certificateVerification = .noHostnameVerification
         server.trustRoots = .certificates([])
-        server.verifySignatureAlgorithms = Self.signatures
         guard let cause = Self.failure(client: Self.trustingClient(configuration), server: server, trustsAnyClient: true) else { return }
         note(.clientHandshake, own, "fails a handshake with a server: \(cause)")
     }
@@ -135,9 +128,6 @@ struct TLSTrial {
     private static func trustingClient(_ configuration: TLSConfiguration) -> TLSConfiguration {
         var client = configuration
         client.certificateVerification = .none
-        client.verifySignatureAlgorithms = signatures
-        // In TLS 1.2, the client must also offer the curve of the certificate's key.
-        client.curves = [.x25519, .secp256r1, .secp384r1, .secp521r1]
         return client
     }
 
@@ -145,7 +135,7 @@ struct TLSTrial {
     private static func failure(client: TLSConfiguration, server: TLSConfiguration, trustsAnyClient: Bool = false) -> String? {
         do {
             try MemoryHandshake.run(
-                client: NIOSSLContext(configuration: client), server: NIOSSLContext(configuration: server),
+                client: JavaTLSRules.context(client), server: JavaTLSRules.context(server),
                 trustsAnyClient: trustsAnyClient)
             return nil
         } catch {

@@ -111,7 +111,9 @@ struct ImageSettings {
     /// Martlet's own TLS or SASL setting for all listeners also overrides a variable for one listener.
     private mutating func fitOwnSecurity() {
         for key in derived.keys.sorted() {
-            guard let general = ListenerSettings.split(key)?.key, own[general] != nil else { continue }
+            guard let general = ListenerSettings.split(key)?.key, TLSSource.forms(of: general).contains(where: { own[$0] != nil }) else {
+                continue
+            }
             if ListenerSettings.ofTLS.contains(general) || ListenerSettings.ofLogin.contains(general) { override(key) }
         }
     }

@@ -92,7 +92,7 @@ struct KafkaVariables {
         }
         // Applications use these two for the broker's address. Only images that also advertise a host name use them for the listener.
         if ["port", "host.name"].contains(key) { return advertisesHostName }
-        if ConfigProviders.isOwn(key) { return true }
+        if ConfigProviders.isOwn(key) || TLSSource.isText(key) { return true }
         if definition != nil || ListenerSettings.isOwn(key) || key == KafkaQuorum.voters || KafkaOnly(setting, hasPeers: true) != nil {
             return true
         }

@@ -25,9 +25,6 @@ enum KafkaOnly {
             let isForSeveral = setting.key != "zookeeper.connect" && setting.value.contains(",")
             let advice = "nodes find each other through the peers setting, for instance 1@host1:9094,2@host2:9094,3@host3:9094"
             self = isForSeveral ? .refused(advice) : .ignored("\(advice); without it this node is a single-node cluster")
-        case "ssl.keystore.key": self = .refused("put the key into a PEM file, and set tls.key to its path")
-        case "ssl.keystore.certificate.chain": self = .refused("put the certificates into a PEM file, and set tls.certificate to its path")
-        case "ssl.truststore.certificates": self = .refused("put the certificates into a PEM file, and set tls.ca to its path")
         case "host.name", "port": self = .refused("set listeners, for instance PLAINTEXT://0.0.0.0:9092")
         case "advertised.host.name", "advertised.port":
             self = .refused("set advertised.listeners, for instance PLAINTEXT://broker.example.com:9092")

@@ -18,8 +18,8 @@ enum KafkaQuorum {
         let settings = listeners.settings
         guard let voters = settings[OwnKey.peers.rawValue], voters.key == Self.voters, settings[OwnKey.peerSecurity.rawValue] == nil
         else { return }
-        let certificate = listeners.setting(OwnKey.tlsCertificate.rawValue, of: "PEERS")
-        let canUseTLS = certificate != nil && listeners.setting(OwnKey.tlsCA.rawValue, of: "PEERS") != nil
+        let certificate = try listeners.source(.tlsCertificate, of: "PEERS")?.setting
+        let canUseTLS = try listeners.source(.tlsCA, of: "PEERS") != nil && certificate != nil
         let declared = try DeclaredListeners(settings)
         let between = declared.controllers.first.map { [$0, declared.interBroker] } ?? []
         let protected = between.first { declared.securityProtocol(of: $0) != "PLAINTEXT" }

@@ -16,7 +16,7 @@ extension ListenerSettings {
             default: throw ConfigurationError(security, allowed: OwnKey.peerSecurity.allowed)
             }
         }
-        guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: name) else {
+        guard let certificate = try source(.tlsCertificate, of: name)?.setting else {
             if let security = settings[OwnKey.peerSecurity.rawValue] {
                 throw ConfigurationError(
                     security, "\(security.key)=\(security.value) needs tls.certificate, tls.key and tls.ca (scripts/certs creates them)")
@@ -29,7 +29,7 @@ extension ListenerSettings {
             }
             return nil
         }
-        guard setting(OwnKey.tlsCA.rawValue, of: name) != nil else {
+        guard try source(.tlsCA, of: name) != nil else {
             throw ConfigurationError(
                 certificate,
                 "nodes with a certificate use TLS between them, and need tls.ca to verify each other; or set peer-security to plaintext"
@@ -50,6 +50,25 @@ extension ListenerSettings {
         }
     }
 
+    /// One for each list of cipher suites that names some which only Java has.
+    var suiteWarnings: [String] {
+        settings.sorted { $0.key < $1.key }.filter { $0.key.hasSuffix(BrokerConfigs.sslCipherSuites.name) }.compactMap { _, setting in
+            let skipped = ConfigKind.list(setting.value).filter(Self.isOnlyInJava)
+            return skipped.isEmpty ? nil : "\(setting.key): these suites are never enabled: \(skipped.joined(separator: ", "))"
+        }
+    }
+
+    /// Kafka applies `ssl.client.auth` to a SASL_SSL listener only with that listener's prefix (KIP-684). Martlet's releases apply it
+    /// without the prefix too, and an upgrade must not drop that protection, so the operator has to choose.
+    func clientAuthWarning(for listener: ListenerOptions) -> String? {
+        let general = BrokerConfigs.sslClientAuth.name
+        let own = Self.key(general, of: listener.name)
+        guard case .tls(let tls) = listener.security, tls.policy.peerCertificate == .required, listener.login != nil, settings[own] == nil
+        else { return nil }
+        return "\(general)=required also applies to the SASL listener \(listener.name), unlike in Kafka, so it rejects clients without a "
+            + "certificate: set \(own) to none for Kafka's behavior, or to required to keep this one"
+    }
+
     /// The normalized value of a Kafka setting for this listener.
     func value(_ key: String, of listener: String) throws(ConfigurationError) -> (value: String, setting: Setting)? {
         guard let setting = setting(key, of: listener) else { return nil }
@@ -61,17 +80,19 @@ extension ListenerSettings {
     }
 
     func options(of listener: String, _ listen: Setting) throws(ConfigurationError) -> TLSOptions {
-        guard let certificate = setting(OwnKey.tlsCertificate.rawValue, of: listener) else {
+        guard let certificate = try source(.tlsCertificate, of: listener) else {
             throw ConfigurationError(
                 listen,
                 "listener \(listener) uses TLS and needs a certificate: set tls.certificate and tls.key to PEM files (scripts/certs creates them)"
             )
         }
-        let key = setting(OwnKey.tlsKey.rawValue, of: listener)?.value ?? certificate.value
+        let key = try source(.tlsKey, of: listener) ?? certificate
+        let authorities = try source(.tlsCA, of: listener)
         var options = TLSOptions(
             files: TLSFiles(
-                certificate: certificate.value, key: key, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
-                authorities: setting(OwnKey.tlsCA.rawValue, of: listener)?.value))
+                certificate: certificate.name, key: key.name, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
+                authorities: authorities?.name))
+        for case let source? in [certificate, key, authorities] { options.files.texts[source.name] = source.text }
         options.files.storePassword = setting(BrokerConfigs.sslKeystorePassword.name, of: listener)?.value
         options.files.authoritiesPassword = setting(BrokerConfigs.sslTruststorePassword.name, of: listener)?.value
         // The content decides how a file is read: like Java, which opens a PKCS#12 store whose type is given as JKS.
@@ -129,17 +150,12 @@ extension ListenerSettings {
 
     /// Java's list mixes the cipher suites of TLS 1.2 and 1.3. A version without any suite is disabled.
     private func choose(_ names: [String], _ setting: Setting, _ policy: inout TLSPolicy) throws(ConfigurationError) {
-        let ofTLS13 = names.filter(CipherSuite.ofTLS13.contains)
+        let ofTLS13 = names.compactMap(TLS13Suite.init)
         let ofTLS12 = names.compactMap(CipherSuite.init)
-        guard ofTLS13.count + ofTLS12.count == names.count else {
+        let supported = ofTLS13.count + ofTLS12.count
+        guard supported > 0, supported + names.count(where: Self.isOnlyInJava) == names.count else {
             let all = CipherSuite.ofTLS13.sorted() + CipherSuite.allCases.map(\.rawValue)
             throw ConfigurationError(setting, allowed: "a list of \(all.joined(separator: ", "))")
-        }
-        guard ofTLS13.isEmpty || Set(ofTLS13) == CipherSuite.ofTLS13 else {
-            throw ConfigurationError(
-                setting,
-                "\(setting.key): the three TLS 1.3 cipher suites cannot be chosen separately: list all of them, or none to use TLS 1.2 only"
-            )
         }
         let low: TLSPolicy.Version = ofTLS12.isEmpty ? .tls13 : policy.versions.lowerBound
         let high: TLSPolicy.Version = ofTLS13.isEmpty ? .tls12 : policy.versions.upperBound
@@ -148,5 +164,12 @@ extension ListenerSettings {
         }
         policy.versions = low...high
         if !ofTLS12.isEmpty { policy.suites = ofTLS12 }
+        for suite in ofTLS13 where !policy.tls13Suites.contains(suite) { policy.tls13Suites.append(suite) }
+    }
+
+    /// Whether a cipher suite is one of Java's that is never enabled here.
+    private static func isOnlyInJava(_ suite: String) -> Bool {
+        let pattern = #/TLS_(ECDHE?_(ECDSA|RSA)|DHE_(RSA|DSS)|RSA)_WITH_(AES_(128|256)_(GCM|CBC)|CHACHA20_POLY1305)_SHA(256|384)?/#
+        return CipherSuite(rawValue: suite) == nil && (suite.wholeMatch(of: pattern) != nil || suite == "TLS_EMPTY_RENEGOTIATION_INFO_SCSV")
     }
 }

@@ -6,12 +6,12 @@ import Environment
 package struct ListenerSettings {
     static let ownPrefix = "listener.name."
     /// The TLS settings that can be set per listener.
-    static let ofTLS: Set<String> = [
+    static let ofTLS = Set(TLSSource.textKeys.values).union([
         "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
         BrokerConfigs.sslEnabledProtocols.name,
         BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
         BrokerConfigs.sslTruststoreType.name, BrokerConfigs.sslKeystorePassword.name, BrokerConfigs.sslTruststorePassword.name,
-    ]
+    ])
     /// All settings that have an effect for one listener.
     static let effective = ofTLS.union(ofLogin).union([BrokerConfigs.maxConnections.name])
     /// Kafka's per-listener settings that have no effect here, and whose absence grants no access.
@@ -90,10 +90,11 @@ package struct ListenerSettings {
         if let advertised = settings[OwnKey.advertised.rawValue] { try advertise(advertised, &listeners) }
         for index in listeners.indices { listeners[index].connectionsMax = try connectionsMax(of: listeners[index].name) }
         try checkOwn(listeners)
-        if let certificate = settings[OwnKey.tlsCertificate.rawValue], !listeners.contains(where: { $0.security != .plaintext }) {
+        let certificates = TLSSource.forms(of: OwnKey.tlsCertificate.rawValue).compactMap { settings[$0] }
+        if let certificate = certificates.first, !listeners.contains(where: { $0.security != .plaintext }) {
             warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
         }
-        warnings += oldVersionWarnings
+        warnings += oldVersionWarnings + suiteWarnings + listeners.compactMap(clientAuthWarning)
         return listeners
     }
 

@@ -7,7 +7,7 @@ extension ServeOptions {
             ListenerSettings.effective.map { ListenerSettings.key($0, of: listener) }
         }
         let shared = OwnKey.allCases.filter { $0.traits.contains(.shared) }
-        let listed = Set(ofListeners + shared.map(\.rawValue) + ["controller.listener.names"])
+        let listed = Set(ofListeners + shared.map(\.rawValue) + ["controller.listener.names"]).union(TLSSource.textKeys.values)
         var described: [String: String] = [:]
         for setting in given where !setting.value.isEmpty {
             let key = ListenerSettings.canonical(setting.key)

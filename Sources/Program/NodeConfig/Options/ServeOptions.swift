@@ -66,7 +66,7 @@ package struct ServeOptions {
         for (key, setting) in effective.sorted(by: { $0.key < $1.key }) where !ListenerSettings.isOwn(key) && !ConfigProviders.isOwn(key) {
             if let own = OwnKey(rawValue: key) {
                 try set(own, setting)
-            } else {
+            } else if !TLSSource.isText(key) {
                 try set(setting, hasPeers: effective[OwnKey.peers.rawValue] != nil)
             }
         }

@@ -57,6 +57,7 @@ package struct Setting: Hashable {
 
     private static let secretEndings = [
         "password", "passphrase", "token", "jaas.config", "secret", "secret.key", "master.key", "keystore.key",
+        "keystore.certificate.chain", "truststore.certificates",
     ]
 }
 

@@ -67,7 +67,7 @@ extension BrokerConfigs {
         "The enabled TLS versions. Versions before TLSv1.2 may be listed, but are never enabled.")
     package static let sslCipherSuites = start(
         "ssl.cipher.suites", .list, nil,
-        "The TLS 1.2 cipher suites that clients may choose. The three suites of TLS 1.3 are always enabled.")
+        "The enabled cipher suites. A TLS version without one is disabled.")
     package static let sslPrincipalMappingRules = start(
         "ssl.principal.mapping.rules", .string, "DEFAULT",
         "Rules that map a client certificate to a principal: DEFAULT, or RULE:PATTERN/REPLACEMENT/ optionally followed by L or U.")

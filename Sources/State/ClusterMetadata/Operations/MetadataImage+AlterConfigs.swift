@@ -31,6 +31,9 @@ extension MetadataImage {
             guard seen.insert(operation.name).inserted else {
                 throw OperationError(.invalidRequest, "The request has duplicate config keys: \(operation.name)")
             }
+            if try StoreReload.isRequested(by: operation, staticConfigs: alteration.resource == .node(node) ? staticConfigs : nil) {
+                continue
+            }
             // A delete also works for an unknown setting, which another release may have stored.
             configs[operation.name] = try table.value(after: operation, limits)
         }

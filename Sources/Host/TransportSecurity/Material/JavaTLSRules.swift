@@ -1,0 +1,114 @@
+import NIOSSL
+
+/// Creates every TLS context, with the rules of Java where BoringSSL's defaults differ. Kafka's users bring files that rely on them.
+enum JavaTLSRules {
+    /// BoringSSL's defaults, with P-521 and Ed25519.
+    private static let signatures: [SignatureAlgorithm] = [
+        .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384, .rsaPkcs1Sha384,
+        .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
+    ]
+    /// NIOSSL's defaults, with P-521. In TLS 1.2, the list must include the curve of the peer's key.
+    private static let curves: [NIOTLSCurve] = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
+    /// As in Java's `jdk.certpath.disabledAlgorithms`.
+    private static let rsaBitsMin: Int32 = 1024
+    /// Java rejects a handshake message of more than 32 KiB.
+    private static let authorityNameBytesMax = 30_000
+
+    /// - Parameter tls13Suites: in order of preference; empty for all.
+    static func context(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = []) throws -> NIOSSLContext {
+        var configuration = configuration
+        configuration.verifySignatureAlgorithms = signatures
+        configuration.curves = curves
+        let context = try NIOSSLContext(configuration: configuration)
+        // NIOSSL cannot choose TLS 1.3 suites, and its verification callback loses the alerts that tell a peer why it was rejected.
+        guard let native = Swift.Mirror(reflecting: context).descendant("sslContext") as? OpaquePointer else {
+            throw TLSProblem("this version of swift-nio-ssl is not supported: its NIOSSLContext has no sslContext")
+        }
+        setChainVerifier(native, { verification, _ in JavaTLSRules.verifyChain(verification) ? 1 : 0 }, nil)
+        let identifiers = tls13Suites.map(\.identifier)
+        guard setTLS13Suites(native, identifiers, nil, identifiers.count) == 1 else {
+            throw TLSProblem("the TLS 1.3 cipher suites cannot be set")
+        }
+        return context
+    }
+
+    /// Whether the names of these CAs fit into a certificate request. A client with several keys chooses one by them.
+    static func canAdvertise(_ authorities: [CertificateDetails]) -> Bool {
+        // In DER, a name and each of its attributes take some bytes more than in text.
+        let sizes = authorities.map { 6 + $0.subject.utf8.count + 16 * $0.subject.split(separator: ",").count }
+        return sizes.reduce(0, +) <= authorityNameBytesMax
+    }
+
+    /// Every trusted certificate is a trust anchor, whether it is a root, an intermediate CA or the peer's own.
+    /// - Parameter verification: an `X509_STORE_CTX`.
+    private static func verifyChain(_ verification: OpaquePointer) -> Bool {
+        setVerificationFlags(verification, BoringSSLConstant.partialChain)
+        guard verifyCertificate(verification) == 1, let chain = verifiedChain(verification) else { return false }
+        for index in 0..<stackCount(chain) {
+            let certificate = stackElement(chain, index)
+            // BoringSSL does not check that an anchor is a CA. The owner of a pinned certificate could otherwise issue any name.
+            guard index == 0 || isAuthority(certificate) == 1 else {
+                setVerificationError(verification, BoringSSLConstant.invalidAuthority)
+                return false
+            }
+            guard let key = publicKey(certificate), keyType(key) != BoringSSLConstant.rsa || keyBits(key) >= rsaBitsMin else {
+                setVerificationError(verification, BoringSSLConstant.certificateRejected)
+                return false
+            }
+        }
+        return true
+    }
+}
+
+// MARK: - BoringSSL
+
+// swift-nio-ssl does not export its C module, whose names would also clash with those of COpenSSL. These functions pass only pointers and
+// integers, for which Swift's calling convention is that of C.
+
+private enum BoringSSLConstant {
+    /// `X509_V_FLAG_PARTIAL_CHAIN`
+    static let partialChain: UInt = 0x80000
+    /// `X509_V_ERR_INVALID_CA`
+    static let invalidAuthority: Int32 = 24
+    /// `X509_V_ERR_CERT_REJECTED`
+    static let certificateRejected: Int32 = 28
+    /// `EVP_PKEY_RSA`
+    static let rsa: Int32 = 6
+}
+
+@_silgen_name("CNIOBoringSSL_SSL_CTX_set1_tls13_ciphers")
+private func setTLS13Suites(_ context: OpaquePointer, _ identifiers: UnsafePointer<UInt16>, _ flags: OpaquePointer?, _ count: Int) -> Int32
+
+@_silgen_name("CNIOBoringSSL_SSL_CTX_set_cert_verify_callback")
+private func setChainVerifier(
+    _ context: OpaquePointer, _ verify: @escaping @convention(c) (OpaquePointer, OpaquePointer?) -> Int32, _ argument: OpaquePointer?)
+
+@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_flags")
+private func setVerificationFlags(_ verification: OpaquePointer, _ flags: UInt)
+
+@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_error")
+private func setVerificationError(_ verification: OpaquePointer, _ error: Int32)
+
+@_silgen_name("CNIOBoringSSL_X509_verify_cert")
+private func verifyCertificate(_ verification: OpaquePointer) -> Int32
+
+@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get0_chain")
+private func verifiedChain(_ verification: OpaquePointer) -> OpaquePointer?
+
+@_silgen_name("CNIOBoringSSL_OPENSSL_sk_num")
+private func stackCount(_ stack: OpaquePointer) -> Int
+
+@_silgen_name("CNIOBoringSSL_OPENSSL_sk_value")
+private func stackElement(_ stack: OpaquePointer, _ index: Int) -> OpaquePointer
+
+@_silgen_name("CNIOBoringSSL_X509_check_ca")
+private func isAuthority(_ certificate: OpaquePointer) -> Int32
+
+@_silgen_name("CNIOBoringSSL_X509_get0_pubkey")
+private func publicKey(_ certificate: OpaquePointer) -> OpaquePointer?
+
+@_silgen_name("CNIOBoringSSL_EVP_PKEY_id")
+private func keyType(_ key: OpaquePointer) -> Int32
+
+@_silgen_name("CNIOBoringSSL_EVP_PKEY_bits")
+private func keyBits(_ key: OpaquePointer) -> Int32

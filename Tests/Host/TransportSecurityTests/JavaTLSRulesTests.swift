@@ -1,0 +1,113 @@
+import NIOSSL
+import Testing
+
+@testable import TransportSecurity
+
+@Suite struct JavaTLSRulesTests {
+    private static let authority = "basicConstraints=CA:TRUE"
+    private static let untrusted = "CERTIFICATE_VERIFY_FAILED"
+
+    private let folder: CertificateFolder
+
+    init() throws { folder = try CertificateFolder() }
+
+    /// Writes NAME.key, NAME.pem, and NAME.chain with the certificate and its issuer's.
+    private func issue(
+        _ name: String, by issuer: String = "ca/ca", _ extensions: String = "basicConstraints=CA:FALSE",
+        key: String = "EC -pkeyopt ec_paramgen_curve:P-256", days: Int = 1
+    ) throws {
+        try folder.shell(
+            """
+            echo '\(extensions)' > extensions
+            openssl genpkey -algorithm \(key) -out \(name).key
+            openssl req -new -key \(name).key -subj /CN=\(name) -out request
+            openssl x509 -req -in request -CA \(issuer).pem -CAkey \(issuer).key -days \(days) -extfile extensions -out \(name).pem
+            cat \(name).pem \(issuer).pem > \(name).chain
+            """)
+    }
+
+    /// BoringSSL's reason; nil if the handshake succeeds.
+    private func failure(client: NIOSSLContext, server: NIOSSLContext) -> String? {
+        do {
+            try MemoryHandshake.run(client: client, server: server)
+            return nil
+        } catch {
+            return HandshakeFailure.word(error) ?? "\(error)"
+        }
+    }
+
+    /// The distinct results of verifying a certificate as a client's and as a server's, in both versions of TLS.
+    private func failures(of name: String, trusting anchor: String) throws -> Set<String?> {
+        var own = folder.files
+        own.authorities = folder.file("\(anchor).pem")
+        let other = TLSFiles(certificate: folder.file("\(name).chain"), key: folder.file("\(name).key"), authorities: folder.file("ca.pem"))
+        var results: Set<String?> = []
+        for version in [TLSPolicy.Version.tls12, .tls13] {
+            let policy = TLSPolicy(versions: version...version, peerCertificate: .required)
+            let verifier = try TLSMaterial(own).context(policy)
+            let peer = try TLSMaterial(other).context(policy)
+            results.formUnion([failure(client: peer, server: verifier), failure(client: verifier, server: peer)])
+        }
+        return results
+    }
+
+    @Test func anIssuingCAAdmitsOnlyItsOwnValidCertificates() throws {
+        for name in ["issuing", "other"] { try issue(name, Self.authority) }
+        try issue("alice", by: "issuing")
+        try issue("bob", by: "other")
+        try issue("expired", by: "issuing", days: -1)
+        try issue("mail", by: "issuing", "extendedKeyUsage=emailProtection")
+        #expect(try failures(of: "alice", trusting: "issuing") == [nil])
+        #expect(try failures(of: "bob", trusting: "ca") == [nil])
+        for name in ["bob", "expired", "mail"] { #expect(try failures(of: name, trusting: "issuing") == [Self.untrusted], "\(name)") }
+    }
+
+    @Test func aPinnedCertificateAdmitsOnlyItself() throws {
+        try issue("issuing", Self.authority)
+        for name in ["alice", "bob"] { try issue(name, by: "issuing") }
+        try issue("admin", by: "alice")
+        try folder.shell("cp alice.pem pinned.pem")
+        #expect(try failures(of: "alice", trusting: "pinned") == [nil])
+        // The same name with another key.
+        try issue("alice", by: "issuing")
+        for name in ["alice", "bob", "admin"] { #expect(try failures(of: name, trusting: "pinned") == [Self.untrusted], "\(name)") }
+    }
+
+    @Test(arguments: ["EC -pkeyopt ec_paramgen_curve:P-521", "ED25519"])
+    func keysThatJavaAcceptsAreAccepted(key: String) throws {
+        try issue("alice", key: key)
+        #expect(try failures(of: "alice", trusting: "ca") == [nil])
+    }
+
+    @Test func aShortRSAKeyIsRejected() throws {
+        try issue("weak", Self.authority, key: "RSA -pkeyopt rsa_keygen_bits:768")
+        try issue("alice", by: "weak")
+        #expect(try !failures(of: "alice", trusting: "ca").contains(nil))
+    }
+
+    @Test func onlyTheListedTLS13SuitesAreUsed() throws {
+        func context(_ suites: [TLS13Suite]) throws -> NIOSSLContext {
+            var policy = TLSPolicy(versions: .tls13 ... .tls13)
+            policy.tls13Suites = suites
+            return try TLSMaterial(folder.files).context(policy)
+        }
+        for suite in TLS13Suite.allCases {
+            #expect(try failure(client: context([suite]), server: context([])) == nil)
+            #expect(try failure(client: context([suite]), server: context([.aes256])) == (suite == .aes256 ? nil : "NO_SHARED_CIPHER"))
+        }
+    }
+
+    @Test func theTrustedCAsAreAdvertisedIfTheyFit() throws {
+        let material = try TLSMaterial(folder.files)
+        #expect(try material.context(TLSPolicy(peerCertificate: .required)).configuration.sendCANameList)
+        #expect(!JavaTLSRules.canAdvertise(Array(repeating: material.authorityDetails[0], count: 1000)))
+    }
+
+    @Test func pemTextsNeedNoFiles() throws {
+        var files = TLSFiles(certificate: "node-1.pem", key: "node-1.key", authorities: "ca.pem")
+        for name in files.paths { files.texts[name] = try TLSFiles.contents(of: folder.file(name)) }
+        let policy = TLSPolicy(peerCertificate: .required)
+        let context = try TLSContexts(files, [.listener(policy)])[policy]
+        #expect(files.paths.isEmpty && failure(client: context, server: context) == nil)
+    }
+}
