@@ -87,8 +87,9 @@ extension NodeProblem.Kind {
     /// commands that use it also report `under_replicated`. Remedy: Add the listener, or finish removing it from all nodes. Alert:
     /// MartletSecuritySettings.
     package static let listenerMissing = Self("listener_missing", .warning, mayStop: .anyNode)
-    /// The nodes differ in their super users, listeners or authentication settings. Or `security.downgrade.enable` is set. Remedy: Give all
-    /// nodes the same settings, or finish the rolling restart. Alert: MartletSecuritySettings.
+    /// The nodes differ in their super users, listeners or authentication settings. Or `security.downgrade.enable` is set, or a SASL
+    /// listener inherits `ssl.client.auth=required`. Remedy: Correct the settings, or finish the rolling restart.
+    /// Alert: MartletSecuritySettings.
     package static let securityDiffers = Self("security_differs", .warning, mayStop: .anyNode)
     /// `User:ANONYMOUS` is a super user, and a listener other than a local `PLAINTEXT` one admits clients without authentication. Remedy:
     /// Use a named super user. Alert: MartletSecuritySettings.

@@ -102,6 +102,7 @@ struct ListenerTests {
         let read = try options(general + "sasl.enabled.mechanisms: SCRAM-SHA-512\n" + (choice.map { "\(key): \($0)" } ?? ""))
         #expect(read.listeners.map { tls($0)?.policy.peerCertificate == .required } == [true, choice != "none"])
         #expect(read.warnings.contains { $0.contains("set \(key) to none") } == (choice == nil))
+        #expect(read.listeners.map { $0.clientAuthProblem != nil } == [false, choice == nil])
     }
 
     @Test func peersUsePlaintextOnlyOnOneMachineOrWhenConfigured() throws {

@@ -15,7 +15,9 @@ public struct TLSDialler: Sendable {
     ///   - certificate: the client certificate, a PEM file; nil: none.
     ///   - key: the certificate's private key; nil: in the same file.
     public init(authorities: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
-        try self.init(authorities: authorities, password: nil, certificate: certificate, key: key)
+        let identity = certificate.map { TLSFiles(certificate: $0, key: key ?? $0) }
+        try self.init(
+            authorities: authorities, password: nil, identity: identity, texts: [:], policy: nil, checksHostName: true, isPortable: true)
     }
 
     /// - Parameter password: that of `authorities`, if it is a PKCS#12 store.
@@ -30,9 +32,10 @@ public struct TLSDialler: Sendable {
     ///   - policy: the TLS versions and cipher suites; nil: the library's.
     ///   - checksHostName: if false, the server's certificate must still be issued by a trusted CA.
     ///   - protocols: the application protocols to offer (ALPN).
+    ///   - isPortable: whether to use only NIOSSL's API, as the library must. The CAs then need to include a root.
     package init(
         authorities: String?, password: String?, identity: TLSFiles?, texts: [String: [UInt8]], policy: TLSPolicy?, checksHostName: Bool,
-        protocols: [String] = []
+        protocols: [String] = [], isPortable: Bool = false
     ) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
@@ -44,7 +47,7 @@ public struct TLSDialler: Sendable {
         if let identity { try Self.show(identity, texts: texts, by: &configuration) }
         policy?.apply(to: &configuration)
         do {
-            try self.init(configuration, tls13Suites: policy?.tls13Suites ?? [])
+            try self.init(configuration, tls13Suites: policy?.tls13Suites ?? [], isPortable: isPortable)
         } catch {
             if let identity, (error as? NIOSSLError) == .failedToLoadPrivateKey {
                 throw TLSProblem("\(identity.key) is not the key of the certificate in \(identity.certificate)")
@@ -61,8 +64,9 @@ public struct TLSDialler: Sendable {
         try self.init(configuration)
     }
 
-    private init(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = []) throws {
-        context = try JavaTLSRules.context(configuration, tls13Suites: tls13Suites)
+    private init(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = [], isPortable: Bool = false) throws {
+        context =
+            try isPortable ? JavaTLSRules.portableContext(configuration) : JavaTLSRules.context(configuration, tls13Suites: tls13Suites)
     }
 
     private static func show(_ files: TLSFiles, texts: [String: [UInt8]] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)
@@ -89,7 +93,7 @@ public struct TLSDialler: Sendable {
         configuration.shutdownTimeout = .seconds(1)
         if let files { try show(files, by: &configuration) }
         do {
-            return try TLSDialler(configuration)
+            return try TLSDialler(configuration, isPortable: true)
         } catch {
             throw TLSProblem("TLS cannot be set up: \(error)")
         }

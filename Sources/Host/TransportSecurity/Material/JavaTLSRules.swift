@@ -14,22 +14,51 @@ enum JavaTLSRules {
     /// Java rejects a handshake message of more than 32 KiB.
     private static let authorityNameBytesMax = 30_000
 
-    /// - Parameter tls13Suites: in order of preference; empty for all.
-    static func context(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = []) throws -> NIOSSLContext {
+    /// Applies only the rules for which NIOSSL has an API. The library's users choose their own version of it, so they get no others.
+    static func portableContext(_ configuration: TLSConfiguration) throws -> NIOSSLContext {
         var configuration = configuration
         configuration.verifySignatureAlgorithms = signatures
         configuration.curves = curves
-        let context = try NIOSSLContext(configuration: configuration)
+        return try NIOSSLContext(configuration: configuration)
+    }
+
+    /// Needs the version of NIOSSL that the program is built with.
+    /// - Parameters:
+    ///   - tls13Suites: in order of preference; empty for all.
+    ///   - isStrict: whether Java's checks also apply to a chain that ends in a trusted root. Releases up to 0.6.0 accept such a chain
+    ///     without them, and an upgrade must not cut off nodes, mirrors or commands.
+    static func context(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = [], isStrict: Bool = false) throws -> NIOSSLContext {
+        let context = try portableContext(configuration)
         // NIOSSL cannot choose TLS 1.3 suites, and its verification callback loses the alerts that tell a peer why it was rejected.
         guard let native = Swift.Mirror(reflecting: context).descendant("sslContext") as? OpaquePointer else {
             throw TLSProblem("this version of swift-nio-ssl is not supported: its NIOSSLContext has no sslContext")
         }
-        setChainVerifier(native, { verification, _ in JavaTLSRules.verifyChain(verification) ? 1 : 0 }, nil)
+        if isStrict {
+            setChainVerifier(native, { verification, _ in JavaTLSRules.verifyChain(verification, isStrict: true) ? 1 : 0 }, nil)
+        } else {
+            setChainVerifier(native, { verification, _ in JavaTLSRules.verifyChain(verification, isStrict: false) ? 1 : 0 }, nil)
+        }
         let identifiers = tls13Suites.map(\.identifier)
         guard setTLS13Suites(native, identifiers, nil, identifiers.count) == 1 else {
             throw TLSProblem("the TLS 1.3 cipher suites cannot be set")
         }
         return context
+    }
+
+    /// Whether a server's own CAs accept its certificate only without Java's checks. Kafka cannot work with such files, but 0.6.0 could.
+    static func failsOnlyStrictChecks(_ configuration: TLSConfiguration) throws -> Bool {
+        var server = configuration
+        server.certificateVerification = .none
+        var client = configuration
+        client.certificateVerification = .noHostnameVerification
+        func isAccepted(isStrict: Bool) throws -> Bool {
+            let ends = (client: try context(client, isStrict: isStrict), server: try portableContext(server))
+            guard case .success = Result(catching: { try MemoryHandshake.run(client: ends.client, server: ends.server) }) else {
+                return false
+            }
+            return true
+        }
+        return try !isAccepted(isStrict: true) && isAccepted(isStrict: false)
     }
 
     /// Whether the names of these CAs fit into a certificate request. A client with several keys chooses one by them.
@@ -41,9 +70,16 @@ enum JavaTLSRules {
 
     /// Every trusted certificate is a trust anchor, whether it is a root, an intermediate CA or the peer's own.
     /// - Parameter verification: an `X509_STORE_CTX`.
-    private static func verifyChain(_ verification: OpaquePointer) -> Bool {
+    private static func verifyChain(_ verification: OpaquePointer, isStrict: Bool) -> Bool {
         setVerificationFlags(verification, BoringSSLConstant.partialChain)
         guard verifyCertificate(verification) == 1, let chain = verifiedChain(verification) else { return false }
+        if !isStrict, extensionFlags(stackElement(chain, stackCount(chain) - 1)) & BoringSSLConstant.selfSigned != 0 { return true }
+        // BoringSSL does not check the key usage of a pinned certificate.
+        let isOfClient = isServer(attachment(verification, connectionIndex())) == 1
+        guard hasPurpose(stackElement(chain, 0), isOfClient ? BoringSSLConstant.client : BoringSSLConstant.server, 0) == 1 else {
+            setVerificationError(verification, BoringSSLConstant.invalidPurpose)
+            return false
+        }
         for index in 0..<stackCount(chain) {
             let certificate = stackElement(chain, index)
             // BoringSSL does not check that an anchor is a CA. The owner of a pinned certificate could otherwise issue any name.
@@ -63,7 +99,7 @@ enum JavaTLSRules {
 // MARK: - BoringSSL
 
 // swift-nio-ssl does not export its C module, whose names would also clash with those of COpenSSL. These functions pass only pointers and
-// integers, for which Swift's calling convention is that of C.
+// integers, for which Swift's calling convention is that of C. They are weak, so the library also links with a version that lacks them.
 
 private enum BoringSSLConstant {
     /// `X509_V_FLAG_PARTIAL_CHAIN`
@@ -72,43 +108,66 @@ private enum BoringSSLConstant {
     static let invalidAuthority: Int32 = 24
     /// `X509_V_ERR_CERT_REJECTED`
     static let certificateRejected: Int32 = 28
+    /// `X509_V_ERR_INVALID_PURPOSE`
+    static let invalidPurpose: Int32 = 26
+    /// `X509_PURPOSE_SSL_CLIENT`
+    static let client: Int32 = 1
+    /// `X509_PURPOSE_SSL_SERVER`
+    static let server: Int32 = 2
+    /// `EXFLAG_SS`
+    static let selfSigned: UInt32 = 0x2000
     /// `EVP_PKEY_RSA`
     static let rsa: Int32 = 6
 }
 
-@_silgen_name("CNIOBoringSSL_SSL_CTX_set1_tls13_ciphers")
+@_weakLinked @_silgen_name("CNIOBoringSSL_SSL_CTX_set1_tls13_ciphers")
 private func setTLS13Suites(_ context: OpaquePointer, _ identifiers: UnsafePointer<UInt16>, _ flags: OpaquePointer?, _ count: Int) -> Int32
 
-@_silgen_name("CNIOBoringSSL_SSL_CTX_set_cert_verify_callback")
+@_weakLinked @_silgen_name("CNIOBoringSSL_SSL_CTX_set_cert_verify_callback")
 private func setChainVerifier(
     _ context: OpaquePointer, _ verify: @escaping @convention(c) (OpaquePointer, OpaquePointer?) -> Int32, _ argument: OpaquePointer?)
 
-@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_flags")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_flags")
 private func setVerificationFlags(_ verification: OpaquePointer, _ flags: UInt)
 
-@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_error")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set_error")
 private func setVerificationError(_ verification: OpaquePointer, _ error: Int32)
 
-@_silgen_name("CNIOBoringSSL_X509_verify_cert")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_verify_cert")
 private func verifyCertificate(_ verification: OpaquePointer) -> Int32
 
-@_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get0_chain")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get0_chain")
 private func verifiedChain(_ verification: OpaquePointer) -> OpaquePointer?
 
-@_silgen_name("CNIOBoringSSL_OPENSSL_sk_num")
+@_weakLinked @_silgen_name("CNIOBoringSSL_OPENSSL_sk_num")
 private func stackCount(_ stack: OpaquePointer) -> Int
 
-@_silgen_name("CNIOBoringSSL_OPENSSL_sk_value")
+@_weakLinked @_silgen_name("CNIOBoringSSL_OPENSSL_sk_value")
 private func stackElement(_ stack: OpaquePointer, _ index: Int) -> OpaquePointer
 
-@_silgen_name("CNIOBoringSSL_X509_check_ca")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_check_ca")
 private func isAuthority(_ certificate: OpaquePointer) -> Int32
 
-@_silgen_name("CNIOBoringSSL_X509_get0_pubkey")
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get0_pubkey")
 private func publicKey(_ certificate: OpaquePointer) -> OpaquePointer?
 
-@_silgen_name("CNIOBoringSSL_EVP_PKEY_id")
+@_weakLinked @_silgen_name("CNIOBoringSSL_EVP_PKEY_id")
 private func keyType(_ key: OpaquePointer) -> Int32
 
-@_silgen_name("CNIOBoringSSL_EVP_PKEY_bits")
+@_weakLinked @_silgen_name("CNIOBoringSSL_EVP_PKEY_bits")
 private func keyBits(_ key: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get_extension_flags")
+private func extensionFlags(_ certificate: OpaquePointer) -> UInt32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_check_purpose")
+private func hasPurpose(_ certificate: OpaquePointer, _ purpose: Int32, _ asAuthority: Int32) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_SSL_get_ex_data_X509_STORE_CTX_idx")
+private func connectionIndex() -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get_ex_data")
+private func attachment(_ verification: OpaquePointer, _ index: Int32) -> OpaquePointer
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_SSL_is_server")
+private func isServer(_ connection: OpaquePointer) -> Int32

@@ -46,7 +46,10 @@ struct TLSMaterial: Sendable {
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            return try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites)
+            let verifiesClients = policy.peerCertificate != .none && !policy.isBetweenNodes
+            // Health checks present the node's own certificate to its listeners.
+            let isStrict = try verifiesClients && !JavaTLSRules.failsOnlyStrictChecks(configuration)
+            return try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, isStrict: isStrict)
         } catch NIOSSLError.failedToLoadPrivateKey {
             throw TLSProblem("\(files.key) is not the key of the certificate in \(files.certificate)")
         } catch {

@@ -1,5 +1,5 @@
+package import Environment
 package import Authorization
-import Environment
 package import Gateway
 package import TransportSecurity
 
@@ -56,4 +56,19 @@ package struct TLSOptions: Hashable {
     package var policy = TLSPolicy()
     package var clientName = ClientName.subject
     package var clientRules = "DEFAULT"
+    /// Whether client certificates are required only by the setting for all listeners.
+    var inheritsClientAuth = false
+}
+
+extension ListenerOptions {
+    /// Kafka applies `ssl.client.auth` to a SASL_SSL listener only with that listener's prefix (KIP-684). Martlet's releases apply it
+    /// without the prefix too, and an upgrade must not drop that protection, so the operator has to choose.
+    package var clientAuthProblem: NodeProblem? {
+        guard case .tls(let tls) = security, tls.inheritsClientAuth, login != nil else { return nil }
+        return NodeProblem(
+            .securityDiffers,
+            "unlike in Kafka, ssl.client.auth=required makes the SASL listener \(name) reject clients without a certificate",
+            remedy: "set \(ListenerSettings.key("ssl.client.auth", of: name)) to none for Kafka's behavior, or to required to keep this one"
+        )
+    }
 }

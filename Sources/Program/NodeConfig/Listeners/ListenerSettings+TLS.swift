@@ -37,6 +37,7 @@ extension ListenerSettings {
         }
         var tls = try options(of: name, certificate)
         tls.policy.peerCertificate = .required
+        tls.policy.isBetweenNodes = true
         return tls
     }
 
@@ -56,17 +57,6 @@ extension ListenerSettings {
             let skipped = ConfigKind.list(setting.value).filter(Self.isOnlyInJava)
             return skipped.isEmpty ? nil : "\(setting.key): these suites are never enabled: \(skipped.joined(separator: ", "))"
         }
-    }
-
-    /// Kafka applies `ssl.client.auth` to a SASL_SSL listener only with that listener's prefix (KIP-684). Martlet's releases apply it
-    /// without the prefix too, and an upgrade must not drop that protection, so the operator has to choose.
-    func clientAuthWarning(for listener: ListenerOptions) -> String? {
-        let general = BrokerConfigs.sslClientAuth.name
-        let own = Self.key(general, of: listener.name)
-        guard case .tls(let tls) = listener.security, tls.policy.peerCertificate == .required, listener.login != nil, settings[own] == nil
-        else { return nil }
-        return "\(general)=required also applies to the SASL listener \(listener.name), unlike in Kafka, so it rejects clients without a "
-            + "certificate: set \(own) to none for Kafka's behavior, or to required to keep this one"
     }
 
     /// The normalized value of a Kafka setting for this listener.
@@ -103,6 +93,8 @@ extension ListenerSettings {
             throw ConfigurationError(type, allowed: "PEM, PKCS12 or JKS")
         }
         options.policy = try policy(of: listener)
+        options.inheritsClientAuth =
+            options.policy.peerCertificate == .required && settings[Self.key(BrokerConfigs.sslClientAuth.name, of: listener)] == nil
         if options.policy.peerCertificate != .none, options.files.authorities == nil,
             let asked = setting(BrokerConfigs.sslClientAuth.name, of: listener)
         {

@@ -94,7 +94,7 @@ package struct ListenerSettings {
         if let certificate = certificates.first, !listeners.contains(where: { $0.security != .plaintext }) {
             warnings.append("\(certificate.key) is set, but no listener uses TLS: add one to listen, for instance SSL://0.0.0.0:9093")
         }
-        warnings += oldVersionWarnings + suiteWarnings + listeners.compactMap(clientAuthWarning)
+        warnings += oldVersionWarnings + suiteWarnings + listeners.compactMap(\.clientAuthProblem).map { "\($0.text): \($0.remedy)" }
         return listeners
     }
 

@@ -17,6 +17,7 @@ struct NodeTLS: Sendable {
 
     let all: [TLSContexts]
     private let registration: Registration
+    private let problems: [NodeProblem]
 
     /// Reads the certificates.
     init(_ options: ServeOptions) throws(TLSProblem) {
@@ -39,6 +40,7 @@ struct NodeTLS: Sendable {
         }
         self.all = all
         self.registration = registration
+        problems = options.listeners.compactMap(\.clientAuthProblem)
     }
 
     subscript(options: TLSOptions) -> TLSContexts {
@@ -46,8 +48,9 @@ struct NodeTLS: Sendable {
         return contexts
     }
 
-    /// Gives the node the expiry dates, and checks new certificates against its advertised addresses from now on.
+    /// Gives the node the expiry dates and problems, and checks new certificates against its advertised addresses from now on.
     func attach(to node: Node) {
+        for (index, problem) in problems.enumerated() { node.problems.set("client-auth-\(index)", problem) }
         let id = node.configuration.id
         let metadata = node.gateway.metadata
         registration.source.withLock { $0 = (id, metadata) }
