@@ -24,14 +24,18 @@ struct DeleteTopicsHandler: RequestHandler {
 
     static func admit(_ message: inout DeleteTopicsRequest, for access: Access) -> Admission<DeleteTopicsResponse> {
         if access.hasOnCluster(.delete) { return .served }
-        let code = ErrorCode.topicAuthorizationFailed
+        // As in Kafka, Describe is enough to learn that a topic does not exist.
+        func code(for name: String?) -> ErrorCode {
+            guard let name, access.metadata.topics[name] == nil, access.shows(.topic, name) else { return .topicAuthorizationFailed }
+            return .unknownTopicOrPartition
+        }
         guard access.request.version >= 6 else {
             return .without(access.withhold(from: &message.topicNames, .delete, on: .topic, name: \.self)) { response, withheld in
                 response.responses += withheld.map { name in
                     .with {
                         $0.name = name
-                        $0.errorCode = code
-                        $0.errorMessage = code.message
+                        $0.errorCode = code(for: name)
+                        $0.errorMessage = $0.errorCode.message
                     }
                 }
             }
@@ -46,8 +50,8 @@ struct DeleteTopicsHandler: RequestHandler {
                 .with {
                     $0.name = topic.name ?? names[topic.topicId].flatMap { access.shows(.topic, $0) ? $0 : nil }
                     $0.topicId = topic.topicId
-                    $0.errorCode = code
-                    $0.errorMessage = code.message
+                    $0.errorCode = code(for: topic.name)
+                    $0.errorMessage = $0.errorCode.message
                 }
             }
         }

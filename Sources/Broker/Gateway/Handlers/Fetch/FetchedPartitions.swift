@@ -68,11 +68,14 @@ struct FetchedPartitions {
     /// Authorizes each partition and finds its Raft group.
     /// - Parameter session: its partitions are indexed like ``targets``.
     mutating func locate(
-        in metadata: MetadataImage, usesTopicIDs: Bool, session: FetchSession.Selection?, access: Access,
+        in metadata: MetadataImage, usesTopicIDs: Bool, session: FetchSession.Selection?, access: Access, isFromReplica: Bool,
         findNearerReplicas: (PartitionRecord, MetadataImage) -> [NodeID]?
     ) {
         var previous: (key: FetchTarget.Key, topic: TopicRecord?)?
+        // Kafka requires only ClusterAction of a replica. No Martlet node replicates through Fetch, so Read is required as well.
+        let mayFetch = !isFromReplica || access.allowsOnCluster(.clusterAction)
         groups = targets.enumerated().map { position, target in
+            guard mayFetch else { return .failure(.topicAuthorizationFailed) }
             if previous?.key.hasSameTopic(as: target.key) != true {
                 previous = (target.key, usesTopicIDs ? metadata.topic(id: target.key.topicID) : metadata.topics[target.key.topic])
             }

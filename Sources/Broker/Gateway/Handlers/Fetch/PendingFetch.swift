@@ -65,7 +65,7 @@ final class PendingFetch: LongPoll {
     func locateAndRead() {
         partitions.locate(
             in: handler.cluster.metadata, usesTopicIDs: request.version >= 13, session: session,
-            access: handler.accessControl.access(of: request)
+            access: handler.accessControl.access(of: request), isFromReplica: message.replicaId >= 0 || message.replicaState.replicaId >= 0
         ) { partition, metadata in
             reader.mayFollow ? reader.nodes(near: partition, metadata, handler.localNode) : nil
         }

@@ -19,7 +19,8 @@ struct OffsetForLeaderEpochHandler: RequestHandler, Unaudited {
     }
 
     static func admit(_ message: inout OffsetForLeaderEpochRequest, for access: Access) -> Admission<OffsetForLeaderEpochResponse> {
-        .without(access.withhold(from: &message.topics, .describe, on: .topic, name: \.topic)) { response, withheld in
+        if access.hasOnCluster(.clusterAction) { return .served }
+        return .without(access.withhold(from: &message.topics, .describe, on: .topic, name: \.topic)) { response, withheld in
             response.topics += withheld.map { topic in
                 .with {
                     $0.topic = topic.topic
