@@ -236,13 +236,16 @@ package struct ProducerSummary: Sendable {
     package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction; nil if it has none.
     package var transactionStart: Int64?
+    /// Whether one of the producer's transactions has ended in this partition.
+    package var hasMarker: Bool
 
-    package init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?) {
+    package init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?, hasMarker: Bool) {
         self.producerID = producerID
         self.epoch = epoch
         self.lastSequence = lastSequence
         self.lastTimestamp = lastTimestamp
         self.transactionStart = transactionStart
+        self.hasMarker = hasMarker
     }
 }
 

@@ -53,12 +53,26 @@ import Testing
 
     private func codes(_ response: ProduceResponse) -> [ErrorCode] { response.responses.flatMap(\.partitionResponses).map(\.errorCode) }
 
-    private func isOpen(in partition: Int32) throws -> Bool {
+    private func isOpen(in partition: Int32) throws -> Bool { try producers(in: partition).contains { $0.currentTxnStartOffset >= 0 } }
+
+    private func producers(in partition: Int32) throws -> [DescribeProducersResponse.ProducerState] {
         let request = DescribeProducersRequest.with {
             $0.topics = [.with { ($0.name, $0.partitionIndexes) = (NodeFixture.topic, [partition]) }]
         }
         let response = try fixture.ask(request, version: 0, on: client, as: DescribeProducersResponse.self)
-        return try #require(response.topics.first?.partitions.first).activeProducers.contains { $0.currentTxnStartOffset >= 0 }
+        return try #require(response.topics.first?.partitions.first).activeProducers
+    }
+
+    @Test func aProducerHasACoordinatorEpochAfterItsFirstMarker() throws {
+        let producer = try begin()
+        _ = try fixture.ask(try records(of: producer, to: [0]), version: 12, on: client, as: ProduceResponse.self)
+        #expect(try producers(in: 0).map(\.coordinatorEpoch) == [-1])
+        let end = EndTxnRequest.with {
+            ($0.transactionalId, $0.producerId, $0.producerEpoch, $0.committed) = (Self.name, producer.id, producer.epoch, true)
+        }
+        #expect(try fixture.ask(end, version: 5, on: client, as: EndTxnResponse.self).errorCode == .none)
+        fixture.settle()
+        #expect(try producers(in: 0).map(\.coordinatorEpoch) == [0])
     }
 
     @Test func theFirstRecordsMakeAllTheirPartitionsTakePart() throws {

@@ -78,7 +78,8 @@ struct DescribeProducersHandler: RequestHandler, Unaudited {
                     $0.producerEpoch = Int32(producer.epoch)
                     $0.lastSequence = producer.lastSequence
                     $0.lastTimestamp = producer.lastTimestamp
-                    $0.coordinatorEpoch = -1
+                    // Tools pass this epoch to WriteTxnMarkers. A partition fences markers by their serial numbers, so any epoch works.
+                    $0.coordinatorEpoch = producer.hasMarker ? 0 : -1
                     $0.currentTxnStartOffset = producer.transactionStart ?? -1
                 }
             }

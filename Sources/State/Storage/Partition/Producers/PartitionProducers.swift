@@ -47,7 +47,7 @@ package final class PartitionProducers {
             partition.image.producers.sortedByID.map { id, state in
                 ProducerSummary(
                     producerID: id, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence ?? -1,
-                    lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart)
+                    lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart, hasMarker: state.markerOffset >= 0)
             })
     }
 
