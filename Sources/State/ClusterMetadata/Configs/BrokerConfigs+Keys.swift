@@ -190,11 +190,11 @@ extension BrokerConfigs {
     package static let replicaLagTimeMax = start(
         "replica.lag.time.max.ms", .milliseconds(.long), milliseconds(RaftLimits().lagTimeMax),
         "How long a replica may lack a record and still be in sync. Writes never wait for it: they need only a majority of the replicas.")
-    package static let leaderThrottledRate = live(
-        "leader.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0),
+    package static let leaderThrottledRate = key(
+        "leader.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0), .dynamic, isListedOnlyWhenSet: true,
         "Bytes per second that a node's leader.replication.throttled.replicas send to replicas that are catching up.")
-    package static let followerThrottledRate = live(
-        "follower.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0),
+    package static let followerThrottledRate = key(
+        "follower.replication.throttled.rate", .long, "\(Int64.max)", .atLeast(0), .dynamic, isListedOnlyWhenSet: true,
         "Bytes per second that a node's follower.replication.throttled.replicas fetch while they are catching up.")
     package static let catchUpRate = key(
         "limits.snapshots.bytes-per-second", .long, "\(SnapshotLimits().bytesPerSecond)", .atLeast(1), .dynamic, isListedOnlyWhenSet: true,
@@ -276,7 +276,7 @@ extension BrokerConfigs {
     // MARK: Consumer groups and offsets
 
     package static let groupMinSessionTimeoutMilliseconds = live(
-        "group.min.session.timeout.ms", .int32, "6000", .atLeast(1), "The minimum session timeout that a member may request.")
+        "group.min.session.timeout.ms", .int32, "6000", .atLeast(0), "The minimum session timeout that a member may request.")
     package static let groupMaxSessionTimeoutMilliseconds = live(
         "group.max.session.timeout.ms", .int32, "1800000", .atLeast(1), "The maximum session timeout that a member may request.")
     package static let groupMaxSize = live(
@@ -313,15 +313,16 @@ extension BrokerConfigs {
         "The server-side assignors that members of the consumer protocol may choose. The first is the default. Kafka's class names for uniform and range are accepted; other names are ignored."
     )
     package static let groupConsumerHeartbeatInterval = BoundedKey(
-        "consumer.heartbeat.interval.ms", 5000, 5000...15000, isListed: true,
+        "consumer.heartbeat.interval.ms", 5000, 5000...15000,
         ofGroup: "The heartbeat interval of this consumer group's members.",
         ofBroker: "The heartbeat interval of members of the consumer protocol. Clients whose heartbeats are held open get a shorter one.")
     package static let groupConsumerSessionTimeout = BoundedKey(
-        "consumer.session.timeout.ms", 45000, 45000...60000, isListed: true,
+        "consumer.session.timeout.ms", 45000, 45000...60000,
         ofGroup: "The session timeout of this consumer group's members.",
         ofBroker: "The session timeout of members of the consumer protocol.")
     package static let groupConsumerAssignmentInterval = BoundedKey(
-        "consumer.assignment.interval.ms", 0, 0...15000, ofGroup: "The minimum time between two target assignments of this consumer group.",
+        "consumer.assignment.interval.ms", 0, 0...15000, update: .dynamic,
+        ofGroup: "The minimum time between two target assignments of this consumer group.",
         ofBroker: "The minimum time between two target assignments of a group of the consumer protocol (KIP-1263). Kafka's default is 1000."
     )
     package static let groupConsumerMaxSize = start(

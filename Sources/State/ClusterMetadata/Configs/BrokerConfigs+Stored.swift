@@ -14,14 +14,16 @@ extension BrokerConfigs {
     }
 
     private static func live(
-        _ name: String, _ kind: ConfigKind, _ value: String?, _ rule: ConfigRule, _ documentation: String
+        _ name: String, _ kind: ConfigKind, _ value: String?, _ rule: ConfigRule, isListedOnlyWhenSet: Bool = false, _ documentation: String
     ) -> ConfigDefinition {
-        ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation)
+        var config = ConfigDefinition(name, kind, value, rule, .stored, .dynamic, documentation)
+        config.isListedOnlyWhenSet = isListedOnlyWhenSet
+        return config
     }
 
     private static let storage: [ConfigDefinition] = [
         live(
-            "replica.alter.log.dirs.io.max.bytes.per.second", .long, "\(Int64.max)", .atLeast(0),
+            "replica.alter.log.dirs.io.max.bytes.per.second", .long, "\(Int64.max)", .atLeast(0), isListedOnlyWhenSet: true,
             "In Kafka, the rate at which replicas move between the directories of a broker. A Martlet node has one directory."),
         start("process.roles", .list, "broker,controller", .any, "Every Martlet node is both broker and controller."),
         start(

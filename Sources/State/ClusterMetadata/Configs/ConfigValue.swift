@@ -61,7 +61,9 @@ extension MetadataImage {
             let name = definition.name
             var synonyms: [ConfigValue.Synonym] = []
             if let value = own[name] { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .group)) }
-            if let value = definition.defaultValue { synonyms.append(ConfigValue.Synonym(name: name, value: value, source: .default)) }
+            synonyms +=
+                GroupConfigs.brokerName(of: name).map { self.synonyms(ofBroker: $0, node: node, staticConfigs: staticConfigs) }
+                ?? [ConfigValue.Synonym(name: name, value: definition.defaultValue ?? "", source: .default)]
             return ConfigValue(
                 definition: definition, value: synonyms.first?.value, source: synonyms.first?.source ?? .default, synonyms: synonyms)
         }

@@ -35,6 +35,7 @@ package struct EffectiveConfigs {
             BrokerConfigs.defaultReplicationFactor.name: factor, Self.minInSync: Self.majority(of: factor),
             "offsets.topic.replication.factor": ofGroups, "transaction.state.log.replication.factor": ofTransactions,
             "transaction.state.log.min.isr": Self.majority(of: ofTransactions),
+            BrokerConfigs.brokerID.name: Int(node.rawValue),
         ]
         return image.describe(brokerConfigsOf: node, staticConfigs: staticConfigs).map { config in
             guard let value = effective[config.definition.name], config.source != .node, config.source != .clusterDefault else {

@@ -19,14 +19,27 @@ package enum GroupConfigs {
         entries.first { $0.config.name == name }.map { resolved($0, image, node, staticConfigs) }
     }
 
+    /// The broker setting that supplies a group setting's default; nil if there is none.
+    static func brokerName(of name: String) -> String? { entries.first { $0.config.name == name }?.broker?.value }
+
+    /// Names the broker setting whose bound a value crosses, as Kafka does. Returns nil if it crosses none.
+    static func crossedBound(of definition: ConfigDefinition, by value: String) -> String? {
+        let name = definition.name
+        guard case .within(let low, let high) = definition.rule, let number = Int64(value),
+            let broker = entries.first(where: { $0.config.name == name })?.broker
+        else { return nil }
+        if number < low { return broker.low.map { "\(name) must be greater than or equal to \($0)" } }
+        return number > high ? broker.high.map { "\(name) must be less than or equal to \($0)" } : nil
+    }
+
     /// Checks the constraints between a group's settings. Returns nil if they hold.
-    package static func problem(together configs: [String: String]) -> ConfigProblem? {
+    static func problem(together configs: [String: String], _ broker: BrokerSettings) -> ConfigProblem? {
         for kind in ["consumer", "share", "streams"] {
-            guard let session = configs["\(kind).session.timeout.ms"].flatMap({ Int64($0) }),
+            let name = "\(kind).session.timeout.ms"
+            guard let session = (configs[name] ?? brokerName(of: name).flatMap(broker.text)).flatMap({ Int64($0) }),
                 let heartbeat = configs["\(kind).heartbeat.interval.ms"].flatMap({ Int64($0) }), heartbeat >= session
             else { continue }
-            return ConfigProblem(
-                "\(kind).heartbeat.interval.ms", String(heartbeat), allowed: "less than \(kind).session.timeout.ms (\(session))")
+            return ConfigProblem("\(name) must be greater than \(kind).heartbeat.interval.ms")
         }
         return ShareDeliveryConfigs.problem(in: configs)
     }

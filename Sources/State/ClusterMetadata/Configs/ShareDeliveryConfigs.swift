@@ -5,7 +5,7 @@ package enum ShareDeliveryConfigs {
     // MARK: Delivery to share groups
 
     package static let lockMilliseconds = BoundedKey(
-        "share.record.lock.duration.ms", 30000, 15000...60000, .atLeast(1), isListed: true,
+        "share.record.lock.duration.ms", 30000, 15000...60000, .atLeast(1),
         "How long a member may hold the lock on a record.")
     package static let deliveryCountLimit = BoundedKey(
         "share.delivery.count.limit", 5, 2...1000, .within(1, 30000), "How often a record is delivered before it counts as failed.")
@@ -19,7 +19,7 @@ package enum ShareDeliveryConfigs {
         "share.isolation.level", .string, "read_uncommitted", .oneOf(["read_uncommitted", "read_committed"]), isListed: true,
         "The isolation level of a share group: whether it reads uncommitted records.")
     package static let renewEnable = GroupConfigs.key(
-        "share.renew.acknowledge.enable", .boolean, "true", .any, "Whether members may renew their locks.")
+        "share.renew.acknowledge.enable", .boolean, "true", .any, isListed: true, "Whether members may renew their locks.")
     package static let retryBackoff = GroupConfigs.key(
         "share.retry.backoff.ms", .milliseconds(.int), "0", .atLeast(0),
         "How long a record waits after its first release or expired lock. The time doubles with each delivery. 0: no wait.")

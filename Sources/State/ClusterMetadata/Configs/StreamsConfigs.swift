@@ -3,14 +3,15 @@ package enum StreamsConfigs {
     // MARK: Streams groups (KIP-1071)
 
     package static let heartbeatInterval = BoundedKey(
-        "streams.heartbeat.interval.ms", 5000, 5000...15000, isListed: true,
+        "streams.heartbeat.interval.ms", 5000, 5000...15000,
         ofGroup: "The heartbeat interval of this streams group's members.",
         ofBroker: "The heartbeat interval of streams group members. Kafka Streams gets a shorter one, so that it learns of tasks sooner.")
     package static let sessionTimeout = BoundedKey(
-        "streams.session.timeout.ms", 45000, 45000...60000, isListed: true, ofGroup: "The session timeout of this streams group's members.",
+        "streams.session.timeout.ms", 45000, 45000...60000, ofGroup: "The session timeout of this streams group's members.",
         ofBroker: "The session timeout of streams group members.")
     package static let assignmentInterval = BoundedKey(
-        "streams.assignment.interval.ms", 0, 0...15000, ofGroup: "The minimum time between two target assignments of this streams group.",
+        "streams.assignment.interval.ms", 0, 0...15000, update: .dynamic,
+        ofGroup: "The minimum time between two target assignments of this streams group.",
         ofBroker: "The minimum time between two target assignments of a streams group. Kafka's default is 1000.")
     package static let initialDelay = BrokerConfigs.key(
         "group.streams.initial.rebalance.delay.ms", .milliseconds(.int), "3000", .atLeast(0), .atStart,

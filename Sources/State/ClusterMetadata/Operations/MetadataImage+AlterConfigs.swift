@@ -81,7 +81,8 @@ extension MetadataImage {
                 kind: "group", current: groupConfigs[group] ?? [:],
                 definition: { name in GroupConfigs.definition(name, in: self, node: node, staticConfigs: staticConfigs) },
                 fallback: { _ in nil },
-                problemTogether: GroupConfigs.problem(together:), command: { .setGroupConfigs(group: group, $0) })
+                problemTogether: { GroupConfigs.problem(together: $0, BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)) },
+                command: { .setGroupConfigs(group: group, $0) })
         }
     }
 
@@ -152,6 +153,7 @@ private struct ConfigTable {
     }
 
     private func normalized(_ definition: ConfigDefinition, _ value: String) throws(OperationError) -> String {
-        try MetadataImage.valid { () throws(ConfigProblem) in try definition.normalized(value) }
+        if let bound = GroupConfigs.crossedBound(of: definition, by: value) { throw OperationError(.invalidConfig, bound) }
+        return try MetadataImage.valid { () throws(ConfigProblem) in try definition.normalized(value) }
     }
 }
