@@ -57,6 +57,39 @@ import Testing
         #expect(all.topics.map(\.name) == [GatewayFixture.topic])
     }
 
+    private func gateway(allowing grants: [(AccessOperation, ResourceType, String)]) -> GatewayFixture {
+        let rules = grants.map { AccessRule(.allow, $0.0, on: ResourcePattern($0.1, $0.2), to: "User:ANONYMOUS", from: "198.51.100.0/24") }
+        return GatewayFixture(partitions: 1, authorization: Authorizer.Settings()) { $0.replay(.addRules(rules)) }
+    }
+
+    @Test(arguments: [5, 6] as [Int16])
+    func describeIsEnoughToLearnThatATopicToDeleteIsMissing(version: Int16) throws {
+        let fixture = gateway(allowing: [(.describe, .topic, "missing"), (.describe, .topic, GatewayFixture.topic)])
+        let names = ["missing", GatewayFixture.topic, "hidden"]
+        var request = DeleteTopicsRequest()
+        if version < 6 { request.topicNames = names } else { request.topics = names.map { name in .with { $0.name = name } } }
+        let response = try #require(try fixture.ask(request, version: version, on: fixture.connect(), as: DeleteTopicsResponse.self))
+        #expect(response.responses.map(\.errorCode) == [.unknownTopicOrPartition, .topicAuthorizationFailed, .topicAuthorizationFailed])
+    }
+
+    @Test(arguments: [(true, false), (false, true), (true, true)])
+    func aFetchWithAReplicaIDNeedsClusterActionAndRead(mayRead: Bool, mayAct: Bool) throws {
+        let fixture = gateway(allowing: [
+            (mayRead ? .read : .describe, .topic, GatewayFixture.topic),
+            (mayAct ? .clusterAction : .describe, .cluster, ResourceType.clusterName),
+        ])
+        let request = GatewayFixture.fetch([0: 0]) { ($0.replicaId, $0.maxWaitMs) = (7, 0) }
+        let response = try #require(try fixture.ask(request, version: 12, on: fixture.connect(), as: FetchResponse.self))
+        #expect(response.responses.flatMap(\.partitions).map(\.errorCode) == [mayRead && mayAct ? .none : .topicAuthorizationFailed])
+    }
+
+    @Test func clusterActionIsEnoughForOffsetForLeaderEpoch() throws {
+        let fixture = gateway(allowing: [(.clusterAction, .cluster, ResourceType.clusterName)])
+        let request = OffsetForLeaderEpochRequest.with { $0.topics = [.with { ($0.topic, $0.partitions) = ("missing", [.init()]) }] }
+        let response = try #require(try fixture.ask(request, version: 4, on: fixture.connect(), as: OffsetForLeaderEpochResponse.self))
+        #expect(response.topics.flatMap(\.partitions).map(\.errorCode) == [.unknownTopicOrPartition])
+    }
+
     @Test func inATrialNothingIsRefusedAndAllIsNoted() throws {
         var settings = Authorizer.Settings()
         settings.isTrial = true
