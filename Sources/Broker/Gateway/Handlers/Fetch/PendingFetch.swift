@@ -189,17 +189,9 @@ final class PendingFetch: LongPoll {
 
     /// Converts the records to the format of the request's version.
     ///
-    /// Fetch supports zstd from v10. An older request fails if the topic is configured with zstd. If the producers choose the codec, the
-    /// client gets their batches, as it does from Kafka: many clients read zstd although they send an old version.
+    /// As in Kafka 4, zstd batches are returned before v10 too: many clients read them although they send an old version. Only the
+    /// conversion to message sets rejects them.
     private func convertForOldClients() {
-        guard request.version < 10 else { return respondOrWait() }
-        for index in partitions.targets.indices where partitions.hasRecords(at: index) {
-            if let topic = handler.cluster.metadata.topics[partitions.targets[index].key.topic],
-                handler.cluster.policy(of: topic).settings.compression == "zstd"
-            {
-                partitions.fail(at: index, with: .unsupportedCompressionType)
-            }
-        }
         guard let format = FetchConversion.format(ofVersion: request.version) else { return respondOrWait() }
         let indices = partitions.targets.indices.filter { partitions.hasRecords(at: $0) }
         guard !indices.isEmpty else { return respondOrWait() }
