@@ -1,6 +1,7 @@
 /// The rules for topic names (Kafka: `Topic.validate`): 1 to 249 of `[a-zA-Z0-9._-]`, not `.` and not `..`.
 package enum TopicName {
     package static let lengthMax = 249
+    private static let metadata = "__cluster_metadata"
 
     /// The error message for an invalid name; nil if the name is valid.
     package static func problem(_ name: String) -> String? {
@@ -15,6 +16,14 @@ package enum TopicName {
         return nil
     }
 
+    /// Throws if no client may create a topic with this name.
+    static func checkCreation(of name: String) throws(OperationError) {
+        if let problem = problem(name) { throw OperationError(.invalidTopicName, problem) }
+        guard name != metadata else { throw OperationError(.invalidRequest, "Creation of internal topic \(name) is prohibited.") }
+        guard isReserved(name) else { return }
+        throw OperationError(.invalidTopicName, "Topic name is invalid: '\(name)' is reserved\(OffsetsTopic.hint(for: name))")
+    }
+
     /// Names that differ only in `.` and `_` become one name in metrics, so Kafka refuses the second (`INVALID_TOPIC_EXCEPTION`).
     package static func collisionKey(_ name: String) -> String {
         String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
@@ -27,7 +36,7 @@ package enum TopicName {
 
     /// Whether the name is that of one of Kafka's internal topics. Martlet stores their data elsewhere, and no client can create them.
     package static func isReserved(_ name: String) -> Bool {
-        [OffsetsTopic.name, "__transaction_state", "__share_group_state", "__cluster_metadata"].contains(name)
+        [OffsetsTopic.name, "__transaction_state", "__share_group_state", metadata].contains(name)
     }
 
     private static func allowed(_ byte: UInt8) -> Bool {

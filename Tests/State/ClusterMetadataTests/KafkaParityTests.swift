@@ -78,4 +78,58 @@ struct KafkaParityTests {
             "streams.heartbeat.interval.ms", "50000", of: .group("g"), statics: ["group.streams.max.heartbeat.interval.ms": "55000"])
         #expect(message == "streams.session.timeout.ms must be greater than streams.heartbeat.interval.ms")
     }
+
+    @Test(arguments: [
+        ("min.cleanable.dirty.ratio", "1.1", "Value must be no more than 1"), ("retention.ms", "-2", "Value must be at least -1"),
+        ("compression.type", "zip", "String must be one of: uncompressed, zstd, lz4, snappy, gzip, producer"),
+    ])
+    mutating func aRejectedValueHasKafkasReason(name: String, value: String, reason: String) {
+        let message = set(name, value, of: .topic("a"))
+        #expect(message == "Invalid value \(value) for configuration \(name): \(reason)")
+    }
+
+    @Test func invalidOperationsHaveKafkasMessages() {
+        let append = ConfigOperation(name: "compression.type", verb: .append, value: "gzip")
+        let delete = ConfigOperation(name: "retention.ms", verb: .delete, value: nil)
+        let null = ConfigOperation(name: "retention.bytes", verb: .set, value: nil)
+        let wanted = [[append], [delete, delete], [null]].map {
+            ConfigAlteration(resource: .topic("a"), operations: $0, replacesAll: false)
+        }
+        let errors = image.alterConfigs(wanted, node: node, staticConfigs: [:], limits: MetadataLimits()).value
+        #expect(errors[0]?.message == "Can't APPEND to key compression.type because its type is not LIST.")
+        #expect(errors[1]?.message == "Error due to duplicate config keys")
+        #expect(errors[2]?.message == "Null value not supported for : retention.bytes")
+    }
+
+    private func failure<Value>(_ results: [Result<Value, OperationError>]) -> OperationError? {
+        guard case .failure(let error) = results[0] else { return nil }
+        return error
+    }
+
+    @Test func rejectedTopicsHaveKafkasErrors() {
+        func create(_ name: String, _ configs: [ConfigUpdate] = []) -> OperationError? {
+            let topic = TopicCreation(name: name, id: KafkaUUID(high: 3, low: 4), configs: configs)
+            let defaults = TopicDefaults(partitions: 1, replicationFactor: 1)
+            return failure(image.createTopics([topic], defaults: defaults, limits: MetadataLimits()).value)
+        }
+        #expect(create("a")?.message == "Topic 'a' already exists.")
+        #expect(create("__cluster_metadata")?.kind == .invalidRequest)
+        let null = ConfigUpdate(name: "retention.bytes", value: nil)
+        #expect(create("b", [null])?.message == "Null value not supported for topic configs: retention.bytes")
+    }
+
+    @Test func rejectedPartitionsHaveKafkasMessages() {
+        func grow(_ topic: String = "a", to count: Int32, on replicas: [Int32]) -> String? {
+            let increase = PartitionIncrease(topic: topic, count: count, assignments: [replicas.map { NodeID($0) }])
+            return failure(image.createPartitions([increase], limits: MetadataLimits()).value)?.message
+        }
+        #expect(grow("b", to: 2, on: [1]) == "This server does not host this topic-partition.")
+        #expect(grow(to: 1, on: [1]) == "Topic already has 1 partition(s).")
+        #expect(grow(to: 3, on: [1]) == "Attempted to add 2 additional partition(s), but only 1 assignment(s) were specified.")
+        #expect(grow(to: 2, on: [1, 1]) == "The manual partition assignment includes the broker 1 more than once.")
+        #expect(grow(to: 2, on: [12]) == "The manual partition assignment includes broker 12, but no such broker is registered.")
+        #expect(grow(to: 2, on: [1, 2])?.hasSuffix("not consistent with previous partitions, which have 1 replica(s).") == true)
+        let move = PartitionMove(topic: "a", partition: 0, replicas: [node, NodeID(2)])
+        #expect(image.movePartitions([move], changesFactor: false).value[0]?.message == "The replication factor is changed from 1 to 2")
+    }
 }

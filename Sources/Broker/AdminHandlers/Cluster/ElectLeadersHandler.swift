@@ -140,7 +140,12 @@ struct ElectLeadersHandler: RequestHandler {
             let (old, new) = states
             // The election has succeeded if the preferred replica became the leader during the wait.
             let code: ErrorCode = old == .none ? (new == .electionNotNeeded ? .none : .preferredLeaderNotAvailable) : old
-            let message = code == .unknownTopicOrPartition ? place.unknown(in: cluster.metadata) : code.message
+            let message =
+                switch code {
+                case .unknownTopicOrPartition: place.unknown(in: cluster.metadata)
+                case .preferredLeaderNotAvailable: "The preferred leader was not available."
+                default: code.message
+                }
             return UncleanElection.Outcome(topic: place.topic, index: place.index, code: code, message: code == .none ? nil : message)
         }
         Self.respond(outcomes.filter { listsAll || $0.code != .electionNotNeeded }, request)

@@ -89,7 +89,7 @@ package struct ConfigDefinition: Sendable {
 
     private func problem(_ value: String, _ allowed: String? = nil) -> ConfigProblem {
         let allowed = allowed ?? self.allowed ?? "a string"
-        return ConfigProblem(name, isSensitive ? "[hidden]" : value, allowed: allowed)
+        return ConfigProblem(name, isSensitive ? "[hidden]" : value, allowed: allowed, reason: rule.violation(by: value))
     }
 }
 
@@ -99,9 +99,10 @@ package struct ConfigProblem: Error, Hashable, Sendable, CustomStringConvertible
     /// The message for a client. It uses Kafka's wording, because scripts match it.
     package var answer: String
 
-    package init(_ name: String, _ value: String, allowed: String) {
+    /// - Parameter reason: Kafka's sentence for the client, if it has one for this problem.
+    package init(_ name: String, _ value: String, allowed: String, reason: String? = nil) {
         message = "\(name)=\(value) is not valid: expected \(allowed)"
-        answer = "Invalid value \(value) for configuration \(name): expected \(allowed)"
+        answer = "Invalid value \(value) for configuration \(name): " + (reason ?? "expected \(allowed)")
     }
 
     /// A problem that is not about a single value.

@@ -42,6 +42,22 @@ package enum ConfigRule: Hashable, Sendable {
         }
     }
 
+    /// Kafka's sentence for a rejected value that is out of range or not among the choices; nil for other values.
+    func violation(by value: String) -> String? {
+        func outside(_ low: Int64, _ high: Int64) -> String? {
+            guard let number = Double(value) else { return nil }
+            if number < Double(low) { return "Value must be at least \(low)" }
+            return number > Double(high) ? "Value must be no more than \(high)" : nil
+        }
+        return switch self {
+        case .atLeast(let low): outside(low, .max)
+        case .within(let low, let high): outside(low, high)
+        case .fraction: outside(0, 1)
+        case .oneOf(let values), .listOf(let values): "String must be one of: \(values.joined(separator: ", "))"
+        default: nil
+        }
+    }
+
     func accepts(integer value: Int64) -> Bool {
         switch self {
         case .atLeast(let low): value >= low

@@ -29,7 +29,7 @@ extension MetadataImage {
         var seen: Set<String> = []
         for operation in alteration.operations {
             guard seen.insert(operation.name).inserted else {
-                throw OperationError(.invalidRequest, "The request has duplicate config keys: \(operation.name)")
+                throw OperationError(.invalidRequest, "Error due to duplicate config keys")
             }
             if try StoreReload.isRequested(by: operation, staticConfigs: alteration.resource == .node(node) ? staticConfigs : nil) {
                 continue
@@ -132,13 +132,13 @@ private struct ConfigTable {
             throw OperationError(.invalidConfig, "Unknown \(kind) config name: \(operation.name)")
         }
         if let problem = fixed(definition) { throw OperationError(.invalidRequest, problem) }
-        guard let value = operation.value else { throw OperationError(.invalidRequest, "Null value not supported for: \(operation.name)") }
+        guard let value = operation.value else { throw OperationError(.invalidRequest, "Null value not supported for : \(operation.name)") }
         try MetadataImage.checkSize(ofConfig: operation.name, value, limits)
         guard operation.verb != .set else { return try normalized(definition, value) }
         guard definition.kind == .list else {
             throw OperationError(
                 .invalidConfig,
-                "Can't \(operation.verb == .append ? "APPEND" : "SUBTRACT") to key \(operation.name) because its type is not LIST")
+                "Can't \(operation.verb == .append ? "APPEND" : "SUBTRACT") to key \(operation.name) because its type is not LIST.")
         }
         var list = ConfigKind.list(current[operation.name] ?? fallback(operation.name) ?? "")
         let elements = ConfigKind.list(value)

@@ -44,7 +44,7 @@ extension MetadataImage {
         for increase: PartitionIncrease, limits: MetadataLimits, _ placer: ReplicaPlacer, partitionsLeft: inout Int
     ) throws(OperationError) -> (MetadataCommand, [PartitionRecord]) {
         guard let topic = topics[increase.topic] else {
-            throw OperationError(.unknownTopic, "The topic '\(increase.topic)' does not exist")
+            throw OperationError(.unknownTopic, "This server does not host this topic-partition.")
         }
         try mirrors.checkChange(of: "its partitions", in: topic, as: .invalidPartitions)
         let now = topic.partitions.count
@@ -53,8 +53,8 @@ extension MetadataImage {
             throw OperationError(
                 .invalidPartitions,
                 added == 0
-                    ? "Topic already has \(now) partition(s)"
-                    : "The topic \(topic.name) currently has \(now) partition(s); \(increase.count) would not be an increase")
+                    ? "Topic already has \(now) partition(s)."
+                    : "The topic \(topic.name) currently has \(now) partition(s); \(increase.count) would not be an increase.")
         }
         guard added <= partitionsLeft, partitionCount + added <= limits.partitionLimit(at: featureLevel).count else {
             throw tooMany(added, limits)
@@ -65,7 +65,7 @@ extension MetadataImage {
             guard assignments.count == added else {
                 throw OperationError(
                     .invalidAssignment,
-                    "\(added) additional partition(s) need as many replica lists, but only \(assignments.count) assignment(s) were specified"
+                    "Attempted to add \(added) additional partition(s), but only \(assignments.count) assignment(s) were specified."
                 )
             }
             for assignment in assignments { try placer.check(assignment, count: factor) }

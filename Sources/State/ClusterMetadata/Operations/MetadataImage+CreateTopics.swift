@@ -33,12 +33,8 @@ extension MetadataImage {
     private func record(
         of topic: TopicCreation, defaults: TopicDefaults, limits: MetadataLimits, _ placer: ReplicaPlacer, partitionsLeft: inout Int
     ) throws(OperationError) -> TopicRecord {
-        if let problem = TopicName.problem(topic.name) { throw OperationError(.invalidTopicName, problem) }
-        guard !TopicName.isReserved(topic.name) else {
-            throw OperationError(
-                .invalidTopicName, "Topic name is invalid: '\(topic.name)' is reserved\(OffsetsTopic.hint(for: topic.name))")
-        }
-        guard topics[topic.name] == nil else { throw OperationError(.topicExists, "Topic '\(topic.name)' already exists") }
+        try TopicName.checkCreation(of: topic.name)
+        guard topics[topic.name] == nil else { throw OperationError(.topicExists, "Topic '\(topic.name)' already exists.") }
         guard collisions[TopicName.collisionKey(topic.name)] == nil else {
             throw OperationError(
                 .invalidTopicName,
@@ -115,7 +111,7 @@ extension MetadataImage {
         for change in topic.configs {
             guard let value = change.value else {
                 throw OperationError(
-                    .invalidConfig, "Null value not supported for topic configs: omit \(change.name) to use its default")
+                    .invalidConfig, "Null value not supported for topic configs: \(change.name)")
             }
             guard configs[change.name] == nil else { throw OperationError(.invalidRequest, "\(change.name) is set twice") }
             try Self.checkSize(ofConfig: change.name, value, limits)

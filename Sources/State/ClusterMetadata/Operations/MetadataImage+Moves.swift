@@ -51,9 +51,9 @@ extension MetadataImage {
         let replicas: [NodeID]
         if let wanted = move.replicas {
             try placer.check(wanted, count: wanted.count, current: partition.replicas)
-            guard changesFactor || wanted.count == (moves[partition.group] ?? partition.replicas).count else {
-                throw OperationError(
-                    .invalidReplicationFactor, "the reassignment would change the partition's replication factor to \(wanted.count)")
+            let factor = (moves[partition.group] ?? partition.replicas).count
+            guard changesFactor || wanted.count == factor else {
+                throw OperationError(.invalidReplicationFactor, "The replication factor is changed from \(factor) to \(wanted.count)")
             }
             replicas = wanted
         } else {

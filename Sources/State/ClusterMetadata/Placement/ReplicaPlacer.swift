@@ -32,24 +32,25 @@ struct ReplicaPlacer {
     /// - Parameter current: the partition's present replicas. A leaving or cordoned node may keep a replica, but gets no new one.
     func check(_ replicas: [NodeID], count: Int, current: [NodeID] = []) throws(OperationError) {
         guard !replicas.isEmpty else {
-            throw OperationError(.invalidAssignment, "The manual partition assignment includes an empty replica list")
+            throw OperationError(.invalidAssignment, "The manual partition assignment includes an empty replica list.")
         }
         var seen: Set<NodeID> = []
         for id in replicas {
-            func refusal(_ reason: String) -> OperationError {
-                OperationError(.invalidAssignment, "The manual partition assignment names node \(id)\(reason)")
+            func refusal(_ broker: String) -> OperationError {
+                OperationError(.invalidAssignment, "The manual partition assignment includes \(broker).")
             }
-            guard let node = nodes[id] else { throw refusal(", but no such broker is registered") }
+            guard let node = nodes[id] else { throw refusal("broker \(id), but no such broker is registered") }
             guard node.fate == .stays || (current.contains(id) && replicas.count <= current.count) else {
-                throw refusal(", which is being decommissioned")
+                throw refusal("broker \(id), which is being decommissioned")
             }
-            guard !node.isCordoned || current.contains(id) else { throw refusal(", which is cordoned (cordoned.log.dirs)") }
-            guard seen.insert(id).inserted else { throw refusal(" more than once") }
+            guard !node.isCordoned || current.contains(id) else { throw refusal("broker \(id), which is cordoned (cordoned.log.dirs)") }
+            guard seen.insert(id).inserted else { throw refusal("the broker \(id) more than once") }
         }
         guard replicas.count == count else {
             throw OperationError(
                 .invalidAssignment,
-                "partitions are assigned to \(count) and to \(replicas.count) nodes; all partitions must have the same replication factor")
+                "The manual partition assignment includes a partition with \(replicas.count) replica(s), but this is not consistent with "
+                    + "previous partitions, which have \(count) replica(s).")
         }
     }
 }
