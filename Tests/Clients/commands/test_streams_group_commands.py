@@ -118,7 +118,7 @@ def test_acls_decide_who_creates_the_internal_topics_and_who_sees_the_group(new_
         reason = described(node, "counter")["notReady"]
         assert "counter-changelog" in reason and "Create" in reason
         assert "counter-" not in run(node, "topics", "list")
-        until("the doctor gives the reason", lambda: "not authorized to create counter-" in json.dumps(doctor(node.address)["findings"]), pause=0.5)
+        until("the doctor gives the reason", lambda: "CREATE on topics counter-" in json.dumps(doctor(node.address)["findings"]), pause=0.5)
         acls(node, "add", "alice", "--allow", "create", "--topic", "counter-", "--prefixed")
         settle(anna, tasks=4)
 

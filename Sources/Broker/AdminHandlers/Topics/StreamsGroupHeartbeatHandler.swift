@@ -84,7 +84,9 @@ struct StreamsGroupHeartbeatHandler: RequestHandler, Unaudited {
             case .failure(let error): request.respond(Response.failed(ErrorCode(error, to: request.apiKey)))
             case .success(let result) where result.topicsToCreate.isEmpty: request.respond(result.response)
             case .success(let result):
-                create(result.topicsToCreate, for: request) { report($0, to: group) { request.respond(result.response) } }
+                create(result.topicsToCreate, for: request) { failure in
+                    report(failure, to: group) { request.respond(result.response.reporting(creationFailure: failure)) }
+                }
             }
         }
     }
@@ -98,9 +100,8 @@ struct StreamsGroupHeartbeatHandler: RequestHandler, Unaudited {
         var allowed = CreateTopicsRequest.with { $0.topics = topics }
         _ = CreateTopicsHandler.admit(&allowed, for: access)
         let names = Set(allowed.topics.map(\.name))
-        let denial = topics.first { !names.contains($0.name) }.map {
-            "the client is not authorized to create \($0.name), which needs Create on the topic or on the cluster"
-        }
+        let denied = topics.map(\.name).filter { !names.contains($0) }
+        let denial = denied.isEmpty ? nil : "Unauthorized to CREATE on topics \(denied.joined(separator: ", "))."
         guard !allowed.topics.isEmpty else { return done(denial) }
         var wanted = allowed.topics.map { topic in
             var creation = TopicCreation(topic, id: topicCreator.newTopicID())

@@ -41,8 +41,8 @@ package struct ShareHeartbeats {
         if isBlank(request.memberId) || request.memberId.utf8.count > Self.memberIDBytesMax {
             return "MemberId must have 1 to \(Self.memberIDBytesMax) characters."
         }
-        if isBlank(request.groupId) { return "GroupId must not be empty." }
-        if isBlank(request.rackId) { return "RackId must not be empty." }
+        if isBlank(request.groupId) { return "GroupId can't be empty." }
+        if isBlank(request.rackId) { return "RackId can't be empty." }
         if request.memberEpoch < HeartbeatContents.leaveEpoch { return "MemberEpoch is invalid." }
         if request.memberEpoch == 0, names.isEmpty { return "A join must have SubscribedTopicNames." }
         guard names.reduce(0, { $0 + 2 + $1.utf8.count }) > state.limits.memberMetadataBytesMax else { return nil }

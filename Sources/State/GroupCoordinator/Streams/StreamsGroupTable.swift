@@ -38,6 +38,8 @@ final class LiveStreamsGroup {
     /// The ``GroupCatalog/version`` with which the group's inputs were last compared.
     var checkedVersion: UInt64?
     var noAssignmentBefore = Instant.origin
+    /// Whether ``noAssignmentBefore`` is the end of the initial rebalance delay.
+    var isDelayInitial = false
     /// When the group began to wait for a target, or for its members to reach the last one.
     var waitingSince: Instant
     /// The last attempt to create the missing internal topics, and why the last finished one failed.
@@ -116,6 +118,7 @@ final class StreamsGroupTable {
         let group = LiveStreamsGroup(name, state: state, at: decision.now)
         if state.membership(of: name)?.streams == nil { group.log(.begun(topology, at: decision.wallTime), &decision) }
         group.noAssignmentBefore = decision.now + state.catalog.streamsSettings(of: name).initialDelay
+        group.isDelayInitial = true
         group.waitingSince = group.noAssignmentBefore
         live[name] = group
         return group

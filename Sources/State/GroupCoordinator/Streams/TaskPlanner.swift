@@ -47,6 +47,7 @@ struct TaskPlanner {
         group.log(.target(changes, draft.fact(generation: group.logged.epoch, members: group.members.count, at: decision)), &decision)
         let size = group.members.count + group.logged.layout.taskCount * (1 + Int(UInt8(clamping: group.logged.inputs.standbys)))
         group.noAssignmentBefore = decision.now + max(interval, size > state.limits.inlineAssignmentMax ? Self.pausePerItem * size : .zero)
+        group.isDelayInitial = false
         group.waitingSince = decision.now
     }
 

@@ -37,6 +37,44 @@ struct StreamsGroupTests {
         #expect(a.running.count == 4 && b.running.count == 4 && a.statuses.isEmpty)
     }
 
+    @Test func rejectedHeartbeatsHaveKafkasMessages() {
+        let a = coordinator.stableStreamsMembers("a")[0]
+        a.beat { $0.groupId = "" }
+        #expect(a.last.response.errorMessage == "GroupId can't be empty.")
+        a.beat { $0.memberId = "b" }
+        #expect(a.last.response.errorMessage == "Member b is not a member of group g.")
+        a.beat { $0.memberEpoch = 999 }
+        #expect(a.last.response.errorMessage?.hasPrefix("The streams group member has a greater member epoch (999) than") == true)
+    }
+
+    @Test func statusesHaveKafkasDetails() {
+        coordinator.metadata.change { ($0.topics["t"], $0.initialDelay) = (nil, .seconds(3)) }
+        let a = TestStreamsMember(coordinator, "a")
+        a.beat()
+        let details = a.last.response.status?.map(\.statusDetail)
+        #expect(details == ["Assignment delayed due to the configured initial rebalance delay.", "Source topics t are missing."])
+    }
+
+    @Test func theResponseHasTheResultOfItsOwnAttemptToCreateTopics() {
+        coordinator.metadata.change { $0.topics["changes"] = nil }
+        let a = TestStreamsMember(coordinator, "a")
+        a.beat()
+        let failed = a.last.response.reporting(creationFailure: "denied")
+        #expect(failed.status?.last?.statusDetail == "Internal topics are missing: changes; denied")
+        #expect(failed.reporting(creationFailure: nil).status?.last?.statusDetail == "Internal topics are missing: changes")
+    }
+
+    @Test func aRepartitionTopicThatDoesNotFitItsJoinIsNamed() {
+        coordinator.metadata.create("other", partitions: 6)
+        let a = TestStreamsMember(coordinator, "a")
+        a.topology = .regrouping
+        a.topology.subtopologies[1].sourceTopics = ["other"]
+        a.topology.subtopologies[1].copartitionGroups = [.with { ($0.sourceTopics, $0.repartitionSourceTopics) = ([0], [0]) }]
+        a.beat()
+        let detail = "Number of partitions [4] of repartition topic [regrouped] doesn't match number of partitions [6] of the source topic."
+        #expect(a.last.response.status?.last?.statusDetail == detail)
+    }
+
     @Test func aTopicWithTwoReadersIsRejected() {
         let member = TestStreamsMember(coordinator, "a")
         member.topology.subtopologies.append(.with { ($0.subtopologyId, $0.sourceTopics) = ("1", ["t"]) })

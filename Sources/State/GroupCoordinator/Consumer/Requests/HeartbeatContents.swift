@@ -35,10 +35,10 @@ struct HeartbeatContents {
     private static func problem(with request: ConsumerGroupHeartbeatRequest, version: Int16, _ limits: GroupLimits) -> String? {
         func isBlank(_ text: String?) -> Bool { text?.utf8.allSatisfy { $0 <= 0x20 } ?? false }
         let isJoin = request.memberEpoch == 0
-        if version >= 1 || !isJoin, isBlank(request.memberId) { return "MemberId must not be empty." }
-        if isBlank(request.groupId) { return "GroupId must not be empty." }
-        if isBlank(request.instanceId) { return "InstanceId must not be empty." }
-        if isBlank(request.rackId) { return "RackId must not be empty." }
+        if version >= 1 || !isJoin, isBlank(request.memberId) { return "MemberId can't be empty." }
+        if isBlank(request.groupId) { return "GroupId can't be empty." }
+        if isBlank(request.instanceId) { return "InstanceId can't be empty." }
+        if isBlank(request.rackId) { return "RackId can't be empty." }
         if request.memberEpoch < awayEpoch { return "MemberEpoch is invalid." }
         if request.memberEpoch == awayEpoch, request.instanceId == nil { return "Only a static member can leave with epoch -2." }
         if (request.subscribedTopicNames ?? []).reduce(0, { $0 + 2 + $1.utf8.count }) > limits.memberMetadataBytesMax {

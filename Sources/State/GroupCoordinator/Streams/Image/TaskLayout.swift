@@ -59,7 +59,7 @@ struct TaskLayout: Equatable, Sendable {
     private mutating func countTasks(of topology: StreamsTopology) throws(Obstacle) -> [Int32] {
         let absent = topology.subtopologies.flatMap(\.sources).filter { partitionCounts[$0] == nil }
         guard absent.isEmpty else {
-            throw Obstacle(status: .missingSourceTopics, detail: "Source topics are missing: \(Self.list(absent))")
+            throw Obstacle(status: .missingSourceTopics, detail: "Source topics \(Self.list(absent)) are missing.")
         }
         // An existing repartition topic keeps its size, as long as the joins and changelogs allow it.
         var sizes = partitionCounts
@@ -80,7 +80,7 @@ struct TaskLayout: Equatable, Sendable {
             for topic in part.repartitionSources where topic.partitions != 0 { try require(topic.partitions, of: topic) }
             for group in part.copartitionGroups {
                 let positions = group.map { Int($0) }.filter(inputs.indices.contains)
-                let size = try Self.commonSize(of: positions.map { inputs[$0] }, sizes, natural)
+                let size = try Self.commonSize(of: positions.map { inputs[$0] }, sources: part.sources, sizes, natural)
                 for position in positions where position >= part.sources.count {
                     try require(size, of: part.repartitionSources[position - part.sources.count])
                 }
@@ -97,11 +97,17 @@ struct TaskLayout: Equatable, Sendable {
     }
 
     /// The partition count of topics that are joined: that of those whose count is settled, or else the largest that any would get.
-    private static func commonSize(of topics: [String], _ settled: [String: Int32], _ natural: [String: Int32]) throws(Obstacle) -> Int32 {
+    private static func commonSize(
+        of topics: [String], sources: [String], _ settled: [String: Int32], _ natural: [String: Int32]
+    ) throws(Obstacle) -> Int32 {
         let known = topics.filter { settled[$0] != nil }
         guard let first = known.first, let size = settled[first] else { return topics.compactMap { natural[$0] }.max() ?? 0 }
         guard let other = known.first(where: { settled[$0] != size }) else { return size }
-        let detail = "Topics \(first) and \(other) are joined, but have \(size) and \(settled[other] ?? 0) partitions"
+        let found = settled[other] ?? 0
+        let detail =
+            sources.contains(first) && !sources.contains(other)
+            ? "Number of partitions [\(found)] of repartition topic [\(other)] doesn't match number of partitions [\(size)] of the source topic."
+            : "Following topics do not have the same number of partitions: [{\(first)=\(size), \(other)=\(found)}]"
         throw Obstacle(status: .incorrectlyPartitionedTopics, detail: detail)
     }
 

@@ -108,7 +108,8 @@ struct StreamsExchange {
         }
         // This status makes Kafka Streams count as rebalancing, so members that have tasks do not get it.
         if !membership.hasCurrentTarget, logged.target.isEmpty {
-            statuses.append((.assignmentDelayed, "The assignment waits for the initial rebalance delay or the assignment interval"))
+            let cause = group.isDelayInitial ? "initial rebalance delay" : "assignment interval"
+            statuses.append((.assignmentDelayed, "Assignment delayed due to the configured \(cause)."))
         }
         if let obstacle = group.obstacle { statuses.append((obstacle.status, obstacle.detail)) }
         if let requester = membership.shutdownRequester {

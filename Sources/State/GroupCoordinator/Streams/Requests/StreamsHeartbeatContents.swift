@@ -33,9 +33,9 @@ struct StreamsHeartbeatContents {
 
     private static func problem(with request: StreamsGroupHeartbeatRequest) -> String? {
         func isBlank(_ text: String?) -> Bool { text?.utf8.allSatisfy { $0 <= 0x20 } ?? false }
-        if isBlank(request.memberId) { return "MemberId must not be empty." }
-        if isBlank(request.groupId) { return "GroupId must not be empty." }
-        if isBlank(request.rackId) { return "RackId must not be empty." }
+        if isBlank(request.memberId) { return "MemberId can't be empty." }
+        if isBlank(request.groupId) { return "GroupId can't be empty." }
+        if isBlank(request.rackId) { return "RackId can't be empty." }
         if request.memberEpoch < HeartbeatContents.leaveEpoch { return "MemberEpoch must be -1 or more." }
         let lists = [("ActiveTasks", request.activeTasks), ("StandbyTasks", request.standbyTasks), ("WarmupTasks", request.warmupTasks)]
         guard request.memberEpoch == 0 else {

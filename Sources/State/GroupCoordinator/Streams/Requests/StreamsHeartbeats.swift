@@ -143,7 +143,8 @@ package final class StreamsHeartbeats {
     /// The group may have been deleted. Kafka's GROUP_ID_NOT_FOUND is fatal; after UNKNOWN_MEMBER_ID the client joins again.
     private func find(_ request: StreamsGroupHeartbeatRequest) throws(MemberRefusal) -> (LiveStreamsGroup, LiveConsumer) {
         guard let group = table.live[request.groupId], let member = group.members[request.memberId] else {
-            throw MemberRefusal(.unknownMemberId, "The group has no such member.")
+            let name = request.groupId.prefix(bytesMax: 1024)
+            throw MemberRefusal(.unknownMemberId, "Member \(request.memberId.prefix(bytesMax: 256)) is not a member of group \(name).")
         }
         return (group, member)
     }
@@ -154,7 +155,11 @@ package final class StreamsHeartbeats {
         let foreign = owned?.subtracting(member.held)
         // The response with the current epoch may have been lost. The member then runs nothing that it was not given.
         guard epoch == member.progress.epoch || (epoch == member.progress.previousEpoch && foreign?.isEmpty == true) else {
-            throw MemberRefusal(.fencedMemberEpoch, "The member epoch is not the current one. Give up all tasks and join again.")
+            let known = member.progress.epoch
+            throw MemberRefusal(
+                .fencedMemberEpoch,
+                "The streams group member has a \(epoch > known ? "greater" : "smaller") member epoch (\(epoch)) than the one known by "
+                    + "the group coordinator (\(known)). The member must abandon all its partitions and rejoin.")
         }
         guard group.layout.obstacle == nil, foreign?.allSatisfy(group.layout.has) == false else { return }
         throw MemberRefusal(.invalidRequest, "The member names a task that does not exist in the topology.")
@@ -189,6 +194,19 @@ extension StreamsGroupHeartbeatResponse {
             $0.warmupTasks = nil
             $0.partitionsByUserEndpoint = nil
         }
+    }
+
+    /// The response with the result of the attempt to create internal topics, in place of the result of any earlier attempt.
+    package func reporting(creationFailure: String?) -> Self {
+        guard var statuses = status,
+            let index = statuses.firstIndex(where: { $0.statusCode == StreamsStatus.missingInternalTopics.rawValue })
+        else { return self }
+        // Topic names contain no semicolon.
+        let missing = String(statuses[index].statusDetail.prefix { $0 != ";" })
+        statuses[index].statusDetail = creationFailure.map { "\(missing); \($0.prefix(bytesMax: 1024))" } ?? missing
+        var response = self
+        response.status = statuses
+        return response
     }
 
     package static func failed(_ code: ErrorCode, _ message: String? = nil) -> Self {
