@@ -104,7 +104,7 @@ extension ConsumerGroups {
             offsets.history.noteDeletion(of: group, by: client, &decision)
             state.log(.deleted, of: group, in: &decision)
         }
-        decision.respond(reply, isKnown ? .none : group.isEmpty ? .invalidGroupId : .groupIdNotFound)
+        decision.respond(reply, isKnown ? .none : .groupIdNotFound)
     }
 
     /// Everything that this coordinator knows about a group, committed or not; nil if the group is unknown.

@@ -45,7 +45,7 @@ struct StreamsGroupHeartbeatHandler: RequestHandler, Unaudited {
 
     func handle(_ message: StreamsGroupHeartbeatRequest, _ request: Request) {
         guard cluster.enablesStreamsProtocol else {
-            return request.respond(Response.failed(.unsupportedVersion, "The streams group protocol is disabled on this node."))
+            return request.respond(Response.failed(.unsupportedVersion))
         }
         let sources = message.sourceTopics
         let internals = message.internalTopics

@@ -11,9 +11,9 @@ package struct BoundedKey<Value: Sendable>: Sendable {
         update: ConfigDefinition.Update, _ documentation: String
     ) {
         let kind = own.name.prefix { $0 != "." }
-        func key(_ infix: String, _ value: Int, isListed: Bool, update: ConfigDefinition.Update = .atStart, _ text: String) -> BrokerKey<
-            Value
-        > {
+        func key(
+            _ infix: String, _ value: Int, isListed: Bool, update: ConfigDefinition.Update = .atStart, _ text: String
+        ) -> BrokerKey<Value> {
             let name = "group.\(kind)\(infix)\(own.name.dropFirst(kind.count))"
             return BrokerConfigs.key(name, own.type, "\(value)", rule, update, isListedOnlyWhenSet: !isListed, text)
         }

@@ -32,7 +32,8 @@ struct GroupMigration {
     func migrants(of name: String, mayLag: Bool) throws(MemberRefusal) -> [Migrant] {
         guard let group = classic.table.live[name], !group.members.isEmpty else { return [] }
         func refusal(_ reason: String) -> MemberRefusal {
-            MemberRefusal(.groupIdNotFound, "The group has classic members and cannot become a consumer group: \(reason).")
+            MemberRefusal(
+                .groupIdNotFound, "Cannot upgrade classic group \(name.prefix(bytesMax: 1024)) to consumer group because \(reason).")
         }
         let settings = state.catalog.settings
         guard settings.allowsUpgrade else { throw refusal("group.consumer.migration.policy does not allow it") }
@@ -50,7 +51,9 @@ struct GroupMigration {
                 throw refusal("a member's assignment cannot be parsed")
             }
             guard assignment.userData?.readableBytes ?? 0 == 0 || Self.standardProtocols.contains(group.protocolName ?? "") else {
-                throw refusal("its assignor sends user data, which a server-side assignor cannot")
+                throw refusal(
+                    "an unsupported custom assignor is in use. "
+                        + "Please refer to the documentation or switch to a default assignor before re-attempting the upgrade")
             }
             let assigned = assignment.assignedPartitions.flatMap { topic in
                 topic.partitions.map { GroupPartition(topic: topic.topic, partition: $0) }

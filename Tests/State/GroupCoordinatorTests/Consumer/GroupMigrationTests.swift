@@ -238,4 +238,11 @@ struct GroupMigrationTests {
         }
         #expect(codes == [ErrorCode.none, .groupMaxSizeReached])
     }
+
+    @Test func aRejectedUpgradeHasKafkasMessage() {
+        let coordinator = TestCoordinator.withTopic()
+        _ = classicOwner(in: coordinator, protocolName: "stream", userData: [1])
+        let message = TestConsumer(coordinator, "a").join().value?.errorMessage
+        #expect(message?.hasPrefix("Cannot upgrade classic group g to consumer group because an unsupported custom assignor") == true)
+    }
 }

@@ -70,7 +70,7 @@ struct ConsumerGroupHeartbeatHandler: RequestHandler, Unaudited {
 
     private func perform(_ message: ConsumerGroupHeartbeatRequest, _ request: Request) {
         guard cluster.enablesConsumerProtocol else {
-            return request.respond(Self.failure(.unsupportedVersion, "The consumer group protocol is disabled on this node."))
+            return request.respond(Self.failure(.unsupportedVersion))
         }
         let owned = (message.topicPartitions ?? []).reduce(0) { $0 + 1 + $1.partitions.count }
         guard request.context.take(work: owned + (message.subscribedTopicNames?.count ?? 0)) else {

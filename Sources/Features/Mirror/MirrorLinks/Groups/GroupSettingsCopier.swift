@@ -26,7 +26,7 @@ struct GroupSettingsPlan: Sendable {
     /// Nil if the source has only settings under that name.
     let kind: SourceGroup.Kind?
     let settings: [String: Setting]
-    /// Martlet omits most settings that are not set.
+    /// Martlet omits some settings unless they are set.
     var isSourceMartlet = false
     let node: NodeID
     var staticConfigs: [String: String] = [:]
