@@ -129,6 +129,13 @@ struct ConsumerTargetTests {
         #expect(b.epoch == 3)
     }
 
+    @Test func aTopicIsUnsubscribedBeforeTheNextTarget() throws {
+        coordinator.metadata.change { $0.timing.assignmentInterval = .seconds(10) }
+        coordinator.stableConsumers("a")[0].send { $0.subscribedTopicNames = [] }
+        let group = try #require(coordinator.consumerGroup)
+        #expect(!group.hasCurrentTarget && !group.subscription.includes("t"))
+    }
+
     @Test func aBurstOfJoinsSharesItsAssignments() {
         coordinator.comparesImages = false
         let members = (100..<200).map { TestConsumer(coordinator, "m\($0)") }

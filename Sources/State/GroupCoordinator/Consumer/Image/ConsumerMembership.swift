@@ -36,9 +36,11 @@ package struct ConsumerMembership: Equatable, Sendable {
 
     var subscription: GroupSubscription {
         if members.isEmpty { return .none }
+        let hasPattern = index.subscriptions.keys.contains { $0.pattern != nil }
         // An expression that is not resolved yet may match any topic.
-        if !hasCurrentTarget, index.subscriptions.keys.contains(where: { $0.pattern != nil }) { return .unreadable }
-        var names = Set(topics.values.map(\.name))
+        if hasPattern, !hasCurrentTarget { return .unreadable }
+        // The target has the topics that expressions match. An outdated one also has those that the members have given up.
+        var names: Set<String> = hasPattern ? Set(topics.values.map(\.name)) : []
         for subscription in index.subscriptions.keys { names.formUnion(subscription.names.map(\.text)) }
         return .topics(names)
     }

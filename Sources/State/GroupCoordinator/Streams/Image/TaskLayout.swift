@@ -106,7 +106,8 @@ struct TaskLayout: Equatable, Sendable {
         let found = settled[other] ?? 0
         let detail =
             sources.contains(first) && !sources.contains(other)
-            ? "Number of partitions [\(found)] of repartition topic [\(other)] doesn't match number of partitions [\(size)] of the source topic."
+            ? "Number of partitions [\(found)] of repartition topic [\(other)] "
+                + "doesn't match number of partitions [\(size)] of the source topic."
             : "Following topics do not have the same number of partitions: [{\(first)=\(size), \(other)=\(found)}]"
         throw Obstacle(status: .incorrectlyPartitionedTopics, detail: detail)
     }
