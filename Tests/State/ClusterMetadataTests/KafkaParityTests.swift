@@ -73,9 +73,10 @@ struct KafkaParityTests {
         #expect(message == "\(name) must be \(bound)")
     }
 
-    @Test mutating func aHeartbeatIntervalMustBeBelowTheDefaultSessionTimeout() {
-        let message = set(
-            "streams.heartbeat.interval.ms", "50000", of: .group("g"), statics: ["group.streams.max.heartbeat.interval.ms": "55000"])
+    @Test mutating func aHeartbeatIntervalIsComparedOnlyWithTheGroupsOwnSessionTimeout() {
+        set("streams.heartbeat.interval.ms", "50000", of: .group("g"), statics: ["group.streams.max.heartbeat.interval.ms": "55000"])
+        #expect(image.groupConfigs["g"] == ["streams.heartbeat.interval.ms": "50000"])
+        let message = set("streams.session.timeout.ms", "50000", of: .group("g"))
         #expect(message == "streams.session.timeout.ms must be greater than streams.heartbeat.interval.ms")
     }
 

@@ -33,10 +33,12 @@ package enum GroupConfigs {
     }
 
     /// Checks the constraints between a group's settings. Returns nil if they hold.
-    static func problem(together configs: [String: String], _ broker: BrokerSettings) -> ConfigProblem? {
+    ///
+    /// Unlike Kafka, it ignores the broker's defaults. Stored settings that exceed those must still be changed, mirrored and restored.
+    static func problem(together configs: [String: String]) -> ConfigProblem? {
         for kind in ["consumer", "share", "streams"] {
             let name = "\(kind).session.timeout.ms"
-            guard let session = (configs[name] ?? brokerName(of: name).flatMap(broker.text)).flatMap({ Int64($0) }),
+            guard let session = configs[name].flatMap({ Int64($0) }),
                 let heartbeat = configs["\(kind).heartbeat.interval.ms"].flatMap({ Int64($0) }), heartbeat >= session
             else { continue }
             return ConfigProblem("\(name) must be greater than \(kind).heartbeat.interval.ms")

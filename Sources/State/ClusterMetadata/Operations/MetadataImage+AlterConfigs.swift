@@ -81,8 +81,7 @@ extension MetadataImage {
                 kind: "group", current: groupConfigs[group] ?? [:],
                 definition: { name in GroupConfigs.definition(name, in: self, node: node, staticConfigs: staticConfigs) },
                 fallback: { _ in nil },
-                problemTogether: { GroupConfigs.problem(together: $0, BrokerSettings(of: node, in: self, staticConfigs: staticConfigs)) },
-                command: { .setGroupConfigs(group: group, $0) })
+                problemTogether: GroupConfigs.problem(together:), command: { .setGroupConfigs(group: group, $0) })
         }
     }
 
