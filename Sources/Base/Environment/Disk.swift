@@ -41,8 +41,8 @@ public protocol Disk: Sendable {
 public struct DiskTraffic: Sendable, Equatable {
     /// Written to any file.
     public var written: Int64
-    /// Queued for the device or stored by it, in ``DiskFile/syncAppended(from:)``. A byte may count at both steps. The number grows while
-    /// that call blocks, so it tells a busy disk from one that hangs.
+    /// Queued for the device or stored by it, in ``DiskFile/syncAppended(from:)``. A byte may count at both steps, and when it is queued
+    /// ahead of that call. The number grows while that call blocks, so it tells a busy disk from one that hangs.
     public var writtenOut: Int64
 
     public init(written: Int64 = 0, writtenOut: Int64 = 0) {

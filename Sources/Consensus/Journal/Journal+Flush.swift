@@ -17,6 +17,8 @@ extension Journal {
             }
             return (batches, shared.erasureStep, shared.wantsProbe, shared.offline)
         }
+        let bytes = batches.reduce(0) { $0 + $1.bytes }
+        let start = clock?.now
         let flushed: Bool
         do throws(JournalError) {
             flushed = try writer.withLock { writer throws(JournalError) in
@@ -26,6 +28,7 @@ extension Journal {
                 if couldLink, let failure = writer.bypass.linkFailure { client.linkFailed(failure.description) }
                 if mutant == .answerBeforeSync { complete(batches) }
                 if let written { try writer.sync(written, clock: clock) }
+                if let start, let clock { writer.bypass.noteFlush(bytes: bytes, from: start, to: clock.now) }
                 return written != nil
             }
         } catch { return stop(error) }
@@ -45,7 +48,6 @@ extension Journal {
         let (statistics, wanted, prepared, erasure) = writer.withLock {
             ($0.statistics, $0.takeWantedCheckpoints(), $0.preparedBytes, $0.erasure.status)
         }
-        let bytes = batches.reduce(0) { $0 + $1.bytes }
         let (more, sync) = shared.withLock { shared in
             shared.waitingBytes -= bytes
             invariant(shared.waitingBytes >= 0, "a journal batch must be flushed only once")

@@ -193,6 +193,7 @@ package struct Server {
         await drain(cores)
         await flush.flushNode()
         await awaitLastReports(node, cores: cores)
+        environment.stopPacing()
         let deadline = max(stopBegan + Self.stopTime, environment.clock.now + Self.checkpointTimeMin)
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             node.checkpointAll(until: deadline) { done.resume() }

@@ -55,7 +55,7 @@ def test_large_appends_that_saturate_all_disks_move_no_leader(new_cluster: Calla
         assert not node.says("the disk is slow", timeout=0)
 
 
-def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callable[..., Cluster], disks: LimitedDisks) -> None:
+def test_a_checkpoint_on_a_saturated_disk_stalls_no_sync_and_moves_no_leader(new_cluster: Callable[..., Cluster], disks: LimitedDisks) -> None:
     """The topic has one replica, so that the other disks are idle during the checkpoint. With more replicas they are so only by chance."""
     # Only records that go through the journal leave work for a checkpoint.
     cluster = new_cluster(config={"limits.journal.uncheckpointed-bytes-max": 60_000_000, "limits.journal.bypass-bytes-min": "1GiB"}, start=False)
@@ -65,17 +65,14 @@ def test_a_checkpoint_that_saturates_a_disk_moves_no_leader(new_cluster: Callabl
     cluster.nodes[0].martlet("topics", "create", "load", "--partitions", "1", "--replication-factor", "1")
     busy = cluster.leader("load", 0)
 
-    def stalls_the_journal() -> bool:
-        produce(busy, 70)
-        return busy.says("[slow_sync]", timeout=0)
-
     with Group(cluster, "confluent", 1, commit="count", every=0.1, session_ms=6000, heartbeat_ms=1000) as group:
         until("the new cluster has elected all leaders, and moved them to the preferred nodes", lambda: has_settled(cluster))
         group.name = next(name for name in (f"group-{n}" for n in range(200)) if cluster.coordinator(name) is busy)
         [member] = group.working(1)
         before = elections(cluster)
-        # The kernel may write a segment back before its checkpoint does.
-        until("a journal sync waits a second for a checkpoint", stalls_the_journal)
+        produce(busy, 70)
+        until("the partition has a checkpoint", lambda: any((busy.directory / "data/partitions").glob("*/manifest")))
+        assert not busy.says("[slow_sync]", timeout=0), "the segment is written back as it grows, so no sync waits for all of it"
         assert not busy.says("the disk is slow", timeout=0)
         assert elections(cluster) == before
         assert member.all("ack") and not member.all("lost", "refused")

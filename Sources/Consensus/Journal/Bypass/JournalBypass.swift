@@ -23,7 +23,11 @@ struct JournalBypass: Sendable {
     private static let quietBacklogBytes: Int64 = 4 << 20
 
     private let disk: any Disk
-    private let bytesMin: Int
+    /// The bytes for one file in one flush whose path depends on the ``BypassChoice``.
+    private let medium: Range<Int>
+    private var choice = BypassChoice()
+    /// The bytes of medium appends in the current flush.
+    private var mediumBytes = 0
     private(set) var links: FileLinks
     /// The groups that may have got a link without a record.
     private var linkedGroups: [RaftGroupID] = []
@@ -33,7 +37,8 @@ struct JournalBypass: Sendable {
     init(on disk: any Disk, links: FileLinks, limits: JournalLimits) {
         self.disk = disk
         self.links = links
-        bytesMin = limits.bypassBytesMin
+        let bytesMin = min(max(0, limits.bypassBytesMin), Int.max / BypassChoice.mediumFactor)
+        medium = bytesMin..<bytesMin * BypassChoice.mediumFactor
     }
 
     /// Writes and syncs the entries of the files that have enough bytes in these batches, and replaces them with references.
@@ -45,6 +50,8 @@ struct JournalBypass: Sendable {
         for batch in batches {
             for (_, plan) in batch.plans { bytes[plan.path, default: 0] += plan.range.count }
         }
+        mediumBytes = bytes.values.filter { medium.contains($0) }.reduce(0, +)
+        let bytesMin = choice.bypassesMedium ? medium.lowerBound : medium.upperBound
         var targets: [String: Target] = [:]
         for number in batches.indices {
             for (operation, plan) in batches[number].plans where bytes[plan.path, default: -1] >= bytesMin {
@@ -62,6 +69,12 @@ struct JournalBypass: Sendable {
         }
         try sync(targets.sorted { $0.key < $1.key }.map(\.value))
         return !targets.isEmpty
+    }
+
+    /// Measures the flush that has just become durable.
+    mutating func noteFlush(bytes: Int, from start: Instant, to end: Instant) {
+        choice.noteFlush(bytes: bytes, mediumBytes: mediumBytes, from: start, to: end)
+        mediumBytes = 0
     }
 
     /// Call it after each durable flush.

@@ -11,7 +11,7 @@ struct JournalWriter: Sendable {
     var index: JournalIndex
     private(set) var statistics = JournalStatistics()
     private(set) var erasure: ErasureRound
-    private(set) var bypass: JournalBypass
+    var bypass: JournalBypass
 
     private var segment: UInt64
     private var file: any DiskFile

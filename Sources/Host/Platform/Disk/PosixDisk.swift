@@ -16,6 +16,7 @@ package final class PosixDisk: Disk {
     let spares = SpareFiles()
     private let shortages = ShortageRecorder()
     private let counters = TrafficCounters()
+    let pacer = DiskPacer()
 
     /// The name of the lock file in the data directory.
     package static let lockName = "lock"
@@ -66,7 +67,7 @@ package final class PosixDisk: Disk {
             case .create: O_RDWR | O_CREAT
             }
         let file = try shortages.watching { () throws(DiskError) in try PosixDescriptor.open(path, below: root.number, flags) }
-        return PosixFile(file, path: path, lock: lock, counters: counters)
+        return PosixFile(file, path: path, lock: lock, counters: counters, pacer: pacer)
     }
 
     package func createPromptly(_ path: String) throws(DiskError) -> any DiskFile {

@@ -11,6 +11,9 @@ package final class PosixFile: DiskFile {
     /// False for a file that ends with the process, and so needs no sync.
     private let isDurable: Bool
     private let counters: TrafficCounters
+    private let pacer: DiskPacer?
+    /// Differs between files, and stays the same when this process opens a file again.
+    let writebackSeed: UInt64
 
     /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
@@ -20,12 +23,17 @@ package final class PosixFile: DiskFile {
     private static let progressBytes = 1 << 20
     private static let startWriting: UInt32 = 2  // SYNC_FILE_RANGE_WRITE
 
-    init(_ file: PosixDescriptor, path: String, lock: PosixDescriptor, counters: TrafficCounters, isDurable: Bool = true) {
+    init(
+        _ file: PosixDescriptor, path: String, lock: PosixDescriptor, counters: TrafficCounters, pacer: DiskPacer? = nil,
+        isDurable: Bool = true
+    ) {
         self.file = file
         self.path = path
         self.lock = lock
         self.counters = counters
+        self.pacer = pacer
         self.isDurable = isDurable
+        writebackSeed = UInt64(truncatingIfNeeded: path.hashValue)
     }
 
     package var descriptor: Int32? { file.number }
@@ -54,7 +62,9 @@ package final class PosixFile: DiskFile {
     package func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         let failure = pieces.count == 1 ? writeOne(at: offset, pieces[0]) : writeGathered(at: offset, pieces)
         if failure != 0 { throw DiskError(errno: failure, operation: "write", path: path) }
-        counters.noteWritten(pieces.reduce(0) { $0 + $1.count })
+        let count = pieces.reduce(0) { $0 + $1.count }
+        counters.noteWritten(count)
+        pacer?.noteWritten(offset..<offset + Int64(count), to: self)
     }
 
     package func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
@@ -75,6 +85,8 @@ package final class PosixFile: DiskFile {
     }
 
     package func sync() throws(DiskError) {
+        let start = MachineClock().now
+        defer { pacer?.noteSync(begunAt: start) }
         while isDurable, fdatasync(file.number) != 0 {
             // An interrupted call has lost nothing; any other failure may have dropped the dirty pages.
             if errno != EINTR { throw DiskError(.syncFailed, operation: "sync", path: path) }
@@ -111,6 +123,7 @@ package final class PosixFile: DiskFile {
 
     package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
         guard isDurable else { return }
+        pacer?.wait(for: .write(bytes: count))
         switch writeBack(from: offset, count: count, martlet_write_and_wait) {
         case 0: return
         // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
@@ -123,6 +136,12 @@ package final class PosixFile: DiskFile {
     package func startWriteOut(from offset: Int64, count: Int) {
         // Queueing consumes no write-back error, so after a failure the sync does the work, or reports it.
         if isDurable, count > 0 { _ = writeBack(from: offset, count: count, Self.startWriting) }
+    }
+
+    /// This is a part of a checkpoint's work, so it counts as progress: a disk that is busy with it is not slow.
+    func startEarlyWriteback(of range: Range<Int64>) {
+        startWriteOut(from: range.lowerBound, count: range.count)
+        counters.noteWrittenOut(range.count)
     }
 
     /// - Returns: 0, or the errno.

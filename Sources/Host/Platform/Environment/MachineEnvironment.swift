@@ -23,6 +23,7 @@ package final class MachineEnvironment: NodeEnvironment {
     package let replayWitness: (any ReplayWitness)?
     private static let archivingThreadsMax = 256
     private static let checkpointThreadsMax = 64
+    private let pacer: DiskPacer
     private let logger: Logger
     private let seed: UInt64?
     private let generators = Atomic<UInt64>(0)
@@ -46,9 +47,14 @@ package final class MachineEnvironment: NodeEnvironment {
         self.seed = seed
         self.stop = stop
         let journalThread = ThreadLane(name: "journal")
+        // Other disks report no syncs, so their pacer never pauses.
+        let pacer = (disk as? PosixDisk)?.pacer ?? DiskPacer()
+        self.pacer = pacer
+        journalThread.run { pacer.adoptJournalThread() }
         // One sync then covers the turns of all cores.
         journalLane = (cores as? EventLoopCores)?.pool.gathering(journalThread) ?? journalThread
-        backgroundLane = AssistedLane(name: "background", threads: min(Self.checkpointThreadsMax, checkpointThreads))
+        backgroundLane = PacedLane(
+            AssistedLane(name: "background", threads: min(Self.checkpointThreadsMax, checkpointThreads)), pacer: pacer)
         cleaningLane = ThreadLane(name: "cleaning")
         readLane = ParallelLane(name: "read", threads: 4)
         loginLane = ThreadLane(name: "logins")
@@ -63,6 +69,9 @@ package final class MachineEnvironment: NodeEnvironment {
         archivingLane = archive == nil ? backgroundLane : BalancedLane(name: "archive", threads: archiving)
         retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
+
+    /// Lets background work use the whole disk from now on. Call it before the checkpoints of a shutdown.
+    package func stopPacing() { pacer.stop() }
 
     package func random(for part: String) -> SeededRandom {
         // One output of a generator reveals its state. With a shared seed, the cluster id would reveal all other generators' numbers.

@@ -1,0 +1,80 @@
+import Environment
+import Glibc
+import Synchronization
+
+/// Spreads the background writes of one disk over time, as ``DiskPace`` decides, so that the journal's syncs do not wait for a burst.
+/// It does nothing until it knows the journal's thread. Thread-safe.
+final class DiskPacer: Sendable {
+    private let clock = MachineClock()
+    private let pace = Mutex(DiskPace())
+    private let journalThread = Atomic<pthread_t>(0)
+    /// Written by the journal's thread since its last sync.
+    private let journalBytes = Atomic<Int>(0)
+    /// Starting writeback blocks while the device's queue is full, so no event loop may do it.
+    private static let lane = ThreadLane(name: "writeback")
+
+    private var isOnJournalThread: Bool { journalThread.load(ordering: .relaxed) == pthread_self() }
+
+    /// Call it on the journal's thread.
+    func adoptJournalThread() { journalThread.store(pthread_self(), ordering: .relaxed) }
+
+    func stop() { pace.withLock { $0.stop() } }
+
+    /// Starts the writeback of a partition's file as it grows, so that its checkpoint finds little to write.
+    func noteWritten(_ range: Range<Int64>, to file: PosixFile) {
+        guard !isOnJournalThread else {
+            journalBytes.wrappingAdd(range.count, ordering: .relaxed)
+            return
+        }
+        let steps = DiskPace.completedSteps(by: range, seed: file.writebackSeed)
+        // Other files are synced at once, or are caches that need never reach the disk.
+        guard !steps.isEmpty, journalThread.load(ordering: .relaxed) != 0, file.path.hasPrefix("partitions/") else { return }
+        // The queue must not keep descriptors open.
+        Self.lane.run { [weak file] in file?.startEarlyWriteback(of: steps) }
+    }
+
+    func noteSync(begunAt start: Instant) {
+        guard isOnJournalThread else { return }
+        let bytes = journalBytes.exchange(0, ordering: .relaxed)
+        let now = clock.now
+        pace.withLock { $0.noteJournalSync(bytes: bytes, took: now - start, at: now) }
+    }
+
+    /// Blocks until the work may begin.
+    func wait(for work: @autoclosure () -> DiskPace.Work) {
+        let start = clock.now
+        while true {
+            let current = work()
+            guard let pause = pace.withLock({ $0.begin(current, waitingSince: start, at: clock.now) }) else { return }
+            usleep(UInt32(pause.nanosecondsSaturating / 1000) + 1)
+        }
+    }
+}
+
+/// Paces the sets of jobs that a lane gets, which are checkpoints. Single jobs do not pause.
+final class PacedLane: Lane {
+    private let lane: any Lane
+    private let pacer: DiskPacer
+    /// The jobs of all sets that have not begun.
+    private let waiting = Atomic<Int>(0)
+
+    init(_ lane: any Lane, pacer: DiskPacer) {
+        self.lane = lane
+        self.pacer = pacer
+    }
+
+    func run(_ job: @escaping @Sendable () -> Void) { lane.run(job) }
+
+    func run(together jobs: [@Sendable () -> Void]) {
+        waiting.wrappingAdd(jobs.count, ordering: .relaxed)
+        lane.run(together: jobs.map(paced))
+    }
+
+    private func paced(_ job: @escaping @Sendable () -> Void) -> @Sendable () -> Void {
+        { [self] in
+            pacer.wait(for: .checkpoint(backlog: waiting.load(ordering: .relaxed) - 1))
+            waiting.wrappingSubtract(1, ordering: .relaxed)
+            job()
+        }
+    }
+}
