@@ -11,6 +11,10 @@ struct LeaderTableTests {
         func wake(core: Int) {}
     }
 
+    private final class Time: Sendable {
+        let now = Mutex(Instant.origin)
+    }
+
     private final class Told: Sendable {
         let lines = Mutex<[String]>([])
     }
@@ -20,6 +24,18 @@ struct LeaderTableTests {
         table.announce(.firstPartition, LeaderTable.Leader(node: node, term: Term(5)))
         table.forget(.firstPartition)
         #expect(table.election(of: .firstPartition, among: [node], Presence(own: node))?.formerLeader?.node == node)
+    }
+
+    @Test func aLeaderThatResignedCountsUntilTheElectionEnds() {
+        let (shard, former, end) = (RaftGroupID(1), NodeID(1), Instant.origin + .seconds(3))
+        let clock = Time()
+        let table = LeaderTable(cores: OneCore(), now: { clock.now.withLock { $0 } })
+        table.announce(shard, LeaderTable.Leader(node: former, term: Term(1)))
+        #expect(table.lastMove(of: shard) == nil)
+        table.resign(shard, from: former)
+        clock.now.withLock { $0 = end }
+        table.announce(shard, LeaderTable.Leader(node: NodeID(2), term: Term(2)))
+        #expect(table.shards([shard], ledBy: former, since: end) == [shard] && table.lastMove(of: shard) == end)
     }
 
     @Test func theTermOfAClearedLeaderIsKeptUntilItsGroupIsRemoved() {

@@ -35,6 +35,7 @@ package final class GatewayShared: Sendable {
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
     package let limitRejections = LimitRejections()
+    let recentListings = RecentListings()
     let autoCreationLog = LogLimiter<AllLines>(lines: 20, per: .seconds(200))
 
     /// - Parameter problems: those that the node's services set.

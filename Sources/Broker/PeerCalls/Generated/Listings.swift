@@ -15,24 +15,29 @@ package struct ListGroupsCall: PeerCall {
     package var shard: RaftGroupID
     package var states: [String]
     package var types: [String]
+    /// If it is set, the list is empty unless this client may have missed the shard.
+    package var clientID: String?
 
-    package init(shard: RaftGroupID, states: [String], types: [String]) {
+    package init(shard: RaftGroupID, states: [String], types: [String], clientID: String?) {
         self.shard = shard
         self.states = states
         self.types = types
+        self.clientID = clientID
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let shard = try RaftGroupID(from: &reader)
         let states = try [String](from: &reader)
         let types = try [String](from: &reader)
-        self.init(shard: shard, states: states, types: types)
+        let clientID = try String?(from: &reader)
+        self.init(shard: shard, states: states, types: types, clientID: clientID)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.shard.write(to: &writer)
         self.states.write(to: &writer)
         self.types.write(to: &writer)
+        self.clientID.write(to: &writer)
     }
 }
 
@@ -65,24 +70,29 @@ package struct ListTransactionsCall: PeerCall {
     package var states: [String]
     /// If it is not negative, only transactions that have run for more milliseconds are listed.
     package var duration: Int64
+    /// If it is set, the list is empty unless this client may have missed the shard.
+    package var clientID: String?
 
-    package init(shard: RaftGroupID, states: [String], duration: Int64) {
+    package init(shard: RaftGroupID, states: [String], duration: Int64, clientID: String?) {
         self.shard = shard
         self.states = states
         self.duration = duration
+        self.clientID = clientID
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let shard = try RaftGroupID(from: &reader)
         let states = try [String](from: &reader)
         let duration = try Int64(from: &reader)
-        self.init(shard: shard, states: states, duration: duration)
+        let clientID = try String?(from: &reader)
+        self.init(shard: shard, states: states, duration: duration, clientID: clientID)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.shard.write(to: &writer)
         self.states.write(to: &writer)
         self.duration.write(to: &writer)
+        self.clientID.write(to: &writer)
     }
 }
 
