@@ -144,7 +144,7 @@ class Applications(contextlib.ExitStack):
             groups = json.loads(output.splitlines()[0])
             assert sorted(group["group"] for group in groups if group["group"] in IDLE_GROUPS) == sorted(IDLE_GROUPS)
             output = self.cluster.nodes[0].martlet("cluster", "status", "--output", "json", bootstrap=self.cluster.address, status=None)
-            assert not [kind for kind in OUTAGES if f'"{kind}"' in output]
+            assert not [kind for kind in OUTAGES if f'"{kind}"' in output], output
 
         def check_readiness() -> None:
             for number, node in enumerate(self.cluster.nodes, 1):
@@ -180,7 +180,7 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
         other.martlet("topics", "create", "scratch", "--partitions", str(len(PARTITIONS)))
         write(producer, "scratch")
     with applications.during("a move"):
-        for replicas in (f"{chosen},{chosen % 3 + 1}", "1,2,3"):
+        for replicas in (str(chosen), "1,2,3"):
             health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas, "--allow-lower-fault-tolerance")
     with applications.during("a busy machine"):
         # Pauses stand for a lack of processor time, which would slow other tests too.

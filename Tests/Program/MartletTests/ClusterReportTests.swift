@@ -81,6 +81,13 @@ struct ClusterReportTests {
         #expect(ClusterReport(survey).problems.map(\.kind) == [.noController, .noLeader])
     }
 
+    @Test func aReassignmentThatEndsOrBeginsDuringTheSurveyIsNoOutage() async throws {
+        var survey = view([(1, [1, 2], [1]), (1, [1], [1]), (1, [1, 2], [1])])
+        let later = view([(1, [1, 2], [1, 2]), (1, [1, 2], [1]), (1, [1, 2], [1])]).view
+        survey.view = try await survey.confirmedView { later }
+        #expect(ClusterReport(survey).withoutMajority.map(\.partition) == [2])
+    }
+
     @Test func theReportNamesEverythingThatIsMissing() {
         let report = ClusterReport(view([(-1, [1, 2], [1]), (2, [2, 1], [2]), (2, [3, 2], [2, 3])]))
         #expect(report.withoutLeader.map(\.partition) == [0])

@@ -15,12 +15,12 @@ package struct ReplicaSet: Equatable, Sendable {
     package init(_ group: RaftGroupID, target: [NodeID], ledBy leader: NodeID?, in image: MetadataImage, _ sync: SyncTable.View) {
         let lacking = leader.map { sync.lacking(group, ledBy: $0) } ?? []
         let former = image.moves[group]
-        // The end of a partition's reassignment can overtake the leader's report.
-        let reported = former != nil || !group.isPartition ? leader.flatMap { sync.members(of: group, ledBy: $0) } : nil
-        guard let voters = reported?.voters ?? former else {
+        let reported = leader.flatMap { sync.members(of: group, ledBy: $0) }
+        guard former != nil || !group.isPartition, let voters = reported?.voters ?? former else {
             replicas = target
             self.voters = target
-            outOfSync = lacking
+            // The end of a partition's reassignment can overtake the leader's report. Its new replicas have caught up since then.
+            outOfSync = reported.map { lacking.filter($0.voters.contains) } ?? lacking
             return
         }
         let inSync = voters.filter { !lacking.contains($0) } + (reported?.caughtUp ?? [])

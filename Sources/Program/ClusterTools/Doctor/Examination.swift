@@ -48,6 +48,9 @@ package struct Examination: Sendable {
                 facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
             }
             facts.legacyStates = await client.states(of: facts.survey(of: view).legacyNodes)
+            facts.view = try await facts.survey(of: view).confirmedView { () async throws(KafkaClientError) in
+                try await .surveyed(by: client)
+            }
             facts.coordinatorFailure = await coordinatorFailure(client)
             // Older servers do not support ListTransactions.
             if facts.coordinatorFailure == nil, try await client.version(of: ListTransactionsRequest.self, at: .any) != nil {

@@ -110,6 +110,24 @@ struct ClusterSurvey {
         return facts
     }
 
+    /// The view, in which the partitions that seem to lack a majority are read again. It is older than the accounts, so it may show the
+    /// new replicas of a reassignment as missing, although the accounts count them as voters.
+    func confirmedView(reading read: @Sendable () async throws(KafkaClientError) -> ClusterView) async throws(KafkaClientError)
+        -> ClusterView
+    {
+        let doubtful = Set(facts.partitions.filter { $0.condition == .withoutMajority }.map { TopicPartition($0.topic, $0.index) })
+        guard !doubtful.isEmpty else { return view }
+        let later = Dictionary(try await read().topics.map { ($0.name, $0.partitions) }) { $1 }
+        var confirmed = view
+        for (place, topic) in view.topics.enumerated() {
+            for (index, partition) in zip(topic.partitions.indices, later[topic.name] ?? [])
+            where doubtful.contains(TopicPartition(topic.name, partition.index)) {
+                confirmed.topics[place].partitions[index] = partition
+            }
+        }
+        return confirmed
+    }
+
     private func contact(with node: Int32) -> HealthFacts.Node.Contact {
         if view.isSingleAddress {
             return bootstrapAccounts.contains(where: { $0.node == node && otherCluster(of: $0) == nil }) ? .responds : .notTried

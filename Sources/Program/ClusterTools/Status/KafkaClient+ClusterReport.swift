@@ -20,6 +20,7 @@ extension KafkaClient {
             survey.bootstrapAccounts = [try await connection(to: .any).account()] + (await view.accountsBehindSingleAddress(options))
         }
         survey.legacyStates = await states(of: survey.legacyNodes)
+        survey.view = try await survey.confirmedView { () async throws(KafkaClientError) in try await .surveyed(by: self) }
         var report = ClusterReport(survey)
         let reachable = view.isSingleAddress ? view.brokers[0].id : report.nodes.first(where: { $0.problem == nil })?.id
         if let node = reachable { await addFeatureLevels(&report, asking: node) }

@@ -137,6 +137,14 @@ import Testing
         }
     }
 
+    @Test func aReportFromBeforeTheEndOfAReassignmentShowsNoOutage() throws {
+        let (sync, group, nodes) = (SyncTable(), cluster.partition, [NodeID(1), NodeID(2), NodeID(3)])
+        let members = ChangingMembers(group: group, voters: [nodes[0]], caughtUp: [])
+        sync.note([group: [nodes[1], nodes[2]]], changing: [group: members], from: nodes[0], core: 0)
+        let image = try #require(cluster.metadata(on: 1))
+        #expect(ReplicaSet(group, target: nodes, ledBy: nodes[0], in: image, sync.view).outOfSync.isEmpty)
+    }
+
     @Test func aRepeatedPauseCausesNoElectionButAKillDoes() throws {
         pause(1, seconds: 2)
         try cluster.run(until: "the first pause causes an election") { cluster.leader(among: [2, 3]) != nil }
