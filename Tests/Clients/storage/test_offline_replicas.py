@@ -15,7 +15,8 @@ from adapters import offsets
 from adapters.confluent import Confluent
 from adapters.java import Java
 from harness.cluster import Cluster
-from harness.health import commits, problems, wait_for_healthy_status
+from harness.health import commits, problems, status, wait_for_healthy_status
+from harness.majority import lose_disk
 from harness.node import Node
 from harness.records import Record
 from harness.waiting import DEADLINE, until
@@ -173,6 +174,38 @@ def test_entries_that_no_replica_can_apply_are_skipped_with_consent(new_cluster:
     write(cluster.address, "scratch", [b"late"])
     expect(cluster.address, "scratch", [VALUES[0], VALUES[2], b"late"])
     assert commits(cluster, "unlucky-group", "payments")
+
+
+def test_an_offline_shard_does_not_hide_the_other_groups_from_a_recovery(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"limits.groups.shards": 2})
+    create(cluster.nodes[0], "mail", VALUES)
+    victim = cluster.leader("mail", 0)
+    first = next(node for node in cluster.nodes if node is not victim)
+    commit = ("--topic", "mail", "--to-latest", "--create", "--execute")
+    first.martlet("groups", "reset-offsets", "readers-1", *commit)
+    lose_disk(victim)
+    victim.start()
+    assert victim.says("no leader can be elected for mail-0")
+    create(first, "payments", [b"payment"], replicas=3)
+    until("the node has its shards again", lambda: status(first)["shardsLacking"] == 0)
+    assert commits(cluster, "readers-2", "payments"), "this group is in the other shard"
+    until("all nodes have the entry", lambda: all(b"readers-2" in journal(node).read_bytes() for node in cluster.nodes))
+    for node in cluster.nodes:
+        cluster.pause(node)
+    for node in cluster.nodes:
+        node.kill()
+        plant_entry(node, b"readers-2")
+    for node in cluster.nodes:
+        node.launch()
+    for node in cluster.nodes:
+        until("the node stays in service", lambda: is_in_service(node))
+    until("the verdict names all nodes", lambda: offline_nodes(first) == {1, 2, 3})
+    until("the shard has an outage", lambda: "[no_coordinator]" in first.martlet("cluster", "status", status=None))
+
+    listed = first.martlet("groups", "list", "--timeout", "3", status=1)
+    said = first.martlet("cluster", "recover", "--topic", "mail", "--execute", "--accept-loss", "--timeout", "5", status=1)
+    assert "group readers-1: its committed offsets" in said and "run this command again" in said, listed + said
+    assert "readers-1" in listed and "the list is incomplete" in listed
 
 
 @pytest.mark.parametrize("remedy", ["try again", "skip"])

@@ -32,8 +32,7 @@ package struct CoordinatorPlans {
         var plan = Whole<Message>.gathered(message, from: nodes) {
             .with { $0[keyPath: code] = .coordinatorNotAvailable }
         } merge: { responses in
-            if let failed = responses.first(where: { !$0[keyPath: code].isNone }) { return failed }
-            var merged = responses[0]
+            var merged = responses.first { !$0[keyPath: code].isNone } ?? responses[0]
             merged.entries = responses.flatMap(\.entries)
             return merged
         }

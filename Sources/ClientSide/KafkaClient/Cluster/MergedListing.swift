@@ -1,3 +1,4 @@
+import KafkaMessages
 package import KafkaProtocol
 
 /// Lists groups or transactional ids, of which each node returns a part.
@@ -23,6 +24,38 @@ package struct MergedListing: Sendable {
             var parts: [(node: Int32, result: Result<Request.Response, KafkaClientError>)] = []
             for await part in tasks { parts.append(part) }
             return parts.sorted { $0.node < $1.node }
+        }
+    }
+
+    /// The groups, sorted by name.
+    /// - Parameter allowsOutage: if a coordinator is unavailable, return the groups of the others with that error, and do not wait for it.
+    package func groups(
+        states: [String] = [], types: [String] = [], allowsOutage: Bool
+    ) async throws(KafkaClientError) -> (groups: [GroupListing], outage: KafkaClientError?) {
+        let request = ListGroupsRequest.with {
+            $0.statesFilter = states
+            $0.typesFilter = types
+        }
+        return try await client.retrying { @Sendable () async throws(KafkaClientError) in
+            var groups: [GroupListing] = []
+            var outage: KafkaClientError?
+            for (node, result) in await send(request, to: try await client.coordinatingNodes(.group).map(\.id)) {
+                let version = try await client.version(of: ListGroupsRequest.self, at: .node(node)) ?? 0
+                if version < 4, !states.isEmpty { throw .invalid("this server is too old to filter groups by state (KIP-518)") }
+                if version < 5, !types.isEmpty { throw .invalid("this server is too old to filter groups by type (KIP-848)") }
+                let response = try result.get()
+                if !response.errorCode.isNone {
+                    let error = KafkaClientError.refused(response.errorCode, about: "the groups of node \(node)", detail: nil)
+                    guard allowsOutage, response.errorCode == .coordinatorNotAvailable else { throw error }
+                    outage = error
+                }
+                groups += response.groups.map { group in
+                    GroupListing(
+                        id: group.groupId, state: version >= 4 ? group.groupState : nil, type: version >= 5 ? group.groupType : nil,
+                        protocolType: group.protocolType, coordinator: node)
+                }
+            }
+            return (groups: try await merge(groups, of: .group, name: \.id, node: \.coordinator), outage: outage)
         }
     }
 

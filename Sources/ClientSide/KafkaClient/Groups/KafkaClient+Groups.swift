@@ -8,26 +8,7 @@ extension KafkaClient {
     ///   - states: list only groups in one of these states; empty for all.
     ///   - types: list only groups of one of these types; empty for all.
     public func listGroups(states: [String] = [], types: [String] = []) async throws(KafkaClientError) -> [GroupListing] {
-        let request = ListGroupsRequest.with {
-            $0.statesFilter = states
-            $0.typesFilter = types
-        }
-        return try await retrying { () async throws(KafkaClientError) in
-            var groups: [GroupListing] = []
-            for (node, result) in await MergedListing(self).send(request, to: try await self.coordinatingNodes(.group).map(\.id)) {
-                let version = try await self.version(of: ListGroupsRequest.self, at: .node(node)) ?? 0
-                if version < 4, !states.isEmpty { throw .invalid("this server is too old to filter groups by state (KIP-518)") }
-                if version < 5, !types.isEmpty { throw .invalid("this server is too old to filter groups by type (KIP-848)") }
-                let response = try result.get()
-                try Self.check(response.errorCode, "the groups of node \(node)", nil)
-                groups += response.groups.map { group in
-                    GroupListing(
-                        id: group.groupId, state: version >= 4 ? group.groupState : nil, type: version >= 5 ? group.groupType : nil,
-                        protocolType: group.protocolType, coordinator: node)
-                }
-            }
-            return try await MergedListing(self).merge(groups, of: .group, name: \.id, node: \.coordinator)
-        }
+        try await MergedListing(self).groups(states: states, types: types, allowsOutage: false).groups
     }
 
     /// Describes groups, in the order of `names`. The result includes groups that do not exist (``GroupDescription/exists``).

@@ -30,26 +30,36 @@ struct LostOffsets {
             if outcome.restartsEmpty { ends[outcome.place] = 0 }
         }
         guard !lostEpochs.isEmpty else { return }
-        // A shard without a replica has no offsets, but the groups of the other shards cannot be listed while it has no leader.
-        guard !outcomes.contains(where: { $0.state == .groups && !$0.isRecovered }) else {
-            giveUp(because: "a group coordinator has no leader")
-            return
-        }
-        var denial: KafkaClientError?
+        // No group must wait for an unavailable coordinator or a second run, because new records may hide its loss until then.
         do throws(KafkaClientError) {
-            for group in try await client.listGroups() where group.type != "share" {
-                do throws(KafkaClientError) {
-                    try await lowerOffsets(of: group.id)
-                } catch {
-                    // The other groups must not wait for a second run, because new records may hide their loss until then.
-                    guard error.code == .groupAuthorizationFailed || error.code == .topicAuthorizationFailed else { throw error }
-                    denial = error
-                }
+            let (available, outage) = try await MergedListing(client).groups(allowsOutage: true)
+            var denial = try await lowerOffsets(ofAll: available)
+            if outcomes.contains(where: { $0.state == .groups && !$0.isRecovered }) {
+                giveUp(because: "a group coordinator has no leader")
+            } else if outage != nil {
+                // A node may not have heard yet of a coordinator that was just recovered.
+                let repaired = Set(available.map(\.id))
+                let rest = try await client.listGroups().filter { !repaired.contains($0.id) }
+                denial = try await lowerOffsets(ofAll: rest) ?? denial
             }
             if let denial { giveUp(because: "\(denial)") }
         } catch {
             giveUp(because: "\(error)")
         }
+    }
+
+    /// - Returns: the last error of an ACL, which does not keep the other groups from their repair.
+    private mutating func lowerOffsets(ofAll groups: [GroupListing]) async throws(KafkaClientError) -> KafkaClientError? {
+        var denial: KafkaClientError?
+        for group in groups where group.type != "share" {
+            do throws(KafkaClientError) {
+                try await lowerOffsets(of: group.id)
+            } catch {
+                guard error.code == .groupAuthorizationFailed || error.code == .topicAuthorizationFailed else { throw error }
+                denial = error
+            }
+        }
+        return denial
     }
 
     private mutating func giveUp(because reason: String) {

@@ -52,7 +52,7 @@ struct ListGroups: AsyncParsableCommand {
 
     func run() async throws {
         try await cluster.withClient { client in
-            let groups = try await client.listGroups(states: states, types: types)
+            let (groups, outage) = try await list(client)
             var counts: [String: Int] = [:]
             if members {
                 for group in try await client.describeGroups(groups.map(\.id)) { counts[group.id] = group.members.count }
@@ -70,9 +70,22 @@ struct ListGroups: AsyncParsableCommand {
             case .table: show(lines)
             }
             if let ages = census?.ages { LagText.noteGaps(in: ages) }
+            if let outage { throw KafkaClientError.invalid("the list is incomplete: \(outage)") }
             if let problems = census?.problems, !problems.isEmpty {
                 throw KafkaClientError.invalid("the lag is incomplete: \(problems.sorted().prefix(5).joined(separator: "; "))")
             }
+        }
+    }
+
+    /// Waits for an unavailable coordinator, and then settles for the groups of the others.
+    private func list(_ client: KafkaClient) async throws -> (groups: [GroupListing], outage: KafkaClientError?) {
+        do throws(KafkaClientError) {
+            return (try await client.listGroups(states: states, types: types), nil)
+        } catch {
+            guard error.code == .coordinatorNotAvailable else { throw error }
+            let available = try await MergedListing(client).groups(states: states, types: types, allowsOutage: true)
+            if let outage = available.outage, available.groups.isEmpty { throw outage }
+            return available
         }
     }
 
