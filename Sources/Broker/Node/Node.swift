@@ -38,7 +38,7 @@ package final class Node: Sendable {
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
     let elections: ElectionLog
-    let deletedTopics = DeletedTopicTerms()
+    let deletedTopics: DeletedTopicTerms
     let shares: NodeShares
     package let features: [any NodeFeature]
     let router: Router
@@ -83,6 +83,7 @@ package final class Node: Sendable {
         self.environment = environment
         self.peers = peers
         restoredAt = try RestoreNotice.read(from: environment.disk)
+        deletedTopics = DeletedTopicTerms(environment)
         var random = environment.random(for: "node")
         identity = try DirectoryIdentity.establish(
             configuration.id, disk: environment.disk, newDirectoryID: configuration.newDirectoryID ?? random.next())
@@ -298,8 +299,9 @@ package final class Node: Sendable {
     /// - Parameter deadline: partitions that have not begun by then are left to the journal.
     package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count + 1, done: done)
-        environment.backgroundLane.run { [history] in
+        environment.backgroundLane.run { [history, deletedTopics, environment] in
             history.ledger.saveOrWarn()
+            deletedTopics.save(environment)
             counter.count()
         }
         for inbox in replicationInboxes {

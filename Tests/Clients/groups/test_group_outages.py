@@ -86,8 +86,9 @@ def test_librdkafka_reads_a_recreated_topic_whose_leader_epoch_has_fallen(new_no
         assert consumer.poll(DEADLINE).offset() == 0
         node.martlet("topics", "delete", "orders")
         until("the partition is revoked", lambda: consumer.poll(0.05) is None and not consumer.assignment())
-        # A node remembers the epochs of deleted topics until it restarts.
+        # A node that is killed has not saved the epochs of deleted topics either.
         node.stop()
+        (node.directory / "data/deleted-topics").unlink()
         node.start()
         site.write(site.create("orders"), 1)
         assert until("the new record arrives", lambda: [record.offset() for record in consumer.consume(1, 0.1) if not record.error()]) == [0]

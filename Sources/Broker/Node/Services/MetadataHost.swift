@@ -59,7 +59,7 @@ final class MetadataHost: CoreService {
         node.gateway.leaders.noteCreated(context.hasCaughtUp ? delta.created.map(\.record.group) : [], next: image.nextGroup)
         for topic in delta.deletedRecords {
             let terms = topic.partitions.map { node.gateway.leaders.highestTerm(of: $0.group) }
-            node.deletedTopics.note(terms.max() ?? .zero, of: topic.name)
+            node.deletedTopics.note(terms.max() ?? .zero, of: topic.name, at: context.environment.clock.wallTime)
         }
         var change = delta
         // An old deletion may name a topic that was created again and has committed offsets. Coordinators find deleted topics themselves.

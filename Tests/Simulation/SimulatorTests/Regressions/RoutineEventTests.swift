@@ -180,6 +180,15 @@ import Testing
         #expect(try #require(leader(of: group)).term >= before)
     }
 
+    @Test func aSnapshotOfTheMetadataShowsWhichTopicsWereDeleted() throws {
+        let before = try #require(cluster.metadata(on: 1))
+        let topic = try #require(before.topics[cluster.world.topics[0].name])
+        try cluster.commit(.deleteTopic(id: topic.id))
+        try cluster.run(for: .seconds(1))
+        let after = try #require(cluster.metadata(on: 1))
+        #expect(MetadataDelta(from: before, to: after).deletedRecords.map(\.id) == [topic.id])
+    }
+
     @Test func aDrainedNodeLeadsWhileTheLinkBetweenTheOthersIsBroken() throws {
         try cluster.commit(.setBrokerConfigs(node: NodeID(3), [ConfigUpdate(name: NodeState.setting, value: "drained")]))
         try cluster.run(until: "node 3 leads nothing") { cluster.ledGroups(on: 3).isEmpty }
