@@ -9,6 +9,7 @@ import pytest
 from confluent_kafka import Producer
 
 from harness.admin import Metrics
+from harness.cluster import Cluster
 from harness.console import Api
 from harness.members import Group
 from harness.node import Node
@@ -163,3 +164,12 @@ def test_transaction_markers_have_no_age(new_node: Callable[..., Node]) -> None:
     assert ages() == (0, 0), "the markers are read from the disk"
     produce(martlet, topic, {0: 1}, lambda _: 2)
     until("the next record counts", lambda: (found := ages())[0] // HOUR_MS == found[1] // 3600 == 2)
+
+
+def test_a_lag_that_cannot_be_measured_counts_as_omitted(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"limits.groups.shards": 1})
+    cluster.nodes[0].martlet("topics", "create", "orders", "--partitions", "1", "--replication-factor", "1")
+    cluster.nodes[0].martlet("groups", "reset-offsets", "readers", "--topic", "orders", "--to-offset", "0", "--create", "--execute")
+    cluster.leader("orders", 0).kill()
+    survivors = [node for node in cluster.nodes if node.alive]
+    until("the coordinator reports the gap", lambda: sum(Metrics(node).sum("martlet_metrics_omitted_series") for node in survivors) == 1)

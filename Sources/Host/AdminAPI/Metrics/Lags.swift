@@ -32,6 +32,8 @@ struct Lags: Sendable {
     private(set) var uncommitted: [Uncommitted] = []
     /// The number of assigned partitions without a commit that the limit left out.
     private(set) var uncommittedOmitted = 0
+    /// The number of entries without a lag, because no replica has reported the log end offset.
+    private(set) var unmeasured = 0
     /// For each topic of each group, in order: the range of its partitions in ``partitions``.
     private(set) var topics: [Range<Int>] = []
     private(set) var partitions: [Ends] = []
@@ -131,6 +133,8 @@ struct Lags: Sendable {
                 lookups.places.append(place)
                 lookups.entries.append(times.count)
             }
+        } else if range.contains(partition) {
+            unmeasured += 1
         }
         records.append(lag)
         times.append(time)

@@ -37,7 +37,7 @@ extension Metric {
         help: "Events of the audit log, by result: written, omitted by the rate limit, lost by the output, or skipped as routine.")
     static let omitted = Metric(
         .gauge, "martlet_metrics_omitted_series",
-        help: "Series omitted from this page because a metric exceeded its series limit. Should be 0.")
+        help: "Series omitted because of a series limit, or lags of unreachable partitions. Should be 0.")
 
     static let node = [
         info, ready, peerUp, peerRoundTrip, forwardingStalled, metadataAge, certificateExpiry, diskFree, diskWritten, recordMemory,

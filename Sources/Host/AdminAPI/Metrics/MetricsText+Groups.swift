@@ -33,7 +33,7 @@ extension MetricsText {
         writeOffsets(reported, survey, seriesMax: seriesMax)
         writeRebalances(survey)
         return all.count - reported.count + max(0, reported.reduce(0) { $0 + $1.offsets.count } - seriesMax)
-            + survey.lags.uncommittedOmitted
+            + survey.lags.uncommittedOmitted + survey.lags.unmeasured
     }
 
     /// One topic of a group: its shared labels, and the range of its entries in ``Lags``.
