@@ -1,5 +1,4 @@
 import ClusterHealth
-import ClusterMetadata
 import Environment
 import Gateway
 import KafkaMessages
@@ -9,6 +8,7 @@ import Raft
 import Replication
 import Testing
 
+@testable import ClusterMetadata
 @testable import Simulator
 
 /// An election is not an outage, and a pause is not a failure.
@@ -78,6 +78,16 @@ import Testing
             cluster.nodeIDs.allSatisfy { (leader(of: shard, on: $0)?.node ?? former) != former }
         }
         #expect(try listGroups(on: links) == ["g"])
+    }
+
+    @Test func aStoppedNodeStaysListedForLibrdkafkaButNotForOtherLibraries() throws {
+        cluster.kill(3)
+        try cluster.run(until: "node 1 knows it") { cluster.node(1)?.gateway.liveCluster.presence.gone == [NodeID(3)] }
+        for (software, count) in [("kgo", 2), ("kafka-python", 2), ("apache-kafka-java", 2), ("librdkafka", 3)] {
+            let link = try cluster.connect(to: 1)
+            link.introduce(as: software, version: "2.0.0", cluster.world)
+            #expect(try send(MetadataRequest.with { $0.topics = [] }, version: 9, on: link).brokers.count == count)
+        }
     }
 
     @Test func aListingWithoutACoordinatorSaysSo() throws {
