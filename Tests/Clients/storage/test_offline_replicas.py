@@ -7,6 +7,7 @@ import signal
 import struct
 import urllib.request
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 import crc32c
 import pytest
@@ -22,7 +23,7 @@ from harness.records import Record
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
-pytestmark = pytest.mark.computes(seconds=20)
+pytestmark = pytest.mark.computes(seconds=45)
 
 VALUES = [b"first value", b"second value", b"third value"]
 
@@ -202,10 +203,12 @@ def test_an_offline_shard_does_not_hide_the_other_groups_from_a_recovery(new_clu
     until("the verdict names all nodes", lambda: offline_nodes(first) == {1, 2, 3})
     until("the shard has an outage", lambda: "[no_coordinator]" in first.martlet("cluster", "status", status=None))
 
-    listed = first.martlet("groups", "list", "--timeout", "3", status=1)
-    said = first.martlet("cluster", "recover", "--topic", "mail", "--execute", "--accept-loss", "--timeout", "5", status=1)
-    assert "group readers-1: its committed offsets" in said and "run this command again" in said, listed + said
-    assert "readers-1" in listed and "the list is incomplete" in listed
+    # Both commands wait for the shard until their timeout.
+    with ThreadPoolExecutor(1) as pool:
+        listed = pool.submit(first.martlet, "groups", "list", status=1)
+        said = first.martlet("cluster", "recover", "--topic", "mail", "--execute", "--accept-loss", status=1)
+    assert "group readers-1: its committed offsets" in said and "run this command again" in said, said
+    assert "readers-1" in listed.result() and "the list is incomplete" in listed.result()
 
 
 @pytest.mark.parametrize("remedy", ["try again", "skip"])

@@ -1,5 +1,6 @@
 """Martlet's own operations work between this version and 0.4.0, which has them only as fields of DescribeCluster."""
 
+import json
 import pathlib
 import socket
 import socketserver
@@ -9,10 +10,9 @@ from typing import BinaryIO
 
 import pytest
 
-from harness import released, schemas
+from harness import health, released, schemas
 from harness.cluster import Cluster
 from harness.faulty_store import FaultyStore
-from harness.health import wait_for_healthy_status
 from harness.mirror import SETTINGS, Link, Site
 from harness.node import Node, binary
 from harness.roots import run
@@ -23,6 +23,9 @@ pytestmark = pytest.mark.sleeps(seconds=20)
 
 DESCRIBE_CLUSTER = 60
 MARTLET_ADMIN = 19796
+
+ELECTIONS = {"no_controller", "no_coordinator", "no_leader", "under_replicated"}
+"""What a node of 0.4.0 may report while a leadership is transferred."""
 
 
 @pytest.fixture(scope="module")
@@ -89,7 +92,8 @@ def test_both_programs_administer_a_mixed_cluster(
         site.write("archived", 1)
         assert "up to date with 2 topics" in run(program, "archive", "flush", *target), "the topic of the schemas is archived too"
         until("the cluster is healthy", lambda: site.run("cluster", "status", status=None).returncode == 0, pause=0.25)
-        assert "0.4.0" in wait_for_healthy_status(node, "--output", "json", program=program)
+        status = health.run(node, "cluster", "status", "--output", "json", program=program).stdout
+        assert "0.4.0" in status and {problem["kind"] for problem in json.loads(status)["problems"]} <= ELECTIONS, status
 
 
 def test_a_link_to_a_released_cluster_is_reversed_from_both_sides(new_node: Callable[..., Node], old: str) -> None:
