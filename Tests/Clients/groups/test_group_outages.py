@@ -88,7 +88,7 @@ def test_librdkafka_reads_a_recreated_topic_whose_leader_epoch_has_fallen(new_no
         until("the partition is revoked", lambda: consumer.poll(0.05) is None and not consumer.assignment())
         # A node that is killed has not saved the epochs of deleted topics either.
         node.stop()
-        (node.directory / "data/deleted-topics").unlink()
+        (node.directory / "data/deleted-topics").unlink(missing_ok=True)
         node.start()
         site.write(site.create("orders"), 1)
         assert until("the new record arrives", lambda: [record.offset() for record in consumer.consume(1, 0.1) if not record.error()]) == [0]
