@@ -166,9 +166,6 @@ public final class LeaderTable: Sendable {
         }
     }
 
-    /// When a coordinator shard last changed its leader; nil if this node has seen only one.
-    public func lastMove(of shard: RaftGroupID) -> Instant? { state.withLock { $0.shardsLeft.values.compactMap { $0[shard] }.max() } }
-
     /// Records that this node starts serving a group read-only, or stops if `term` is nil.
     public func setReadOnly(_ group: RaftGroupID, since term: Term?) {
         change(group) { state in

@@ -31,11 +31,10 @@ struct LeaderTableTests {
         let clock = Time()
         let table = LeaderTable(cores: OneCore(), now: { clock.now.withLock { $0 } })
         table.announce(shard, LeaderTable.Leader(node: former, term: Term(1)))
-        #expect(table.lastMove(of: shard) == nil)
         table.resign(shard, from: former)
         clock.now.withLock { $0 = end }
         table.announce(shard, LeaderTable.Leader(node: NodeID(2), term: Term(2)))
-        #expect(table.shards([shard], ledBy: former, since: end) == [shard] && table.lastMove(of: shard) == end)
+        #expect(table.shards([shard], ledBy: former, since: end) == [shard])
     }
 
     @Test func theTermOfAClearedLeaderIsKeptUntilItsGroupIsRemoved() {

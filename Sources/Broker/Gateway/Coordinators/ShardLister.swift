@@ -3,7 +3,7 @@ import Coordination
 package import Environment
 import GroupCoordinator
 package import KafkaMessages
-package import KafkaProtocol
+import KafkaProtocol
 import NIOCore
 package import PeerCalls
 import Replication
@@ -13,9 +13,7 @@ import TransactionCoordinator
 package protocol ShardListCall: PeerCall where Response == [Entry]? {
     associatedtype Entry: Sendable
 
-    static var api: ApiKey { get }
     var shard: RaftGroupID { get }
-    var clientID: String? { get }
 
     /// - Parameter done: gets nil if this node cannot list the shard now.
     func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void)
@@ -26,72 +24,37 @@ package protocol ShardListCall: PeerCall where Response == [Entry]? {
 /// The nodes respond at different moments, so a shard that moves could be missing from all responses. To prevent that, a node waits for
 /// elections, and also lists the shards that it has just lost, through their new leaders. An error would not do: Java repeats the request
 /// only to the node that failed.
-///
-/// Most clients keep duplicates. For them, a new leader returns the shard only if its own last response to the client lacked it.
-package struct ShardLister {
+struct ShardLister {
     let runtime: CoreRuntime
     let localNode: LocalNode
     let liveCluster: LiveCluster
     let peerClient: any PeerClient
     let leaderWaits: LeaderWaits
     let coordinatorClient: CoordinatorClient
-    let recentListings: RecentListings
 
     /// How far apart a client's requests may reach the nodes. A pause does not count, because a node learns of its losses only afterwards.
     private static let overlap: Duration = .seconds(1)
     private static let retry: Duration = .milliseconds(100)
-    /// Clients whose ids differ only after this count as one, which can cause a duplicate but no omission.
-    private static let clientIDBytesMax = 256
 
     func list<Call: ShardListCall>(
-        _ placement: ShardPlacement?, for request: Request, with call: @escaping (RaftGroupID, _ clientID: String?) -> Call,
+        _ placement: ShardPlacement?, with call: @escaping (RaftGroupID) -> Call,
         done: @escaping (_ entries: [Call.Entry], _ error: ErrorCode) -> Void
     ) {
         guard let placement else { return done([], .none) }
         let began = runtime.now
-        let clientID: String? = removesDuplicates(request) ? nil : (request.clientID ?? "").prefix(bytesMax: Self.clientIDBytesMax)
         let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
         let available = placement.groups.filter { !unavailable.contains($0) }
         leaderWaits.whenLed(available, within: LeaderTable.electionMax) {
             let deadline = began + LeaderTable.electionMax
             let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
-            if let clientID { recentListings.note(Call.api, from: clientID, on: request.connection.id, at: runtime.now) }
             let shards = liveCluster.shards(available, ledHereSince: began + (.zero - Self.overlap))
             let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
                 // Java retries ListTransactions only after COORDINATOR_LOAD_IN_PROGRESS.
                 let error: ErrorCode = parts.allSatisfy { $0 != nil } ? .none : .coordinatorLoadInProgress
                 done(parts.flatMap { $0 ?? [] }, areAllLed ? error : .coordinatorNotAvailable)
             }
-            for (position, shard) in shards.enumerated() {
-                let start = { send(call(shard, clientID), until: deadline) { parts.set(position, $0) } }
-                if clientID == nil || liveCluster.leader(of: shard)?.node == localNode.id {
-                    start()
-                } else {
-                    // Let the client's own request reach the new leader first.
-                    _ = runtime.setTimer(at: runtime.now + Self.retry) { start() }
-                }
-            }
+            for (position, shard) in shards.enumerated() { send(call(shard), until: deadline) { parts.set(position, $0) } }
         }
-    }
-
-    /// Serves another node. A list that would crowd the link between the nodes is withheld, and that node's client gets an error.
-    package func serve<Call: ShardListCall>(_ call: Call, respond: @escaping ([Call.Entry]?) -> Void) {
-        let bytesMax = 1 << 20
-        call.run(on: coordinatorClient) { entries in
-            if entries != nil, let clientID = call.clientID, let move = liveCluster.lastMove(of: call.shard),
-                !recentListings.mayPrecede(move, Call.api, from: clientID)
-            {
-                return respond([])
-            }
-            respond(Call.encodeResponse(entries).readableBytes <= bytesMax ? entries : nil)
-        }
-    }
-
-    /// On a single-address listener, the entry node does it. Java does it only for groups.
-    private func removesDuplicates(_ request: Request) -> Bool {
-        let software = request.connection.clientSoftware?.name
-        if software == "martlet" || localNode.isSingleAddress(request.context.listener) { return true }
-        return request.apiKey == .listGroups && (software == "apache-kafka-java" || software == "martlet-mirror")
     }
 
     /// Repeats the call until the shard's leader responds.
@@ -111,9 +74,16 @@ package struct ShardLister {
     }
 }
 
+extension ShardListCall {
+    /// Serves another node. A list that would crowd the link between the nodes is withheld, and that node's client gets an error.
+    package func serve(on client: CoordinatorClient, respond: @escaping ([Entry]?) -> Void) {
+        let bytesMax = 1 << 20
+        run(on: client) { respond(Self.encodeResponse($0).readableBytes <= bytesMax ? $0 : nil) }
+    }
+}
+
 extension ListGroupsCall: ShardListCall {
     package typealias Entry = ListGroupsResponse.ListedGroup
-    package static let api = ApiKey.listGroups
 
     package func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void) {
         let list = CoordinatorCall<ConsumerGroups, [Entry]>(shard: shard) { $0.list(states: states, types: types, reply: $1, &$2) }
@@ -125,7 +95,6 @@ extension ListGroupsCall: ShardListCall {
 
 extension ListTransactionsCall: ShardListCall {
     package typealias Entry = ListTransactionsResponse.TransactionState
-    package static let api = ApiKey.listTransactions
 
     package func run(on client: CoordinatorClient, done: @escaping ([Entry]?) -> Void) {
         let phases = TransactionImage.Phase.allCases.filter { states.contains($0.kafkaName) }

@@ -26,7 +26,7 @@ package final class GatewayCore {
     package let appendQueues: AppendQueues
     package let controllerClient: ControllerClient
     package let coordinatorClient: CoordinatorClient
-    package let shardLister: ShardLister
+    let shardLister: ShardLister
     package let topicCreator: TopicCreator
 
     let authenticator: Authenticator
@@ -92,7 +92,7 @@ package final class GatewayCore {
             groupShards: coordinators, transactionShards: transactions)
         shardLister = ShardLister(
             runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
-            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient, recentListings: shared.recentListings)
+            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
         topicCreator = TopicCreator(
             localNode: shared.localNode, autoCreationLog: shared.autoCreationLog, cluster: cluster, controllerClient: controllerClient,
             leaderWaits: leaderWaits, quotas: quotas)

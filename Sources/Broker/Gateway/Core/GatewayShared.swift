@@ -35,7 +35,6 @@ package final class GatewayShared: Sendable {
     let validationWorkers: FairWorkers
     let largeBatchWorker: FairWorkers
     package let limitRejections = LimitRejections()
-    let recentListings = RecentListings()
     let autoCreationLog = LogLimiter<AllLines>(lines: 20, per: .seconds(200))
 
     /// - Parameter problems: those that the node's services set.

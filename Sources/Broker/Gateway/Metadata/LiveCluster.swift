@@ -82,8 +82,6 @@ package final class LiveCluster: Sendable {
         return found.filter(groups.contains).sorted()
     }
 
-    func lastMove(of shard: RaftGroupID) -> Instant? { leaderTable.lastMove(of: shard) }
-
     /// On a busy machine, this looks further back.
     func shards(_ shards: [RaftGroupID], ledHereSince time: Instant) -> [RaftGroupID] {
         leaderTable.shards(shards, ledBy: own, since: time + (.zero - peerTable.extraPatience(at: time)))

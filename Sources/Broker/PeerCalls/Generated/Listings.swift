@@ -15,29 +15,24 @@ package struct ListGroupsCall: PeerCall {
     package var shard: RaftGroupID
     package var states: [String]
     package var types: [String]
-    /// If it is set, the list is empty unless this client may have missed the shard.
-    package var clientID: String?
 
-    package init(shard: RaftGroupID, states: [String], types: [String], clientID: String?) {
+    package init(shard: RaftGroupID, states: [String], types: [String]) {
         self.shard = shard
         self.states = states
         self.types = types
-        self.clientID = clientID
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let shard = try RaftGroupID(from: &reader)
         let states = try [String](from: &reader)
         let types = try [String](from: &reader)
-        let clientID = try String?(from: &reader)
-        self.init(shard: shard, states: states, types: types, clientID: clientID)
+        self.init(shard: shard, states: states, types: types)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.shard.write(to: &writer)
         self.states.write(to: &writer)
         self.types.write(to: &writer)
-        self.clientID.write(to: &writer)
     }
 }
 
@@ -70,29 +65,24 @@ package struct ListTransactionsCall: PeerCall {
     package var states: [String]
     /// If it is not negative, only transactions that have run for more milliseconds are listed.
     package var duration: Int64
-    /// If it is set, the list is empty unless this client may have missed the shard.
-    package var clientID: String?
 
-    package init(shard: RaftGroupID, states: [String], duration: Int64, clientID: String?) {
+    package init(shard: RaftGroupID, states: [String], duration: Int64) {
         self.shard = shard
         self.states = states
         self.duration = duration
-        self.clientID = clientID
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let shard = try RaftGroupID(from: &reader)
         let states = try [String](from: &reader)
         let duration = try Int64(from: &reader)
-        let clientID = try String?(from: &reader)
-        self.init(shard: shard, states: states, duration: duration, clientID: clientID)
+        self.init(shard: shard, states: states, duration: duration)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.shard.write(to: &writer)
         self.states.write(to: &writer)
         self.duration.write(to: &writer)
-        self.clientID.write(to: &writer)
     }
 }
 

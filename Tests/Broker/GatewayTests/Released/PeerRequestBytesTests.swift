@@ -40,14 +40,10 @@ import TransactionCoordinator
 
     @Test func listings() throws {
         let (shard, name) = ("0000000000000004", "00000001" + "61")
-        try expectRequest(
-            ListGroupsCall(shard: RaftGroupID(4), states: ["a"], types: [], clientID: "a"), "8f", shard, "00000001", name, "00000000", "01",
-            name)
+        try expectRequest(ListGroupsCall(shard: RaftGroupID(4), states: ["a"], types: []), "8f", shard, "00000001", name, "00000000")
         try expectResponse(
             of: ListGroupsCall.self, [.with { $0.groupId = "a" }], "8f", "01", "00000001", name, "00000000", "00000000", "00000000")
-        try expectRequest(
-            ListTransactionsCall(shard: RaftGroupID(4), states: [], duration: 1, clientID: nil), "90", shard, "00000000",
-            "0000000000000001", "00")
+        try expectRequest(ListTransactionsCall(shard: RaftGroupID(4), states: [], duration: 1), "90", shard, "00000000", "0000000000000001")
         try expectResponse(
             of: ListTransactionsCall.self, [.with { $0.transactionalId = "a" }], "90", "01", "00000001", name, "0000000000000000",
             "00000000")

@@ -38,46 +38,16 @@ import Testing
         return try #require(received)
     }
 
-    /// Creates the group `g`, and connects one client to each node.
-    private func connectLister(software: String) throws -> [ClientLink] {
-        let links = try cluster.nodeIDs.map { try cluster.connect(to: $0, clientID: "lister") }
-        for link in links { link.introduce(as: software, version: "4.0.0", cluster.world) }
+    @Test func aPausedCoordinatorListsTheGroupsThatItHasLost() throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let link = try cluster.connect(to: coordinator)
         var commit = OffsetCommitRequest.with { $0.groupId = "g" }
         commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
-        _ = try send(commit, version: 8, on: links[leadingNode(of: RaftGroupID(1)) - 1])
-        return links
-    }
-
-    /// Sends ListGroups on all links at once, and joins the responses as librdkafka does.
-    private func listGroups(on links: [ClientLink]) throws -> [String] {
-        var responses: [ListGroupsResponse?] = []
-        for link in links {
-            link.ask(ListGroupsRequest(), 4...4, cluster.world) { response, _ in responses.append(response) }
-            link.flush(cluster.world)
-        }
-        try cluster.run(until: "the nodes respond") { responses.count == links.count }
-        #expect(responses.allSatisfy { $0?.errorCode.isNone == true })
-        return responses.flatMap { $0?.groups.map(\.groupId) ?? [] }
-    }
-
-    @Test(arguments: ["librdkafka", "apache-kafka-java"]) func aPausedCoordinatorListsTheGroupsThatItHasLost(software: String) throws {
-        let coordinator = try leadingNode(of: RaftGroupID(1))
-        let links = try connectLister(software: software)
+        _ = try send(commit, version: 8, on: link)
         pause(coordinator, seconds: 2)
-        #expect(try listGroups(on: links) == ["g"])
+        let response = try send(ListGroupsRequest(), version: 4, on: link)
         try #require(try leadingNode(of: RaftGroupID(1)) != coordinator)
-    }
-
-    @Test(arguments: [false, true]) func aGroupThatHasJustMovedIsListedOnce(hasListedBefore: Bool) throws {
-        let shard = RaftGroupID(1)
-        let former = try #require(leader(of: shard)).node
-        let links = try connectLister(software: "librdkafka")
-        if hasListedBefore { #expect(try listGroups(on: links) == ["g"]) }
-        try cluster.commit(.setBrokerConfigs(node: former, [ConfigUpdate(name: NodeState.setting, value: "drained")]))
-        try cluster.run(until: "the shard has moved") {
-            cluster.nodeIDs.allSatisfy { (leader(of: shard, on: $0)?.node ?? former) != former }
-        }
-        #expect(try listGroups(on: links) == ["g"])
+        #expect(response.errorCode == .none && response.groups.map(\.groupId) == ["g"])
     }
 
     @Test func aStoppedNodeStaysListedForLibrdkafkaButNotForOtherLibraries() throws {

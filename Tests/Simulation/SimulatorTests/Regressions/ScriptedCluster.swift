@@ -140,8 +140,8 @@ final class ScriptedCluster {
     }
 
     /// Connects a client that speaks the Kafka protocol.
-    func connect(to id: Int, clientID: String? = nil) throws -> ClientLink {
-        let link = ClientLink(client: world.clients.count, name: clientID, random: SeededRandom(seed: 1))
+    func connect(to id: Int) throws -> ClientLink {
+        let link = ClientLink(client: world.clients.count, random: SeededRandom(seed: 1))
         world.add { _, _ in PassiveClient(link) }
         link.open(to: id - 1, world)
         try run(until: "node \(id) accepts the connection") { link.peer != nil }

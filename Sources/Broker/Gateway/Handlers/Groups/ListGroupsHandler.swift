@@ -28,8 +28,8 @@ struct ListGroupsHandler: RequestHandler, Unaudited {
         // The filters go to every shard, and a client may send long ones, so reduce them to the values that can match.
         let states = Self.few(message.statesFilter, of: Set(GroupState.allCases.map { $0.rawValue.lowercased() }))
         let types = Self.few(message.typesFilter, of: ["classic", "consumer", "share", "streams"])
-        shardLister.list(cluster.metadata.shards, for: request) {
-            ListGroupsCall(shard: $0, states: states, types: types, clientID: $1)
+        shardLister.list(cluster.metadata.shards) {
+            ListGroupsCall(shard: $0, states: states, types: types)
         } done: { groups, error in
             var response = ListGroupsResponse()
             response.groups = groups

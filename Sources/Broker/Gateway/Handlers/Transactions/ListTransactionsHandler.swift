@@ -29,8 +29,8 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
         let known = TransactionImage.Phase.allCases.map(\.kafkaName)
         let states = message.stateFilters.isEmpty ? known : known.filter(message.stateFilters.contains)
         let producers = Set(message.producerIdFilters)
-        shardLister.list(cluster.metadata.transactionShards, for: request) {
-            ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter, clientID: $1)
+        shardLister.list(cluster.metadata.transactionShards) {
+            ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
         } done: { transactions, error in
             var response = ListTransactionsResponse()
             response.unknownStateFilters = message.stateFilters.filter { !known.contains($0) }
