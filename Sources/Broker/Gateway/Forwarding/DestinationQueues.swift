@@ -166,6 +166,8 @@ final class DestinationQueues {
         let retryMax = forwarder.localNode.limits.forwarding.retryMax
         let since = queue.failingSince ?? now
         queue.failingSince = since
+        // This node will not learn of a leader, and the client's next connection may land on one that does.
+        if forwarder.cluster.isOfNoUse { return true }
         return now - since >= min(retryMax, (queue.retries.first ?? queue.unsent.first)?.request.patience ?? retryMax)
     }
 

@@ -73,6 +73,24 @@ import Testing
         #expect(link.answers == 1 && link.isClosed)
     }
 
+    @Test func anIsolatedNodeSendsAProducerBackToTheLoadBalancerAtOnce() throws {
+        let cluster = try cluster(hasSingleAddress: true)
+        let topic = try #require(cluster.metadata(on: 1)?.topics[cluster.world.topics[0].name])
+        let link = try cluster.connect(to: 1)
+        cluster.isolate(try #require(link.peer).node + 1)
+        try cluster.run(for: .seconds(2))
+
+        var data = ProduceRequest.TopicProduceData()
+        data.topicId = topic.id
+        data.partitionData = [.with { $0.records = .bytes(ProgressClient.largeBatch(at: cluster.world.queue.now)) }]
+        var request = ProduceRequest()
+        (request.acks, request.timeoutMs, request.topicData) = (-1, 30_000, [data])
+        link.ask(request, 13...13, cluster.world) { _, _ in }
+        link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(500))
+        #expect(link.answers == 1 && link.isClosed)
+    }
+
     @Test func aSleepingLeaderWithAMajorityStaysAsleepWhenAFollowerDies() throws {
         let cluster = try cluster()
         cluster.kill(3)

@@ -132,7 +132,7 @@ final class ProgressClient: SimulatedClient {
         }
     }
 
-    private static func largeBatch(at now: Int64) -> ByteBuffer {
+    static func largeBatch(at now: Int64) -> ByteBuffer {
         var builder = RecordBatchBuilder()
         do throws(RecordsError) {
             let value = ByteBuffer(repeating: 1, count: NarrowLink.payloadBytesMax)
