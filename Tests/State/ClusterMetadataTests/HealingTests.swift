@@ -156,7 +156,7 @@ struct HealingTests {
         for id: Int32 in 5...7 { conditions.addresses[NodeID(id)] = .reached }
         carryOutPlan()
         let counts = (Int32(4)...7).map { replicas(on: $0) }
-        #expect(counts == [0, 0, 6, 0])
+        #expect(counts == [0, 0, 0, 6], "a second replacement takes over from one that never got a replica")
         #expect(image.placement.homes.isEmpty)
     }
 
