@@ -94,7 +94,8 @@ struct NetworkDrill {
         }
         // A drained or leaving peer may rank below the victim.
         let image = HealthTruth.newestImage(in: world)
-        if image.nodes.keys.allSatisfy({ image.state(of: $0) == .active }), let group = outages.filter({ $0.value > outagesMax }).keys.min() {
+        let areAllActive = image.nodes.keys.allSatisfy { image.state(of: $0) == .active }
+        if areAllActive, let group = outages.filter({ $0.value > outagesMax }).keys.min() {
             throw SimulationFailure(.liveness, "node \(victim) leads group \(group) again before each \(fault)")
         }
         try finish()
