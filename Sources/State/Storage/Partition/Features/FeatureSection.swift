@@ -62,7 +62,7 @@ extension FeatureSection {
 
 /// A log entry that changes a ``FeatureSection``.
 package protocol FeatureCommand: PartitionCommand {
-    /// - Returns: false if the disk is full. The entry is offered again later, and must then give the same result.
+    /// - Returns: false if the disk is full. The state must then be unchanged, and the entry is offered again later.
     func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool
 }
 

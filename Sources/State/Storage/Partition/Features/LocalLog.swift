@@ -62,10 +62,8 @@ package struct LocalLog {
     package func advanceLogStart(to offset: Int64) { PartitionRetention(partition: partition).advanceLogStart(to: offset) }
 
     /// Replaces the partition's state with a snapshot, and begins the local log with `batches`.
-    /// - Returns: false if the disk is full.
+    /// - Returns: false if the disk is full. The state is then unchanged.
     package func restore(_ snapshot: PartitionSnapshot, batches: ByteBuffer, of entry: LogEntry) -> Bool {
-        partition.log.restart(at: snapshot.endOffset)
-        partition.log.adoptEpochs(snapshot.epochs, from: snapshot.logStart)
         var rest = batches
         var committed = CommittedBatches()
         do {
@@ -77,7 +75,14 @@ package struct LocalLog {
         } catch {
             violated("an entry must hold the valid batches that its leader restored: \(error)")
         }
+        // Only the write can fail, so it goes first.
+        let log = partition.log
+        log.closeLastSegment(ifStartingBelow: snapshot.endOffset)
         guard committed.write(to: partition) else { return false }
+        if committed.isEmpty { log.restart(at: snapshot.endOffset) } else { log.advanceLogStart(to: snapshot.endOffset) }
+        var epochs = snapshot.epochs
+        for batch in committed.inLog { epochs.begin(batch.leaderEpoch, at: batch.baseOffset) }
+        log.adoptEpochs(epochs, from: snapshot.logStart)
         partition.install(snapshot.image, WriteKey())
         return true
     }
