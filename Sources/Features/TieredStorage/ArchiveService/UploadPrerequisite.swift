@@ -11,7 +11,7 @@ import TieredStorage
 /// Holds back a core's uploads until the archive has an internal topic that their records can refer to, such as the registry's.
 ///
 /// A schema is committed before any record with its id. A round therefore requests the topic's end from a confirmed leader, has the topic
-/// uploaded that far, and checks that a restore would find it. It serves only the uploads whose records were read before it began.
+/// uploaded that far, and checks that a restore would find it. It serves only the records that were committed before it began.
 final class UploadPrerequisite {
     /// Gets nil if the upload may go on, or else why it may not.
     typealias Done = (String?) -> Void

@@ -103,6 +103,34 @@ import TieredStorage
         try restore(into: new) { ($0.topics, $0.isLatest) = ([old.world.topics[0].name], true) }
     }
 
+    @Test func aBacklogWaitsForTheRegistryOnceAndNewerRecordsWaitAgain() throws {
+        let cluster = try ScriptedCluster.archiving(nodes: 3)
+        try cluster.createPartition(on: [1, 2, 3], configs: Self.tiered)
+        try #require(try status("POST", "/subjects/s/versions", #"{"schema":"\"int\""}"#, in: cluster) == 200)
+        try cluster.appendRecords(1)
+        try cluster.awaitManifest(end: 1)
+        for (one, other) in [(0, 1), (0, 2), (1, 2)] {
+            cluster.world.network.shape(between: one, and: other, roundTrip: .milliseconds(200), bytesPerSecond: 1 << 30)
+        }
+        try cluster.run(for: .seconds(8))
+        let registry = try #require(cluster.topicsByName[RegistryTopic.name]?.partitions.first?.group)
+        try #require(cluster.core(1)?.engine.partition(registry)?.isLeading == false)
+
+        // Each record is one object. Logging it takes one round trip, and a wait for the registry takes three.
+        for _ in 0..<30 { _ = try cluster.beginAppend(.record(), on: 1) }
+        try cluster.run(for: .seconds(11))
+        #expect(cluster.replica(on: 1)?.archiver?.manifestEnd == 31)
+
+        cluster.store.intercept { request in
+            guard case .write(let name) = request, name.contains(RegistryTopic.name) else { return nil }
+            return .unavailable("it is down")
+        }
+        try #require(try status("POST", "/subjects/t/versions", #"{"schema":"\"long\""}"#, in: cluster) == 200)
+        try cluster.appendRecords(1)
+        try cluster.run(for: .seconds(4))
+        #expect(cluster.replica(on: 1)?.archiver?.manifestEnd == 31)
+    }
+
     @Test func aClusterWithOtherSchemasNeedsConsent() throws {
         let old = try original()
         try old.appendRecords(1)

@@ -37,6 +37,8 @@ final class ArchiveUploads {
     /// An earlier owner has used the name of an upload for other records. Objects then get a generation, which makes their names differ.
     private var avoidsNames = false
     private var flushEnd: Int64 = 0
+    /// The archive of this scope has everything that the records below this offset can refer to.
+    private var cleared: (end: Int64, scope: OwnedArchive.Scope?)?
     private(set) var backoff = StoreBackoff()
 
     init(_ partition: ArchiveSource, ledger: ObjectLedger, generations: ObjectGenerations) {
@@ -91,7 +93,7 @@ final class ArchiveUploads {
 
     /// - Parameter overwrites: whether to replace an object that has the same name but other records.
     func start(
-        to store: any ObjectStore, overwrites: Bool, epoch: Int32, prerequisites: @escaping PartitionArchiver.Prerequisites,
+        to store: OwnedArchive, overwrites: Bool, epoch: Int32, prerequisites: @escaping PartitionArchiver.Prerequisites,
         progress: @escaping () -> Void, done: @escaping () -> Void
     ) {
         let settings = partition.settings
@@ -114,7 +116,7 @@ final class ArchiveUploads {
             upload.copy = copy
             switch object {
             case .success(let object) where partition.leaderEpoch == epoch:
-                prerequisites { [self] obstacle in
+                wait(for: prerequisites, of: object.segment, in: store.scope) { [self] obstacle in
                     guard obstacle == nil, partition.leaderEpoch == epoch else {
                         return finish(upload, with: obstacle.map { .archiveUnavailable($0) }, epoch)
                     }
@@ -126,6 +128,19 @@ final class ArchiveUploads {
                 if !partition.isRemoved { partition.log.adopt(copy) }
                 finish(upload, with: error, epoch)
             }
+        }
+    }
+
+    /// A wait takes several round trips between nodes. It covers all committed records, so the objects of a backlog share one.
+    private func wait(
+        for prerequisites: PartitionArchiver.Prerequisites, of segment: ArchivedSegment, in scope: OwnedArchive.Scope?,
+        done: @escaping (String?) -> Void
+    ) {
+        if let cleared, cleared.scope == scope, segment.endOffset <= cleared.end { return done(nil) }
+        let end = partition.highWatermark
+        prerequisites { [self] obstacle in
+            if obstacle == nil { cleared = (end, scope) }
+            done(obstacle)
         }
     }
 
