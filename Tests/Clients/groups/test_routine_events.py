@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Collection, Iterator
 
 import pytest
-from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters.java import Java
@@ -210,6 +210,21 @@ def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster]) ->
         while turn == 0 or time.monotonic() < end:
             run_events(cluster, applications, producer, turn)
             turn += 1
+
+
+def test_librdkafka_administers_a_group_through_its_former_coordinator(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(config={"limits.groups.shards": 1})
+    cluster.nodes[0].martlet("topics", "create", "orders")
+    admin = AdminClient({"bootstrap.servers": cluster.address})
+    with Consumer({"bootstrap.servers": cluster.address, "group.id": "idle"}) as consumer:
+        consumer.commit(offsets=[TopicPartition("orders", 0, 7)], asynchronous=False)
+    former = admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id
+    health.change(cluster.nodes[0], "cluster", "drain", str(former))
+    until("the coordinator moves", lambda: cluster.coordinator("idle") is not cluster.nodes[former - 1])
+    assert admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id == former, "librdkafka keeps its coordinator"
+    assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 7
+    admin.delete_consumer_groups(["idle"])["idle"].result()
+    assert not admin.list_consumer_groups().result().valid
 
 
 def test_java_tools_do_not_see_a_stopped_node(new_cluster: Callable[..., Cluster]) -> None:

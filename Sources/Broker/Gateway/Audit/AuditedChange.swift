@@ -189,7 +189,7 @@ extension RequestHandler {
     /// If the client hangs up, the entry node never learns the result. It then logs only what the ACLs allow, so that a client cannot pass
     /// off a flood of denials as changes.
     static func auditForwarded(_ message: any RequestMessage, _ request: Request, accessControl: AccessControl) {
-        // A ``MemberRelay`` takes over a request that has begun here.
+        // A relay takes over a request that has begun here.
         guard !request.context.additions.contains(where: \.isAudit), var message = message as? Message else { return }
         guard let pending = beginAudit(of: message, request, accessControl: accessControl) else { return }
         request.context.additions.append(pending)

@@ -19,6 +19,8 @@ package final class RequestContext {
     private let workMax: Int
     private var workLeft: Int
     private var responseBytesLeft: Int
+    /// Set while the request may be forwarded if it misses its coordinator.
+    var adminRelay: AdminRelay?
 
     init(principal: Principal, listener: ListenerName, limits: ConnectionLimits) {
         self.principal = principal

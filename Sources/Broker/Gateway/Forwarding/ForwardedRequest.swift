@@ -49,7 +49,7 @@ final class ForwardedRequest<Message: RequestMessage, Outcome>: AnyForwardedRequ
         }
     }
 
-    var isWanted: Bool { plan.outlivesConnection || request.connection.isOpen && !session.wasPaused }
+    var isWanted: Bool { plan.outlivesConnection || request.connection.isOpen && (session.survivesPauses || !session.wasPaused) }
 
     var mayBeRetried: Bool { plan.outlivesConnection || request.connection.isAwaited }
 

@@ -3,8 +3,8 @@ import Environment
 import KafkaProtocol
 import Replication
 
-/// Forwards the requests of single-address listeners that need a leader or a coordinator, and those of a ``MemberRelay``. Confined to its
-/// core.
+/// Forwards the requests of single-address listeners that need a leader or a coordinator, and those of a ``MemberRelay`` or an
+/// ``AdminRelay``. Confined to its core.
 final class Forwarder {
     let runtime: CoreRuntime
     let localNode: LocalNode
@@ -50,8 +50,20 @@ final class Forwarder {
 
     /// - Returns: false if this node's own handler is to serve the request.
     func forward(_ request: Request) -> Bool {
-        guard let session = request.connection.forwarding else { return MemberRelay.forward(request, with: self) }
-        return forward(request, in: session)
+        if let session = request.connection.forwarding { return forward(request, in: session) }
+        AdminRelay.attach(to: request, with: self)
+        return MemberRelay.forward(request, with: self)
+    }
+
+    /// Forwards a request that this node's own handler has begun to serve.
+    /// - Returns: false if that handler must still respond.
+    func takeOver(_ request: Request, in session: ForwardingSession) -> Bool {
+        // The serving node authorizes the whole request again.
+        let additions = request.context.additions
+        request.context.additions = additions.filter(\.isAudit)
+        if forwardByRule(request, in: session) { return true }
+        request.context.additions = additions
+        return false
     }
 
     private func forward(_ request: Request, in session: ForwardingSession) -> Bool {

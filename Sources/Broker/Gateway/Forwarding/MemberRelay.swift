@@ -59,13 +59,7 @@ final class MemberRelay {
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         guard !session.wasPaused else { return false }
         self.session = session
-        // The serving node authorizes the whole request again.
-        let additions = request.context.additions
-        request.context.additions = additions.filter(\.isAudit)
-        guard forwarder.forwardByRule(request, in: session) else {
-            request.context.additions = additions
-            return false
-        }
+        guard forwarder.takeOver(request, in: session) else { return false }
         if localCommit == request.slot {
             localCommit = nil
             forwardedCommit = request.slot

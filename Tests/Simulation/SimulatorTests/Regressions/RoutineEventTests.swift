@@ -50,6 +50,23 @@ import Testing
         #expect(response.errorCode == .none && response.groups.map(\.groupId) == ["g"])
     }
 
+    /// The pause is long enough to end all other forwarding on the connection.
+    @Test func aPausedCoordinatorRelaysLibrdkafkasAdminCalls() throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let link = try cluster.connect(to: coordinator)
+        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        var commit = OffsetCommitRequest.with { $0.groupId = "g" }
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        pause(coordinator, seconds: 4)
+        try cluster.run(for: .seconds(3))
+        let successor = try #require(leader(of: RaftGroupID(1), on: coordinator % 3 + 1))
+        try #require(Int(successor.node.rawValue) != coordinator)
+        let fetch = OffsetFetchRequest.with { $0.groups = ["g", "h"].map { name in .with { ($0.groupId, $0.topics) = (name, nil) } } }
+        let groups = try send(fetch, version: 8, on: link).groups
+        #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
+    }
+
     @Test func aStoppedNodeStaysListedForLibrdkafkaButNotForOtherLibraries() throws {
         cluster.kill(3)
         try cluster.run(until: "node 1 knows it") { cluster.node(1)?.gateway.liveCluster.presence.gone == [NodeID(3)] }

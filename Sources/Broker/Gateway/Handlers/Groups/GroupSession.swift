@@ -35,6 +35,8 @@ package final class GroupSession {
     var held: Held?
     /// Whether the node that forwarded the connection's requests has become unresponsive.
     var hasSilentEntryNode = false
+    /// Set if librdkafka administers groups over a direct connection.
+    var adminRelay: AdminRelay?
 
     init(_ connection: Connection, clientID: String?) {
         software = connection.clientSoftware
