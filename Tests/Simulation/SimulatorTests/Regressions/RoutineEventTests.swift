@@ -77,6 +77,18 @@ import Testing
         }
     }
 
+    /// kafka-python fails on a hint at a node that has returned since its last Metadata response.
+    @Test func aFetchNamesTheLeaderOnlyTogetherWithItsAddress() throws {
+        let link = try cluster.connect(to: 2)
+        var fetch = FetchRequest()
+        fetch.topics = [.with { ($0.topicId, $0.partitions) = (cluster.world.topics[0].id, [.with { $0.partitionMaxBytes = 1024 }]) }]
+        for version: Int16 in [15, 16] {
+            let partition = try #require(try send(fetch, version: version, on: link).responses.first?.partitions.first)
+            #expect(partition.errorCode == .notLeaderOrFollower)
+            #expect(partition.currentLeader.leaderId == (version == 16 ? 1 : -1))
+        }
+    }
+
     @Test func aListingWithoutACoordinatorSaysSo() throws {
         let link = try cluster.connect(to: 1)
         for id in [2, 3] { cluster.kill(id) }

@@ -8,7 +8,7 @@ import KafkaProtocol
 /// - v3: a size limit for the whole response (KIP-74).
 /// - v4: isolation level. v5: log start. v7: sessions (KIP-227). v9: the client's leader epoch (KIP-320).
 /// - v10: zstd. v11: rack, preferred replica (KIP-392). v12: flexible, diverging epochs. v13: topic ids. v15: replica state.
-/// - v16: the address of the current leader (KIP-951). v17, v18: fields for replicas only.
+/// - v16: the current leader and its address (KIP-951). v17, v18: fields for replicas only.
 final class FetchHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...18
     /// The handler itself forwards the partitions that the local replicas cannot serve: see ``LeaderReads``.

@@ -184,7 +184,7 @@ struct FetchedPartitions {
 
     mutating func replaceRecords(at index: Int, with records: RecordData) { data[index].records = records }
 
-    /// Removes the hints at real nodes, which a client of a single-address listener does not know.
+    /// For a client that may not know the leaders: it uses a single-address listener, or a version without their addresses.
     mutating func removeLeaderHints() {
         for index in data.indices { data[index].currentLeader = .init() }
     }

@@ -334,7 +334,7 @@ final class PendingFetch: LongPoll {
         finish()
         defer { leaderReads?.didRespond() }
         leaderReads?.hideElections(in: &partitions)
-        if reader.isSingleAddress { partitions.removeLeaderHints() }
+        if reader.isSingleAddress || request.version < 16 { partitions.removeLeaderHints() }
         guard handler.quotas.takeFetched(partitions.data, for: request) else {
             return request.respond(responseBuilder.makeThrottledResponse())
         }
