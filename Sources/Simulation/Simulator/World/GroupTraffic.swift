@@ -21,7 +21,7 @@ struct GroupTraffic: Sendable {
     var admins = 1
     /// Whether as many clients reset and delete offsets, and check their history (``OffsetHistorian``).
     var checksHistory = false
-    /// The longest session timeout of a member.
+    /// The longest session timeout of a member. A ``Distance`` adds to it.
     var sessionMax: Duration = .seconds(3)
     /// The probability, per step, that a running member crashes or leaves.
     var goingChance = 0.002
@@ -64,7 +64,7 @@ struct GroupTraffic: Sendable {
             for member in 0..<members {
                 let instance = world.drawChance(staticChance) ? "static-\(number)-\(member)" : nil
                 world.add {
-                    SimulatedMember(index: $0, name: name, instance: instance, history: history, traffic: self, nodes: nodes, random: $1)
+                    SimulatedMember(index: $0, name: name, instance: instance, history: history, profile: world.profile, random: $1)
                 }
             }
         }

@@ -50,6 +50,27 @@ import Testing
         }
     }
 
+    @Test func membersWithTheShortestSessionsSettleThroughADistantEntryNode() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { profile in
+            profile.distance = Distance(roundTrip: .milliseconds(300), bytesPerSecond: 1 << 30, isOneNodeFar: false)
+            profile.useSingleAddress(seed: 1)
+            profile.traffic.groups = GroupTraffic(
+                members: 4, committers: 0, staticChance: 0, keepers: 0, admins: 0, sessionMax: .milliseconds(500), goingChance: 0)
+        }
+        try cluster.createPartition(on: [1, 2, 3])
+        cluster.world.profile.traffic.groups.addClients(to: cluster.world)
+        let members = cluster.world.clients.compactMap { $0 as? SimulatedMember }
+        try #require(members.count == 4)
+        try cluster.run(until: "the members have started") { !members.contains(where: \.isAway) }
+        for member in members { member.finish() }
+        try cluster.run(until: "the group is stable") { members.allSatisfy(\.isIdle) }
+        let entryNodes = Set(members.compactMap { $0.links.toCoordinator(cluster.world)?.peer?.node })
+        try #require(entryNodes.count > 1)
+        let generations = members.map(\.generation)
+        try cluster.run(for: .seconds(5))
+        #expect(members.map(\.generation) == generations)
+    }
+
     @Test func aBurstWaitsInTheLogAndNotInTheLinksQueue() throws {
         let cluster = try cluster(roundTrip: .milliseconds(2), bytesPerSecond: 2_000_000)
         let before = try #require(cluster.world.network.sentBytes(from: 0, to: 2))

@@ -54,19 +54,22 @@ final class SimulatedMember: SimulatedClient {
     private static let beatPause: Int64 = 150_000_000
 
     init(
-        index: Int, name: String, instance: String?, history: GroupHistory, traffic: GroupTraffic, nodes: Int, random: SeededRandom
+        index: Int, name: String, instance: String?, history: GroupHistory, profile: Profile, random: SeededRandom
     ) {
         self.index = index
         self.random = random
         self.history = history
         let drawsOld = self.random.chance(0.3)
         isOld = instance == nil && drawsOld
+        // A forwarded request that needs a majority takes two round trips, and a heartbeat or a join may wait for two such requests.
+        let travel = Int32(5 * (profile.distance?.roundTrip.milliseconds ?? 0))
+        let sessionMax = Int32(max(500, profile.traffic.groups.sessionMax.milliseconds))
         session = ClassicSession(
             group: history.name, instance: instance,
-            sessionTimeout: Int32.random(in: 500...Int32(max(500, traffic.sessionMax.milliseconds)), using: &self.random),
-            rebalanceTimeout: Int32.random(in: 500...2500, using: &self.random))
+            sessionTimeout: travel + Int32.random(in: 500...sessionMax, using: &self.random),
+            rebalanceTimeout: travel + Int32.random(in: 500...2500, using: &self.random))
         life = GroupHistory.Life(client: index, number: 0)
-        links = GroupLinks(client: index, name: name, group: history.name, nodes: nodes, random: self.random.fork())
+        links = GroupLinks(client: index, name: name, group: history.name, nodes: profile.nodes, random: self.random.fork())
     }
 
     var memberID: String { session.memberID }
