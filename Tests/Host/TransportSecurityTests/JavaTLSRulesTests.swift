@@ -37,14 +37,13 @@ import Testing
     }
 
     /// The distinct results of verifying a certificate as a client's and as a server's, in both versions of TLS.
-    private func failures(of name: String, trusting anchor: String, isBetweenNodes: Bool = false) throws -> Set<String?> {
+    private func failures(of name: String, trusting anchor: String) throws -> Set<String?> {
         var own = folder.files
         own.authorities = folder.file("\(anchor).pem")
         let other = TLSFiles(certificate: folder.file("\(name).chain"), key: folder.file("\(name).key"), authorities: folder.file("ca.pem"))
         var results: Set<String?> = []
         for version in [TLSPolicy.Version.tls12, .tls13] {
-            var policy = TLSPolicy(versions: version...version, peerCertificate: .required)
-            policy.isBetweenNodes = isBetweenNodes
+            let policy = TLSPolicy(versions: version...version, peerCertificate: .required)
             let verifier = try TLSMaterial(own).context(policy)
             let peer = try TLSMaterial(other).context(policy)
             results.formUnion([failure(client: peer, server: verifier), failure(client: verifier, server: peer)])
@@ -74,12 +73,20 @@ import Testing
         for name in ["alice", "bob", "admin"] { #expect(try failures(of: name, trusting: "pinned") == [Self.untrusted], "\(name)") }
     }
 
-    @Test(arguments: [false, true])
-    func aPinnedCertificateKeepsItsLimits(isBetweenNodes: Bool) throws {
+    @Test func aTrustedIssuerStillLimitsATrustedIntermediate() throws {
+        try issue("expired", Self.authority, days: -1)
+        try issue("issuing", by: "expired", Self.authority)
+        try issue("alice", by: "issuing")
+        try folder.shell("cat issuing.pem expired.pem ca.pem > all.pem")
+        #expect(try failures(of: "alice", trusting: "all") == [Self.untrusted])
+        #expect(try failures(of: "alice", trusting: "issuing") == [nil])
+    }
+
+    @Test func aPinnedCertificateKeepsItsLimits() throws {
         try issue("server", "extendedKeyUsage=serverAuth")
         try issue("admin", by: "server")
-        #expect(try failures(of: "server", trusting: "server", isBetweenNodes: isBetweenNodes) == [nil, Self.untrusted])
-        #expect(try failures(of: "admin", trusting: "server", isBetweenNodes: isBetweenNodes) == [Self.untrusted])
+        #expect(try failures(of: "server", trusting: "server") == [nil, Self.untrusted])
+        #expect(try failures(of: "admin", trusting: "server") == [Self.untrusted])
     }
 
     @Test func aRootThatIsNoCAServesOnlyAClusterThatRunsOnIt() throws {
@@ -87,7 +94,6 @@ import Testing
         try folder.shell("openssl x509 -req -in request -signkey root.key -extfile extensions -out root.pem")
         try issue("alice", by: "root")
         #expect(try failures(of: "alice", trusting: "root") == [Self.untrusted])
-        #expect(try failures(of: "alice", trusting: "root", isBetweenNodes: true) == [nil])
         let files = TLSFiles(certificate: folder.file("alice.pem"), key: folder.file("alice.key"), authorities: folder.file("root.pem"))
         let listener = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required))
         #expect(failure(client: listener, server: listener) == nil)

@@ -26,7 +26,7 @@ enum JavaTLSRules {
     /// - Parameters:
     ///   - tls13Suites: in order of preference; empty for all.
     ///   - isStrict: whether Java's checks also apply to a chain that ends in a trusted root. Releases up to 0.6.0 accept such a chain
-    ///     without them, and an upgrade must not cut off nodes, mirrors or commands.
+    ///     without them, and an upgrade must not cut off mirrors, commands, or a cluster that runs on such chains.
     static func context(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = [], isStrict: Bool = false) throws -> NIOSSLContext {
         let context = try portableContext(configuration)
         // NIOSSL cannot choose TLS 1.3 suites, and its verification callback loses the alerts that tell a peer why it was rejected.
@@ -68,7 +68,8 @@ enum JavaTLSRules {
         return sizes.reduce(0, +) <= authorityNameBytesMax
     }
 
-    /// Every trusted certificate is a trust anchor, whether it is a root, an intermediate CA or the peer's own.
+    /// Every trusted certificate is a trust anchor, whether it is a root, an intermediate CA or the peer's own. The chain still
+    /// continues through the trusted issuers of an anchor, so their expiry and constraints apply.
     /// - Parameter verification: an `X509_STORE_CTX`.
     private static func verifyChain(_ verification: OpaquePointer, isStrict: Bool) -> Bool {
         setVerificationFlags(verification, BoringSSLConstant.partialChain)

@@ -46,9 +46,8 @@ struct TLSMaterial: Sendable {
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            let verifiesClients = policy.peerCertificate != .none && !policy.isBetweenNodes
-            // Health checks present the node's own certificate to its listeners.
-            let isStrict = try verifiesClients && !JavaTLSRules.failsOnlyStrictChecks(configuration)
+            // A node presents its own certificate to the other nodes, and to its listeners in health checks.
+            let isStrict = try policy.peerCertificate != .none && !JavaTLSRules.failsOnlyStrictChecks(configuration)
             return try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, isStrict: isStrict)
         } catch NIOSSLError.failedToLoadPrivateKey {
             throw TLSProblem("\(files.key) is not the key of the certificate in \(files.certificate)")

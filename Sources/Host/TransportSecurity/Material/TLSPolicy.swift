@@ -30,8 +30,6 @@ public struct TLSPolicy: Hashable, Sendable {
     public var peerCertificate: PeerCertificate
     /// In order of preference, each once; empty for all.
     package var tls13Suites: [TLS13Suite] = []
-    /// Nodes accept every certificate that 0.6.0 accepts, so that a cluster survives its upgrade.
-    package var isBetweenNodes = false
 
     public init(
         versions: ClosedRange<Version> = .tls12 ... .tls13, suites: [CipherSuite] = CipherSuite.preferred,

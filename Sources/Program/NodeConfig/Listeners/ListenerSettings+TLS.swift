@@ -37,7 +37,6 @@ extension ListenerSettings {
         }
         var tls = try options(of: name, certificate)
         tls.policy.peerCertificate = .required
-        tls.policy.isBetweenNodes = true
         return tls
     }
 
