@@ -236,16 +236,18 @@ package struct ProducerSummary: Sendable {
     package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction; nil if it has none.
     package var transactionStart: Int64?
-    /// Whether one of the producer's transactions has ended in this partition.
-    package var hasMarker: Bool
+    /// That of the producer's last marker; -1 if it has none, and 0 if the replica knows the marker only from a checkpoint or snapshot.
+    package var coordinatorEpoch: Int32
 
-    package init(producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?, hasMarker: Bool) {
+    package init(
+        producerID: Int64, epoch: Int16, lastSequence: Int32, lastTimestamp: Int64, transactionStart: Int64?, coordinatorEpoch: Int32
+    ) {
         self.producerID = producerID
         self.epoch = epoch
         self.lastSequence = lastSequence
         self.lastTimestamp = lastTimestamp
         self.transactionStart = transactionStart
-        self.hasMarker = hasMarker
+        self.coordinatorEpoch = coordinatorEpoch
     }
 }
 

@@ -78,8 +78,7 @@ struct DescribeProducersHandler: RequestHandler, Unaudited {
                     $0.producerEpoch = Int32(producer.epoch)
                     $0.lastSequence = producer.lastSequence
                     $0.lastTimestamp = producer.lastTimestamp
-                    // Tools pass this epoch to WriteTxnMarkers. A partition fences markers by their serial numbers, so any epoch works.
-                    $0.coordinatorEpoch = producer.hasMarker ? 0 : -1
+                    $0.coordinatorEpoch = producer.coordinatorEpoch
                     $0.currentTxnStartOffset = producer.transactionStart ?? -1
                 }
             }

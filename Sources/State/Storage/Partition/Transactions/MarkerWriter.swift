@@ -37,9 +37,11 @@ struct MarkerCommand {
     var batch: ByteBuffer
 
     /// Records the marker in the image, after it is appended.
-    func replay(_ header: RecordBatchHeader, in partition: PartitionState) {
+    func replay(_ header: RecordBatchHeader, in partition: PartitionState, _ producers: PartitionProducers) {
         do throws(RecordsError) {
-            let commits = if case .commit = try RecordBatch(parsing: batch).controlMarker() { true } else { false }
+            let marker = try RecordBatch(parsing: batch).controlMarker()
+            let commits = if case .commit = marker { true } else { false }
+            producers.noteCoordinatorEpoch(of: marker, header)
             partition.endTransaction(of: header, serial: serial, commits: commits, MarkerWriter.WriteKey())
         } catch {
             violated("a transaction marker that a leader wrote must be valid: \(error)")
