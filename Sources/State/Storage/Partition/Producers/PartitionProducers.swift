@@ -26,7 +26,7 @@ package final class PartitionProducers {
     private let partition: PartitionState
     private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
     private var refusedBeginnings = RejectedFirstBatches()
-    /// By producer: the last marker that this replica has applied since it opened. Only DescribeProducers needs it, so it is not in the image.
+    /// By producer: the last marker that this replica has applied since it opened. Only DescribeProducers needs it.
     private var lastMarkers: [Int64: (offset: Int64, coordinatorEpoch: Int32)] = [:]
 
     init(_ partition: PartitionState) { self.partition = partition }
