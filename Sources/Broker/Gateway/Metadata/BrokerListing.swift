@@ -21,10 +21,10 @@ package enum BrokerListing {
 
     /// Whether a node that has stopped is omitted at once, as after Kafka's controlled shutdown. A Sarama consumer with nothing to commit
     /// retries its coordinator for as long as that is listed. Older versions send no name, but `sarama` is also the default client id.
-    /// Admin clients send requests to every listed node. Martlet's commands keep the node, to report why it does not respond.
+    /// Kafka's Java tools send requests to every listed node, and retry them until their timeout.
     static func omitsStoppedNodesAtOnce(for request: Request) -> Bool {
-        let name = request.connection.clientSoftware?.name ?? request.clientID ?? ""
-        return name != "martlet" && otherLibraries.contains(name)
+        let name = request.connection.clientSoftware?.name ?? request.clientID
+        return name == "sarama" || name == "apache-kafka-java"
     }
 
     /// Whether a single-address listener lists spare brokers, so that one lost connection is not the loss of all brokers. librdkafka before

@@ -67,10 +67,10 @@ import Testing
         #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
     }
 
-    @Test func aStoppedNodeStaysListedForLibrdkafkaButNotForOtherLibraries() throws {
+    @Test func aStoppedNodeIsOmittedAtOnceOnlyForJavaAndSarama() throws {
         cluster.kill(3)
         try cluster.run(until: "node 1 knows it") { cluster.node(1)?.gateway.liveCluster.presence.gone == [NodeID(3)] }
-        for (software, count) in [("kgo", 2), ("kafka-python", 2), ("apache-kafka-java", 2), ("librdkafka", 3)] {
+        for (software, count) in [("sarama", 2), ("kafka-python", 3), ("apache-kafka-java", 2), ("librdkafka", 3)] {
             let link = try cluster.connect(to: 1)
             link.introduce(as: software, version: "2.0.0", cluster.world)
             #expect(try send(MetadataRequest.with { $0.topics = [] }, version: 9, on: link).brokers.count == count)
