@@ -1,3 +1,4 @@
+import ClusterMetadata
 package import Environment
 package import Authorization
 package import Gateway
@@ -65,10 +66,11 @@ extension ListenerOptions {
     /// without the prefix too, and an upgrade must not drop that protection, so the operator has to choose.
     package var clientAuthProblem: NodeProblem? {
         guard case .tls(let tls) = security, tls.inheritsClientAuth, login != nil else { return nil }
+        let key = ListenerSettings.key(BrokerConfigs.sslClientAuth.name, of: name)
         return NodeProblem(
             .securityDiffers,
             "unlike in Kafka, ssl.client.auth=required makes the SASL listener \(name) reject clients without a certificate",
-            remedy: "set \(ListenerSettings.key("ssl.client.auth", of: name)) to none for Kafka's behavior, or to required to keep this one"
+            remedy: "set \(key) to none for Kafka's behavior, or to required to keep this one"
         )
     }
 }
