@@ -69,14 +69,14 @@ struct PendingFetchTests {
     @Test func aFetchingClientGetsAnErrorThatRefreshesItsMetadata() throws {
         let fixture = GatewayFixture(partitions: 3)
         let (waiting, busy) = (fixture.connect(), fixture.connect())
-        let fetch = GatewayFixture.fetch([0: 0, 1: 0])
-        #expect(try fixture.ask(fetch, version: 12, on: waiting) == nil)
+        let fetch = GatewayFixture.fetch([0: 0, 1: 0]) { $0.topics[0].topicId = .init(high: 1, low: 2) }
+        #expect(try fixture.ask(fetch, version: 16, on: waiting) == nil)
         _ = try fixture.ask(GatewayFixture.fetch([2: 0]) { $0.maxWaitMs = 0 }, version: 12, on: busy)
         fixture.cores[0].fetchWaits.forceMetadataRefresh(on: fixture.cores[0].connections)
         fixture.settle()
-        let reported = try fixture.answers(waiting.output, version: 12).flatMap(\.responses).flatMap(\.partitions)
+        let reported = try fixture.answers(waiting.output, version: 16).flatMap(\.responses).flatMap(\.partitions)
         #expect(reported.map(\.errorCode) == [.notLeaderOrFollower, .none] && reported.allSatisfy { $0.currentLeader.leaderId == -1 })
-        #expect(try fixture.ask(fetch, version: 12, on: waiting) == nil)
+        #expect(try fixture.ask(fetch, version: 16, on: waiting) == nil)
         // One that gets records is told by a partition that has none.
         try fixture.put(try GatewayFixture.batch(at: 0), in: 2)
         let response = try fixture.ask(GatewayFixture.fetch([1: 0, 2: 0]), version: 12, on: busy)
