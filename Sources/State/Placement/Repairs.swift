@@ -98,9 +98,8 @@ struct Repairs {
 
     // MARK: - Racks
 
-    /// Spreads the replicas of each partition that would not survive the loss of a rack.
-    /// - Parameter needsGain: whether a partition moves only if it then survives that loss.
-    mutating func separateRacks(_ assignment: inout Assignment, needsGain: Bool) {
+    /// Spreads the replicas of each partition that would not survive the loss of a rack, if it then survives that loss.
+    mutating func separateRacks(_ assignment: inout Assignment) {
         guard topology.hasRacks else { return }
         let rackSizes = Dictionary(grouping: topology.nodes.filter { $0.fate == .stays }.compactMap(\.rack)) { $0 }.values.map(\.count)
         for partitions in assignment.topics {
@@ -108,10 +107,10 @@ struct Repairs {
             for partition in partitions {
                 let slots = assignment.slots(of: partition)
                 // No rack may have more than a minority of the replicas.
-                guard !needsGain || rackSizes.reduce(0, { $0 + min($1, (slots.count - 1) / 2) }) >= slots.count else { continue }
+                guard rackSizes.reduce(0, { $0 + min($1, (slots.count - 1) / 2) }) >= slots.count else { continue }
                 let before = slots.map { assignment.nodeOfSlot[$0] }
                 while separate(partition, &assignment) {}
-                guard needsGain, let reason = assignment.reasons[partition], !assignment.faultTolerance(of: partition).survivesRack
+                guard let reason = assignment.reasons[partition], !assignment.faultTolerance(of: partition).survivesRack
                 else { continue }
                 for (slot, node) in zip(slots, before) { choice.move(slot, to: node, in: &assignment, because: reason) }
             }

@@ -27,7 +27,7 @@ package struct ReplicaPlanner: Sendable {
         repairs.evacuate(&assignment)
         if scope >= .racks {
             repairs.restoreHomes(&assignment)
-            repairs.separateRacks(&assignment, needsGain: scope == .racks)
+            repairs.separateRacks(&assignment)
         }
         if scope == .balance {
             repairs.relieveDisks(&assignment)

@@ -73,6 +73,14 @@ struct BalancingTests {
         #expect(layout.replicaCounts() == [4, 12, 12, 4, 4] && layout.leaderCounts().spread <= 1)
     }
 
+    @Test func aLoneNodeInASecondRackGetsOnlyItsShare() {
+        var layout = TestLayout("aaa")
+        layout.addTopic(sizes: Array(repeating: Self.megabyte, count: 12))
+        layout.add("b")
+        layout.carryOut()
+        #expect(layout.replicaCounts() == [9, 9, 9, 9] && layout.plan().moves.isEmpty)
+    }
+
     @Test func sharesFollowTheDisksAndNearlyEqualDisksAreEqual() {
         var layout = TestLayout("----")
         layout.addTopic(Array(repeating: [1], count: 50))

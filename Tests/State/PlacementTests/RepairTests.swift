@@ -47,7 +47,7 @@ struct RepairTests {
     @Test func healingRepairsRacksOnlyIfThePartitionThenSurvivesOne() {
         var two = TestLayout("aaabb")
         two.addTopic([[1, 2, 3]])
-        #expect(two.plan(.racks).moves.isEmpty && two.plan(.racks).obstacles.isEmpty && two.plan(.balance).moves.count == 1)
+        #expect(two.plan(.racks).moves.isEmpty && two.plan(.racks).obstacles.isEmpty && two.plan(.balance).moves.isEmpty)
         var three = TestLayout("aaabc")
         three.addTopic([[1, 2, 3]])
         #expect(three.plan(.racks).moves.count == 1)
