@@ -9,6 +9,7 @@ import pytest
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.cluster import Cluster
+from harness.commands import run_cluster
 from harness.health import change, run, wait_for_healthy_status
 from harness.node import Node, free_ports
 from harness.racks import counts, fill, problem, report
@@ -73,6 +74,7 @@ def test_a_node_with_a_wrong_address_leads_only_after_that_is_corrected(new_clus
     admin.create_topics([NewTopic("t", 1, replica_assignment=[[4, 1, 2]])])["t"].result(DEADLINE)
     assert fourth.says("[advertised_wrongly]")
     until("another node leads", lambda: cluster.partitions("t")[0]["leader"] in (1, 2), pause=0.5)
+    assert "advertised address" in run_cluster(cluster, "add-node", "4", "--timeout", "3", status=1).stderr
     change(first, "cluster", "configure", "--node", "4", f"advertised.listeners=PLAINTEXT://{fourth.address}")
     until("node 4 leads", lambda: cluster.partitions("t")[0]["leader"] == 4, pause=0.5)
 

@@ -196,6 +196,23 @@ struct HealingTests {
         #expect(rules().voters.count == 5 && conditions.wronglyAdvertised(in: image).isEmpty)
     }
 
+    @Test(arguments: [true, false]) mutating func balancingGivesANodeNothingUntilItsAddressWorks(isRequested: Bool) {
+        form("abcde")
+        let mode: BalanceMode = isRequested ? .off : .balance
+        if isRequested { apply(BalanceRun.start(in: image, includesManual: false).commands) }
+        for id: Int32 in 1...4 { conditions.addresses[NodeID(id)] = .reached }
+        for (state, reason) in [(AddressState.unchecked, "node 5 has not passed"), (.unreachable, "node 5 cannot be reached")] {
+            conditions.addresses[NodeID(5)] = state
+            #expect(rules(mode).pause?.contains(reason) == true && rules(mode).scope == .racks)
+            #expect(rules(mode).voters.count == 3 && plan(mode).isEmpty)
+        }
+        conditions.cordoned = [NodeID(5)]
+        #expect(rules(mode).scope == .balance && rules(mode).voters.count == 3)
+        conditions.cordoned = []
+        conditions.addresses[NodeID(5)] = .reached
+        #expect(rules(mode).voters.count == 5 && plan(mode).moves.contains { $0.adding.contains(NodeID(5)) })
+    }
+
     @Test mutating func movesWithoutAMajorityLeaveTheWindow() {
         form("abca", partitions: 100)
         var queue = MoveQueue(MovePlan(rules(.balance), sizes: nil))

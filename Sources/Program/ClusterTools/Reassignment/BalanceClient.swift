@@ -54,7 +54,11 @@ package struct BalanceClient {
         while true {
             let began = ContinuousClock.now
             let status = try await send(.plan)
-            guard status.isRequested else { return try Self.checkResult(status) }
+            guard status.isRequested else {
+                // A paused plan does not show whether moves are left.
+                let result = status.pause == nil ? status : try await plan(refusal: "the run has ended, but moves may be left")
+                return try Self.checkResult(result)
+            }
             let left = "remaining moves: \(status.moveCount + status.runningCount), of which \(status.runningCount) are running"
             let line = status.pause.map { "waiting, because \($0.plain())" } ?? left
             if line != last?.line {
@@ -71,7 +75,7 @@ package struct BalanceClient {
 
     private static func checkResult(_ status: BalanceClusterReply) throws(KafkaClientError) {
         if let obstacle = status.obstacles.first { throw .invalid("the run has ended, but \(obstacle.plain())") }
-        guard status.moveCount + status.runningCount > 0 || status.pause != nil else { return }
+        guard status.moveCount + status.runningCount > 0 else { return }
         throw .invalid("the run has ended before the cluster was balanced: it was cancelled, or the cluster has changed")
     }
 

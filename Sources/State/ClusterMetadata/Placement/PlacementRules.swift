@@ -16,7 +16,7 @@ package struct PlacementRules: Sendable {
     package let conditions: NodeConditions
     package private(set) var nodes: [PlacementNode]
     package private(set) var scope = ReplicaPlanner.Scope.departures
-    /// Why racks are not repaired and nothing is balanced now, although the mode asks for it.
+    /// Why the scope is narrower than the mode asks for.
     package private(set) var pause: String?
     /// Why nodes that have long been down are not replaced.
     package private(set) var healingPause: String?
@@ -34,7 +34,9 @@ package struct PlacementRules: Sendable {
         healingPause =
             zip(longDown, reasons).compactMap { index, reason in reason.map { "node \(nodes[index].id) is not replaced: \($0)" } }.first
         pause = upgrade ?? unsettledNode
-        if pause == nil { scope = mode == .balance ? .balance : .racks }
+        guard pause == nil else { return }
+        if mode == .balance { pause = uncheckedAddress }
+        scope = mode == .balance && pause == nil ? .balance : .racks
     }
 
     private var staying: [PlacementNode] { nodes.filter { $0.fate == .stays } }
@@ -72,6 +74,15 @@ package struct PlacementRules: Sendable {
         if let node = staying.first(where: { $0.disk == nil }) { return "node \(node.id) has not reported its disk yet" }
         guard staying.contains(where: { $0.rack != nil }), let node = staying.first(where: { $0.rack == nil }) else { return nil }
         return "node \(node.id) has no rack (broker.rack), although other nodes have one"
+    }
+
+    /// Balancing gives a node leaderships and single replicas, so clients must be able to reach it.
+    private var uncheckedAddress: String? {
+        nodes.first { $0.acceptsReplicas && $0.awaitsAddressCheck }.map { node in
+            conditions.addresses[node.id] == .unreachable
+                ? "node \(node.id) cannot be reached at its advertised address (correct `advertised`, or cordon the node)"
+                : "node \(node.id) has not passed the address check yet"
+        }
     }
 
     /// False if a plan would certainly be empty. It does not look at the partitions.
@@ -112,12 +123,10 @@ extension PlacementRules {
         func mayShrink(_ leaving: [NodeID]) -> Bool { leaving.allSatisfy { image.partitionsHeld(by: $0) == 0 } }
         let needed = VoterPlanner(nodes).voters(after: current, improves: false, mayShrink: mayShrink)
         guard scope >= .racks, needed == current else { return needed }
-        // A voter coordinates groups, so a node that was merely started must first show that clients can reach it.
+        // A voter coordinates groups, so a node must first show that clients can reach it.
         var candidates = nodes
-        if !image.placement.isBalanceRequested {
-            for index in candidates.indices where nodes[index].awaitsAddressCheck && !current.contains(nodes[index].id) {
-                candidates[index].isCordoned = true
-            }
+        for index in candidates.indices where nodes[index].awaitsAddressCheck && !current.contains(nodes[index].id) {
+            candidates[index].isCordoned = true
         }
         return VoterPlanner(candidates).voters(after: current, improves: true, mayShrink: mayShrink)
     }
