@@ -37,13 +37,33 @@ import Testing
         let (leader, others) = try group(responding: 2)
         let core = try #require(leader.core)
         func lacking() -> [NodeID]? {
-            core.look(for: [leader.id] + others.map(\.id), of: TestNode.group, renewed: [])
+            core.look(for: [leader.id] + others.map(\.id), of: TestNode.group, renewed: [], reported: SyncTable().view)
             return core.lacking[TestNode.group]
         }
         #expect(lacking() == nil)
         let end = leader.world.now + .seconds(3)
         run([leader, others[0]], turns: 10_000) { leader.world.now >= end }
         #expect(lacking() == [others[1].id.node])
+    }
+
+    @Test(arguments: [false, true]) func aTransferChangesNoReplicasStateUntilItsResponseIsOverdue(wasLagging: Bool) throws {
+        let (former, others) = try group()
+        let (successor, slow) = (others[0], others[1])
+        let core = try #require(successor.core)
+        let replica = try #require(former.replica)
+        try replica.raft.transferLeadership(to: successor.id)
+        former.core?.markDirty(replica)
+        run([former, successor], turns: 100) { core.isLed(TestNode.group) }
+        try #require(core.isLed(TestNode.group))
+        let sync = SyncTable()
+        if wasLagging { sync.note([TestNode.group: [slow.id.node]], changing: [:], from: former.id.node, core: 0) }
+        func lacking() -> [NodeID] {
+            core.look(for: [former.id, successor.id, slow.id], of: TestNode.group, renewed: [], reported: sync.view)
+            return core.lacking[TestNode.group] ?? []
+        }
+        #expect(lacking() == (wasLagging ? [slow.id.node] : []))
+        run([former, successor], turns: 300)
+        #expect(lacking() == [slow.id.node])
     }
 
     @Test func aGroupDoesNotComeToVotersThatAreAway() throws {

@@ -159,6 +159,7 @@ final class ReplicaSteering: CoreService {
         let replication = context.replication
         let living = context.liveCluster.living
         let now = context.environment.clock.now
+        let reported = context.liveCluster.sync
         var arrived: [RaftGroupID: [NodeID]] = [:]
         for group in groups {
             replication.forgetLacking(of: group)
@@ -166,7 +167,7 @@ final class ReplicaSteering: CoreService {
             var isSettled = false
             defer { if !isSettled, group.isPartition { agenda.watch(group) } }
             guard let wanted = wantedMembers(of: group, image) else { continue }
-            noteMembers(of: group, wanted: wanted.voters, image, renewed: renewed)
+            noteMembers(of: group, wanted: wanted.voters, image, renewed: renewed, reported: reported)
             // A reassignment does not wait for a leadership transfer. That follows in a later round.
             guard !onlyReports, handOversLeft > 0 || image.moves[group] != nil else { continue }
             var target = wanted
@@ -186,12 +187,14 @@ final class ReplicaSteering: CoreService {
     }
 
     /// Records the real members of a Raft group for the next report. A voter that is being removed counts until it is gone.
-    private func noteMembers(of group: RaftGroupID, wanted: [VoterID], _ image: MetadataImage, renewed: Set<NodeID>) {
+    private func noteMembers(
+        of group: RaftGroupID, wanted: [VoterID], _ image: MetadataImage, renewed: Set<NodeID>, reported: SyncTable.View
+    ) {
         guard let replica = context.replication.replica(group) else { return }
         let voters = replica.configuration.voters
         // A node with a new data directory is another voter, so it is reported as lacking its replica.
         let leaving = voters.filter { voter in !wanted.contains { $0.node == voter.node } }.map { image.voter(on: $0.node) ?? $0 }
-        context.replication.look(for: wanted + leaving, of: group, renewed: renewed)
+        context.replication.look(for: wanted + leaving, of: group, renewed: renewed, reported: reported)
         let isChanging = group.isPartition ? image.moves[group] != nil : voters != wanted.sorted()
         let earlier = laggingReplicas.changing[group]
         laggingReplicas.changing[group] = isChanging ? ChangingMembers(ledBy: replica, toward: wanted, after: earlier) : nil

@@ -16,8 +16,8 @@ extension RaftGroup {
     public var configurationIndex: LogIndex { membership.currentIndex ?? log.start.index }
     /// Whether this member leads and has committed an entry of its term. It then knows every committed entry, and may serve requests.
     public var isEstablished: Bool { role == .leader && commit >= leading.termStart }
-    /// Whether this leader was elected with an empty log.
-    public var isFirstLeader: Bool { role == .leader && leading.termStart == LogIndex.zero.next }
+    /// The index of this leader's first entry; nil on other members.
+    public var firstIndexOfTerm: LogIndex? { role == .leader ? leading.termStart : nil }
     /// Whether ``tick(sparesHeartbeats:)`` has anything to do. False for a quiescent group, and for a leader without other members.
     public var needsTicks: Bool { !isQuiescent && !(role == .leader && leading.progress.isEmpty) && violation == nil }
 

@@ -75,13 +75,15 @@ extension ReplicationCore {
 
     /// Records which target voters of a group that this node leads have no in-sync replica.
     /// - Parameter renewed: nodes that have returned with a new data directory, which the metadata may not reflect yet.
-    public func look(for wanted: [VoterID], of group: RaftGroupID, renewed: Set<NodeID>) {
+    /// - Parameter reported: if no leader has reported the group, its members have time for their first response. As in Kafka, a new
+    ///   partition therefore starts fully replicated, and a leader change takes no replica out of sync.
+    public func look(for wanted: [VoterID], of group: RaftGroupID, renewed: Set<NodeID>, reported: SyncTable.View) {
         guard let replica = replicas[group] else { return }
         let voters = replica.configuration.voters
         let absent = wanted.filter {
             $0 != voter
                 && (renewed.contains($0.node) || !voters.contains($0)
-                    || !(replica.isInSync($0) || replica.isStarting($0)))
+                    || !(replica.isInSync($0) || replica.isStarting($0) && !reported.mentions(group)))
         }
         if !absent.isEmpty { lacking[group] = absent.map(\.node) }
     }

@@ -143,9 +143,9 @@ extension Replica {
         return follower.wait.time
     }
 
-    /// Whether the group is new, and a live member's first response is not overdue. As in Kafka, a new partition starts fully replicated.
+    /// Whether a live member has yet to acknowledge this leader's first entry, and that is not overdue.
     func isStarting(_ member: VoterID) -> Bool {
-        guard recentCommit <= LogIndex.zero.next, let status = peek({ $0.isFirstLeader ? $0.replica(member) : nil }) else { return false }
-        return status.match == .zero && core.presence.isHere(member.node) && lagTime(of: status) == .zero
+        guard let first = peek({ $0.firstIndexOfTerm }), let status = peek({ $0.replica(member) }) else { return false }
+        return status.match < first && status.state != .snapshot && core.presence.isHere(member.node) && lagTime(of: status) == .zero
     }
 }
