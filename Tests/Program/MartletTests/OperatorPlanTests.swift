@@ -65,6 +65,8 @@ struct OperatorPlanTests {
         #expect(reason(.move(from: 1, to: 2)).contains("two replicas on node 2"))
         #expect(reason(move) { $0.nodes[4] = .init(isUp: false) }.contains("node 4 is down"))
         #expect(reason(move) { $0.nodes[4] = .init(state: .leaving) }.contains("node 4 is being decommissioned"))
+        #expect(reason(move) { $0.nodes[4] = .init(isCordoned: true) }.contains("node 4 is cordoned"))
+        #expect(reason(move) { $0.nodes[2] = .init(isCordoned: true) } == "accepted")
         #expect(reason(move) { $0.partitions[1].hasLeader = false }.contains("t-1 has no leader"))
         #expect(reason(move) { $0.partitions[1].move = .init(adding: [1], removing: [4]) }.contains("t-1 is already being reassigned"))
     }

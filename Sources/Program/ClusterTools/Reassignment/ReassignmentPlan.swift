@@ -86,6 +86,9 @@ package struct ReassignmentPlan: Equatable, Sendable {
         if let node = leaving.first(where: { !partition.replicas.contains($0) || target.count > partition.replicas.count }) {
             throw CommandRefusal("node \(node) is being decommissioned, so \(place) cannot be assigned to it", isTransient: true)
         }
+        if let node = target.first(where: { layout.nodes[$0]?.isCordoned == true && !partition.replicas.contains($0) }) {
+            throw CommandRefusal("node \(node) is cordoned (cordoned.log.dirs), so \(place) cannot be assigned to it", isTransient: true)
+        }
         if let obstacle = layout.obstacle(to: target, for: partition) { throw CommandRefusal(obstacle, isTransient: true) }
         toleranceLoss = toleranceLoss ?? Self.loss(partition, target, layout)
         steps.append(Step(topic: place.topic, partition: place.partition, from: partition.replicas, to: target))
