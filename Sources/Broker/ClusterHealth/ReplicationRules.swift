@@ -12,6 +12,8 @@ struct ReplicationRules {
     private var underReplicated = PartitionList()
     /// The nodes whose replicas are missing from partitions that have a leader.
     private var lagging: Set<NodeID> = []
+    /// Whether a reassignment has running replicas that have not caught up.
+    private var isCopying = false
     private var withTwoReplicas = PartitionList()
     /// Reassignments, by the node that they wait for.
     private var waitingForNode: [NodeID: PartitionList] = [:]
@@ -33,6 +35,7 @@ struct ReplicationRules {
             case .withoutLeader: withoutLeader.add(partition.name)
             }
             if partition.leader != nil { lagging.formUnion(partition.missing) }
+            if partition.isMoving, !partition.missing.allSatisfy(down.contains) { isCopying = true }
             if facts.isMartlet, partition.voters.count == 2 { withTwoReplicas.add(partition.name) }
             for replica in partition.replicas {
                 if !registered.contains(replica) { unknownNodes.insert(replica) }
@@ -79,11 +82,14 @@ struct ReplicationRules {
         var groups = underReplicated.isEmpty ? [] : ["\(underReplicated)"]
         if facts.shardsUnderReplicated > 0 { groups.append(counted(facts.shardsUnderReplicated, "coordinator shard")) }
         guard !groups.isEmpty else { return [] }
+        let throttles =
+            ". If a reassignment is slow, raise or delete its throttle: `limits.snapshots.bytes-per-second`, "
+            + "`leader.replication.throttled.rate` or `follower.replication.throttled.rate`"
         return [
             HealthProblem(
                 .underReplicated, culprits: lagging.sorted(), "under-replicated: \(groups.joined(separator: " and "))",
                 remedy: "the replicas catch up automatically once their nodes are running and have free disk space; "
-                    + "do not stop another node until then")
+                    + "do not stop another node until then" + (isCopying ? throttles : ""))
         ]
     }
 

@@ -108,6 +108,12 @@ struct HealthVerdictTests {
                 == ["node_down degraded 3", "under_replicated degraded", "move_stuck degraded 3"])
     }
 
+    @Test(arguments: [true, false]) func onlyTheRemedyOfAMoveNamesTheThrottles(isMoving: Bool) {
+        let copying = partition([1, 2, 4, 3], missing: [4], isMoving: isMoving)
+        let found = verdict(nodes: 4) { $0.partitions = [copying] }
+        #expect(found.problems.first { $0.kind == .underReplicated }?.remedy.contains("throttle") == isMoving)
+    }
+
     @Test func theVotersOfAReassignmentDecideItsMajority() {
         var healing = partition([1, 2, 4, 3], missing: [3, 4], isMoving: true)
         healing.former = ids([1, 2, 3])
