@@ -84,6 +84,8 @@ struct OperatorPlanTests {
         var moving = layout(4, [[4, 2, 3], [2, 3, 4]]) { $0.partitions[0].move = .init(adding: [4], removing: [1]) }
         #expect(try targets(.replicationFactor(3), moving) == [[4, 2, 3]])
         #expect(try ReassignPartitions.cancellation(of: nil, in: moving).map { Set($0.to) } == [[1, 2, 3]])
+        moving.partitions[0].move?.voters = [3, 1, 2]
+        #expect(try ReassignPartitions.cancellation(of: nil, in: moving).map(\.to) == [[3, 1, 2]])
         moving.nodes[1]?.state = .leaving
         #expect(refusal { try ReassignPartitions.cancellation(of: nil, in: moving) }.contains("martlet cluster activate 1"))
     }

@@ -7,7 +7,7 @@ package import Replication
 package struct ReplicaSet: Equatable, Sendable {
     /// As in Kafka: the target, followed by the replicas that are being removed.
     package let replicas: [NodeID]
-    /// A write needs a majority of these.
+    /// A write needs a majority of these. Those of a partition are in the order of their assignment.
     package let voters: [NodeID]
     /// Those that the leader reports, and the new replicas that have not caught up.
     package let outOfSync: [NodeID]
@@ -24,8 +24,11 @@ package struct ReplicaSet: Equatable, Sendable {
             return
         }
         let inSync = voters.filter { !lacking.contains($0) } + (reported?.caughtUp ?? [])
-        self.voters = voters
-        replicas = target + voters.filter { !target.contains($0) }
+        // The leader reports them in order of id.
+        let assigned = (former ?? []).filter(voters.contains)
+        let ordered = assigned + voters.filter { !assigned.contains($0) }
+        self.voters = ordered
+        replicas = target + ordered.filter { !target.contains($0) }
         outOfSync = replicas.filter { $0 != leader && !inSync.contains($0) }
     }
 }

@@ -22,12 +22,21 @@ package struct ClusterLayout: Sendable {
         package var replicas: [Int32]
         var hasLeader = true
         package var move: Move?
+
+        /// The replicas before the reassignment in progress, which a cancellation restores.
+        package var formerReplicas: [Int32] {
+            guard let move else { return replicas }
+            let former = replicas.filter { !move.adding.contains($0) } + move.removing
+            return Set(move.voters) == Set(former) ? move.voters : former
+        }
     }
 
     /// A reassignment in progress.
     package struct Move: Equatable, Sendable {
         package var adding: [Int32] = []
         package var removing: [Int32] = []
+        /// They show the order of the former replicas, which Kafka's responses lack. Empty if the cluster does not report them.
+        var voters: [Int32] = []
     }
 
     /// All registered nodes.
@@ -46,7 +55,7 @@ package struct ClusterLayout: Sendable {
         if let down = target.first(where: { !isUp($0) && (adding.contains($0) || !partition.replicas.contains($0)) }) {
             return "node \(down) is down, so it cannot get a replica of \(partition.place)"
         }
-        let present = partition.replicas.filter { !adding.contains($0) } + (partition.move?.removing ?? [])
+        let present = partition.formerReplicas
         // Without a majority, one replica serves reads and is reported as the leader. Which replicas vote is unknown during a reassignment.
         guard partition.hasLeader, partition.move != nil || hasMajority(present) else {
             return "\(partition.place) has no leader that could copy it (its replicas are on nodes \(present.abridged))"

@@ -16,9 +16,12 @@ extension KafkaClient {
         note: @Sendable (String) -> Void, _ plan: @Sendable (ClusterLayout) throws(CommandRefusal) -> Plan
     ) async throws -> Plan {
         var deadline: ContinuousClock.Instant?
+        var noted: Set<Int32> = []
         while true {
             var layout = try await layout()
-            for id in layout.nodes.keys.sorted() where layout.isUp(id) { layout.nodes[id]?.state = await state(of: id, note: note) }
+            for id in layout.nodes.keys.sorted() where layout.isUp(id) {
+                layout.nodes[id]?.state = await state(of: id, noted: &noted, note: note)
+            }
             do throws(CommandRefusal) {
                 return try plan(layout)
             } catch {
@@ -46,13 +49,18 @@ extension KafkaClient {
         }
         let view = ClusterView(try await send(request, to: .controller))
         try view.requireDirectListener()
-        let moves = earlier.merging(try await reassignments()) { _, later in later }
+        var moves = earlier.merging(try await reassignments()) { _, later in later }
         var nodes = Dictionary(view.brokers.map { ($0.id, ClusterLayout.Node(rack: $0.rack)) }) { first, _ in first }
         if try await version(of: DescribeClusterRequest.self, at: .controller) ?? 0 >= 2 {
             let response = try await send(DescribeClusterRequest.with { $0.includeFencedBrokers = true }, to: .controller)
             let status = try await DescribeNode().send(with: self, to: .controller) ?? response
             for broker in response.brokers {
                 nodes[broker.brokerId] = ClusterLayout.Node(broker, in: status)
+            }
+            for topic in status.moves {
+                for (index, former) in zip(topic.partitions, topic.former) {
+                    moves[TopicPartition(topic.topic, index)]?.move.voters = former.nodes
+                }
             }
         }
         let partitions = view.topics.flatMap { topic in
@@ -81,21 +89,14 @@ extension KafkaClient {
     }
 
     /// Active if the node cannot be reached from here, or the user may not read its settings.
-    private func state(of node: Int32, note: @Sendable (String) -> Void) async -> NodeState {
-        let request = DescribeConfigsRequest.with { request in
-            request.resources = [
-                .with {
-                    $0.resourceType = 4
-                    $0.resourceName = "\(node)"
-                    $0.configurationKeys = [NodeState.setting]
-                }
-            ]
-        }
+    /// - Parameter noted: the nodes whose failure has been printed.
+    private func state(of node: Int32, noted: inout Set<Int32>, note: @Sendable (String) -> Void) async -> NodeState {
+        let request = DescribeConfigsRequest(stateOf: node)
         do throws(KafkaClientError) {
             let configs = try await send(request, to: .node(node), timeout: Self.statePatience).results.first?.configs
             return configs?.first { $0.name == NodeState.setting }?.value.flatMap(NodeState.init) ?? .active
         } catch {
-            note("cannot read the state of node \(node): \(error)")
+            if noted.insert(node).inserted { note("cannot read the state of node \(node): \(error)") }
             return .active
         }
     }
@@ -137,6 +138,19 @@ extension KafkaClient {
             try quorum.errorCode.require("the metadata quorum", quorum.errorMessage)
             return Set(quorum.currentVoters.map(\.replicaId)).sorted()
         }
+    }
+}
+
+extension DescribeConfigsRequest {
+    fileprivate init(stateOf node: Int32) {
+        self.init()
+        resources = [
+            .with {
+                $0.resourceType = 4
+                $0.resourceName = "\(node)"
+                $0.configurationKeys = [NodeState.setting]
+            }
+        ]
     }
 }
 

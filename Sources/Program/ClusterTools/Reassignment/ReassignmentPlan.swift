@@ -71,12 +71,11 @@ package struct ReassignmentPlan: Equatable, Sendable {
 
     private mutating func add(_ partition: ClusterLayout.Partition, _ target: [Int32], _ layout: ClusterLayout) throws(CommandRefusal) {
         let place = partition.place
-        if let move = partition.move {
+        if partition.move != nil {
             guard target == partition.replicas else {
                 throw CommandRefusal("\(place) is already being reassigned: wait for that, or cancel it with --cancel", isTransient: true)
             }
-            let before = target.filter { !move.adding.contains($0) } + move.removing
-            return steps.append(Step(topic: place.topic, partition: place.partition, from: before, to: target))
+            return steps.append(Step(topic: place.topic, partition: place.partition, from: partition.formerReplicas, to: target))
         }
         guard target != partition.replicas else { return }
         if let repeated = target.first(where: { node in target.count { $0 == node } > 1 }) {

@@ -6,6 +6,19 @@ import Replication
 import Testing
 
 struct ReplicaSetTests {
+    @Test func theOldReplicasKeepTheirOrder() {
+        var image = MetadataImage()
+        let id = KafkaUUID(high: 1, low: 1)
+        let before = PartitionRecord(group: .firstPartition, replicas: [NodeID(2), NodeID(1)])
+        image.replay(.createTopic(TopicRecord(name: "t", id: id, partitions: [before], configs: [:])))
+        image.replay(.moveReplicas(topic: id, [ReplicaMove(partition: 0, replicas: [NodeID(3)])]))
+        let sync = SyncTable()
+        let reported = ChangingMembers(group: before.group, voters: before.replicas.sorted(), caughtUp: [])
+        sync.note([:], changing: [before.group: reported], from: NodeID(2), core: 0)
+        let members = ReplicaSet(before.group, target: [NodeID(3)], ledBy: NodeID(2), in: image, sync.view)
+        #expect(members.voters == before.replicas && members.replicas == [NodeID(3)] + before.replicas)
+    }
+
     @Test func theOldReplicasElectTheLeaderUntilAReassignmentEnds() throws {
         var image = MetadataImage()
         let id = KafkaUUID(high: 1, low: 1)

@@ -126,7 +126,7 @@ struct ReassignPartitions: AsyncParsableCommand {
                     "\(place) moves because node \(node) is being decommissioned: cancel that first, with `martlet cluster activate \(node)`",
                     isTransient: true)
             }
-            let former = partition.replicas.filter { !move.adding.contains($0) } + move.removing
+            let former = partition.formerReplicas
             steps.append(ReassignmentPlan.Step(topic: place.topic, partition: place.partition, from: partition.replicas, to: former))
         }
         return steps
