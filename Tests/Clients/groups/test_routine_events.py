@@ -34,6 +34,8 @@ MOVED = {KafkaError.NOT_LEADER_FOR_PARTITION}
 """librdkafka does not repeat a query of watermarks when the leader has changed."""
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
 """Nor does it repeat that query or an admin call when the broker restarts."""
+NO_COORDINATOR = {KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE}
+"""A Kafka broker that restarts gives up its groups too."""
 
 
 class Applications(contextlib.ExitStack):
@@ -122,6 +124,7 @@ class Applications(contextlib.ExitStack):
         self.repeat("transactions", transact)
         self.repeat("admin", administer, in_restarts=DISCONNECTED)
         self.repeat("lists", list_groups, in_restarts=DISCONNECTED)
+        self.repeat("resets", lambda: set_offset(admin, "reset", self.steps["resets"]), in_restarts=DISCONNECTED | NO_COORDINATOR)
         self.repeat("lag", read_lag, always=MOVED, in_restarts=DISCONNECTED)
         for protocol in ("classic", "consumer"):
             self.start_member(protocol)
@@ -163,6 +166,13 @@ def write(producer: Producer, topic: str) -> None:
     for partition in PARTITIONS:
         producer.produce(topic, b"order", partition=partition, on_delivery=lambda error, _: errors.append(error))
     assert producer.flush(DEADLINE) == 0 and not any(errors), errors
+
+
+def set_offset(admin: AdminClient, group: str, offset: int) -> None:
+    request = ConsumerGroupTopicPartitions(group, [TopicPartition("orders", 0, offset)])
+    error = admin.alter_consumer_group_offsets([request])[group].result().topic_partitions[0].error
+    if error:
+        raise KafkaException(error)
 
 
 def run_events(cluster: Cluster, applications: Applications, producer: Producer, turn: int) -> None:
@@ -222,7 +232,8 @@ def test_librdkafka_administers_a_group_through_its_former_coordinator(new_clust
     health.change(cluster.nodes[0], "cluster", "drain", str(former))
     until("the coordinator moves", lambda: cluster.coordinator("idle") is not cluster.nodes[former - 1])
     assert admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id == former, "librdkafka keeps its coordinator"
-    assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 7
+    set_offset(admin, "idle", 8)
+    assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 8
     admin.delete_consumer_groups(["idle"])["idle"].result()
     assert not admin.list_consumer_groups().result().valid
 

@@ -20,7 +20,7 @@ package final class RequestContext {
     private var workLeft: Int
     private var responseBytesLeft: Int
     /// Set while the request may be forwarded if it misses its coordinator.
-    var adminRelay: AdminRelay?
+    var relay: CoordinatorRelay?
 
     init(principal: Principal, listener: ListenerName, limits: ConnectionLimits) {
         self.principal = principal

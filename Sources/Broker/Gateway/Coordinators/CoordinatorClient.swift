@@ -65,7 +65,7 @@ package final class CoordinatorClient: CorePart {
     package static func part(of core: GatewayCore) -> CoordinatorClient { core.coordinatorClient }
 
     /// Lets the coordinator of `group` decide on an operation. `done` gets the result on this core, unless the connection's
-    /// ``MemberRelay`` or ``AdminRelay`` forwards the request to another coordinator.
+    /// ``CoordinatorRelay`` forwards the request to another coordinator.
     ///
     /// During an election the operation is retried for `GroupLimits.electionWaitMax`, but only while the connection is open. Otherwise the
     /// coordinator would take a request from an abandoned connection for the member's newest.
@@ -78,11 +78,9 @@ package final class CoordinatorClient: CorePart {
     ) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
         let call = CoordinatorCall(shard: shard, bytes: bytes, onFullDisk: onFullDisk, operation: operation, again: again)
-        let relay = request?.connection.groupSession?.relay
-        guard let request, relay != nil || request.context.adminRelay != nil else { return ask(call, for: request, until: nil, done) }
+        guard let request, request.context.relay != nil else { return ask(call, for: request, until: nil, done) }
         ask(call, for: request, until: nil) { result in
-            if case .failure(let error) = result, request.context.adminRelay?.takesOver(request, of: shard, after: error) == true { return }
-            if relay?.takesOver(request, after: result) != true { done(result) }
+            if request.context.relay?.takesOver(request, of: shard, after: result) != true { done(result) }
         }
     }
 

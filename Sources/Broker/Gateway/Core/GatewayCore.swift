@@ -228,7 +228,6 @@ extension GatewayCore: RequestServer, RequestStarter {
         fetchWaits.abandonFetches(of: connection)
         for part in featureParts { part.connectionClosed(connection.id) }
         connection.groupSession?.relay?.connectionClosed(reason)
-        connection.groupSession?.adminRelay?.connectionClosed(reason)
         disconnects.connectionClosed(connection, reason)
         connection.forwarding.take()?.connectionClosed(reason)
     }

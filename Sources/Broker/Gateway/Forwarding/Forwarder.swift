@@ -3,8 +3,8 @@ import Environment
 import KafkaProtocol
 import Replication
 
-/// Forwards the requests of single-address listeners that need a leader or a coordinator, and those of a ``MemberRelay`` or an
-/// ``AdminRelay``. Confined to its core.
+/// Forwards the requests of single-address listeners that need a leader or a coordinator, and those of a ``CoordinatorRelay``.
+/// Confined to its core.
 final class Forwarder {
     let runtime: CoreRuntime
     let localNode: LocalNode
@@ -51,8 +51,7 @@ final class Forwarder {
     /// - Returns: false if this node's own handler is to serve the request.
     func forward(_ request: Request) -> Bool {
         if let session = request.connection.forwarding { return forward(request, in: session) }
-        AdminRelay.attach(to: request, with: self)
-        return MemberRelay.forward(request, with: self)
+        return CoordinatorRelay.forward(request, with: self)
     }
 
     /// Forwards a request that this node's own handler has begun to serve.

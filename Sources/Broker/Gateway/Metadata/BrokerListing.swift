@@ -34,7 +34,7 @@ package enum BrokerListing {
         // Wrappers send versions such as `1.9.0-librdkafka-2.16.0`, or only librdkafka's.
         let words = software.version.split(separator: "-")
         let named = words.drop { !$0.hasSuffix("rdkafka") }.dropFirst().first
-        let isWrapper = software.name.hasSuffix("rdkafka") || software.name.hasPrefix("confluent-kafka-")
+        let isWrapper = ProvenClients.isLibrdkafka(software)
         guard let version = named ?? (isWrapper ? words.first : nil) else { return false }
         return !version.drop { $0 == "v" }.split(separator: ".").map { Int($0) ?? 0 }.lexicographicallyPrecedes([2, 15])
     }

@@ -67,6 +67,24 @@ import Testing
         #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
     }
 
+    @Test(arguments: [1, 2]) func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyOverlap(count: Int) throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let link = try cluster.connect(to: coordinator)
+        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        var commit = OffsetCommitRequest.with { $0.groupId = "g" }
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        pause(coordinator, seconds: 4)
+        commit.topics[0].partitions[0].committedOffset = 1
+        var succeeded: [Bool?] = []
+        for _ in 0..<count {
+            link.ask(commit, 8...8, cluster.world) { response, _ in succeeded.append(response?.topics[0].partitions[0].errorCode.isNone) }
+        }
+        link.flush(cluster.world)
+        try cluster.run(until: "the node responds") { succeeded.count == count }
+        #expect(succeeded == (count == 1 ? [true] : [false, false]))
+    }
+
     @Test func aStoppedNodeIsOmittedAtOnceOnlyForJavaAndSarama() throws {
         cluster.kill(3)
         try cluster.run(until: "node 1 knows it") { cluster.node(1)?.gateway.liveCluster.presence.gone == [NodeID(3)] }

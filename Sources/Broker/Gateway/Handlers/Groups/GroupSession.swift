@@ -26,8 +26,8 @@ package final class GroupSession {
 
     package internal(set) var client: GroupClient
     private var software: ClientSoftware?
-    /// Set if classic members use a direct connection, and might rejoin after NOT_COORDINATOR.
-    var relay: MemberRelay?
+    /// Set if NOT_COORDINATOR would harm the client of a direct connection.
+    var relay: CoordinatorRelay?
     /// The members that have used this connection, the latest last. The length is bounded.
     private(set) var members: [Member] = []
     /// When one of the members last sent a request.
@@ -35,8 +35,6 @@ package final class GroupSession {
     var held: Held?
     /// Whether the node that forwarded the connection's requests has become unresponsive.
     var hasSilentEntryNode = false
-    /// Set if librdkafka administers groups over a direct connection.
-    var adminRelay: AdminRelay?
 
     init(_ connection: Connection, clientID: String?) {
         software = connection.clientSoftware

@@ -34,17 +34,22 @@ enum ProvenClients {
         return !version(clientID.dropFirst(prefix.count)).lexicographicallyPrecedes(least)
     }
 
-    /// The same question for ConsumerGroupHeartbeat. Confluent's clients for other languages wrap librdkafka.
+    /// The same question for ConsumerGroupHeartbeat.
     static func holding(of software: ClientSoftware?) -> HeartbeatHolding {
         guard let name = software?.name else { return .untested }
         if name == java || name == "martlet" { return .waits }
         return name == "librdkafka" || name.hasPrefix("confluent-kafka-") ? .timesOut : .untested
     }
 
-    /// Whether the client is known to find the new coordinator without rejoining. It is better served directly than by a ``MemberRelay``,
+    /// Also its wrappers for other languages, whether tested or not.
+    static func isLibrdkafka(_ software: ClientSoftware?) -> Bool {
+        software.map { $0.name.hasSuffix("rdkafka") || $0.name.hasPrefix("confluent-kafka-") } ?? false
+    }
+
+    /// Whether the client is known to find the new coordinator without rejoining. It is better served directly than by a relay,
     /// because only then does a closed connection show that it has died. `kgo` is franz-go.
     static func followsCoordinator(_ client: GroupClient, software: ClientSoftware?) -> Bool {
-        if client.isProven || client.holding != .untested { return true }
+        if client.isProven || client.holding != .untested || isLibrdkafka(software) { return true }
         if let name = software?.name { return name == "kgo" || name == "kafka-python" }
         return ["kafka-python-", "aiokafka-", "rdkafka"].contains { client.clientID.hasPrefix($0) }
     }

@@ -1,0 +1,140 @@
+import Coordination
+import Environment
+import GroupCoordinator
+import KafkaProtocol
+
+/// Lets a former coordinator go on serving one direct connection by forwarding its requests, if NOT_COORDINATOR would harm its client.
+/// Confined to its core.
+final class CoordinatorRelay {
+    private enum Client {
+        /// Sarama, kafka-go, KafkaJS and ruby-kafka would give up their partitions. After the first miss, all their requests are forwarded.
+        case classicMembers
+        /// It keeps a coordinator for as long as it can connect to it, and crashes if OffsetFetch fails (confluentinc/librdkafka#5040).
+        /// A consumer with assigned partitions looks the same. Each request is forwarded only after its own miss.
+        case librdkafkaAdmin
+    }
+
+    private unowned let forwarder: Forwarder
+    private let client: Client
+    /// Nil until a request misses the coordinator.
+    private var session: ForwardingSession?
+    /// Whether this node has been the coordinator for the connection. A member that has merely asked the wrong node gets NOT_COORDINATOR.
+    private var hasServed = false
+    /// The latest OffsetCommit that was left to this node's own handler. No forwarded commit may overtake it, or be overtaken by it.
+    private var localCommit: (slot: ResponseSlot, at: Instant)?
+    private var forwardedCommit: ResponseSlot?
+    /// Whether the client has sent a commit before the response to the previous one. If only the later of two were forwarded, librdkafka
+    /// would overwrite it with its retry of the earlier one.
+    private var overlapsCommits = false
+
+    /// Far below librdkafka's timeouts, after which a consumer commits later offsets through another node.
+    private static let commitAgeMax: Duration = .seconds(10)
+
+    private init(for client: Client, forwarder: Forwarder) {
+        self.client = client
+        self.forwarder = forwarder
+    }
+
+    /// Call for each request of a direct listener, before its handler.
+    /// - Returns: false if this node's own handler is to serve the request.
+    static func forward(_ request: Request, with forwarder: Forwarder) -> Bool {
+        guard let client = client(of: request) else { return false }
+        let session = request.groupSession
+        let relay = session.relay ?? CoordinatorRelay(for: client, forwarder: forwarder)
+        session.relay = relay
+        if relay.forward(request) { return true }
+        request.context.relay = relay
+        return false
+    }
+
+    /// Nil if the request is never relayed.
+    private static func client(of request: Request) -> Client? {
+        let connection = request.connection
+        guard !connection.isForwarded else { return nil }
+        var hasMembers: Bool { connection.groupSession?.relay?.client == .classicMembers }
+        var admin: Client? {
+            connection.groupSession?.members.isEmpty != false && ProvenClients.isLibrdkafka(connection.clientSoftware)
+                ? .librdkafkaAdmin : nil
+        }
+        switch request.apiKey {
+        case .joinGroup, .syncGroup, .heartbeat:
+            if hasMembers { return .classicMembers }
+            return ProvenClients.followsCoordinator(request.groupSession.client, software: connection.clientSoftware)
+                ? nil : .classicMembers
+        // A leave must not overtake a forwarded commit.
+        case .leaveGroup: return hasMembers ? .classicMembers : nil
+        case .offsetCommit, .offsetFetch: return hasMembers ? .classicMembers : admin
+        case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete: return admin
+        default: return nil
+        }
+    }
+
+    private func forward(_ request: Request) -> Bool {
+        func isPending(_ commit: ResponseSlot?) -> Bool { commit.map { $0 >= request.connection.oldestPendingSlot } ?? false }
+        let relays = isPending(forwardedCommit) || client == .classicMembers && forwarder.relaysMembers && !isPending(localCommit?.slot)
+        if let session, relays, forwarder.forwardByRule(request, in: session) {
+            if request.apiKey == .offsetCommit { forwardedCommit = request.slot }
+            return true
+        }
+        if request.apiKey == .offsetCommit {
+            if isPending(localCommit?.slot) { overlapsCommits = true }
+            localCommit = (request.slot, forwarder.runtime.now)
+        }
+        return false
+    }
+
+    /// Call with the result that this node's coordinator has for a group of the request.
+    /// - Returns: true if the whole request is forwarded instead, and its handler must not respond.
+    func takesOver<Value>(_ request: Request, of shard: RaftGroupID, after result: Result<Value, CoordinatorError>) -> Bool {
+        guard case .failure(let error) = result else {
+            hasServed = true
+            return false
+        }
+        let mayRepeat =
+            client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(request, of: shard, after: error)
+        guard mayRepeat, request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return false }
+        let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
+        session.survivesPauses = client == .librdkafkaAdmin
+        guard session.survivesPauses || !session.wasPaused else { return false }
+        self.session = session
+        // Other groups of the request may miss their coordinators too.
+        request.context.relay = nil
+        guard forwarder.takeOver(request, in: session) else { return false }
+        if localCommit?.slot == request.slot {
+            localCommit = nil
+            forwardedCommit = request.slot
+        }
+        return true
+    }
+
+    private func memberMayRepeat(_ request: Request, after error: CoordinatorError) -> Bool {
+        guard hasServed, forwarder.relaysMembers else { return false }
+        switch error {
+        // Without a known leader, the request has already waited for an election.
+        case .notCoordinator(let leader): if leader == nil { return false }
+        case .outcomeUnknown: if request.apiKey == .offsetCommit { return false }
+        case .overloaded, .stopping: return false
+        }
+        return switch request.apiKey {
+        case .joinGroup, .syncGroup, .heartbeat: true
+        case .offsetCommit: request.slot == localCommit?.slot
+        // Later versions have a result for each of several groups.
+        case .offsetFetch: request.version < 8
+        default: false
+        }
+    }
+
+    private func adminMayRepeat(_ request: Request, of shard: RaftGroupID, after error: CoordinatorError) -> Bool {
+        switch error {
+        case .notCoordinator(let leader): if leader == nil, forwarder.server(of: .shard(shard)) == nil { return false }
+        case .outcomeUnknown, .stopping: if request.apiKey == .deleteGroups || request.apiKey == .offsetDelete { return false }
+        case .overloaded: return false
+        }
+        guard request.apiKey == .offsetCommit else { return true }
+        // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
+        guard let localCommit, !overlapsCommits, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
+        return forwarder.runtime.now - localCommit.at < Self.commitAgeMax
+    }
+
+    func connectionClosed(_ reason: CloseReason) { session.take()?.connectionClosed(reason) }
+}
