@@ -205,12 +205,23 @@ struct HealingTests {
             conditions.addresses[NodeID(5)] = state
             #expect(rules(mode).pause?.contains(reason) == true && rules(mode).scope == .racks)
             #expect(rules(mode).voters.count == 3 && plan(mode).isEmpty)
+            #expect((rules(mode).reportedPause != nil) == (isRequested || state == .unreachable))
         }
         conditions.cordoned = [NodeID(5)]
         #expect(rules(mode).scope == .balance && rules(mode).voters.count == 3)
         conditions.cordoned = []
         conditions.addresses[NodeID(5)] = .reached
         #expect(rules(mode).voters.count == 5 && plan(mode).moves.contains { $0.adding.contains(NodeID(5)) })
+    }
+
+    @Test mutating func balancingAwaitsNoAddressCheckThatTheVotersDoNotPass() {
+        form("abcd")
+        conditions.addresses = [NodeID(1): .reached, NodeID(2): .unreachable, NodeID(3): .unreachable]
+        #expect(rules(.balance).scope == .balance)
+        conditions.addresses = [NodeID(1): .reached]
+        #expect(rules(.balance).scope == .racks)
+        conditions.outages[NodeID(1)] = .dead
+        #expect(rules(.balance).scope == .balance)
     }
 
     @Test mutating func movesWithoutAMajorityLeaveTheWindow() {

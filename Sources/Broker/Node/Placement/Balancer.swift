@@ -149,8 +149,7 @@ final class Balancer: CoreService {
     }
 
     private func report(_ rules: PlacementRules) {
-        let waiting = rules.image.placement.isBalanceRequested ? rules.pause.map { "the requested balancing waits: \($0)" } : nil
-        let problem = (last?.obstacle ?? rules.healingPause ?? waiting).map {
+        let problem = (last?.obstacle ?? rules.healingPause ?? rules.reportedPause).map {
             NodeProblem(
                 .placementBlocked, $0,
                 remedy:

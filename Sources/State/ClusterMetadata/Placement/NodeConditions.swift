@@ -42,7 +42,9 @@ package struct NodeConditions: Sendable {
     /// The registered nodes, and voters that are no longer registered. None counts as dead.
     func nodes(of image: MetadataImage) -> [PlacementNode] {
         let unreachable = wronglyAdvertised(in: image)
-        let canCheckAddresses = image.shards?.replicas.contains { addresses[$0] == .reached } ?? false
+        // The voters serve clients already. If most of them fail the check, as behind NAT, a new node may never pass it either.
+        let results = (image.shards?.replicas ?? []).filter { outages[$0] != .dead }.compactMap { addresses[$0] }
+        let canCheckAddresses = results.count { $0 == .reached } > results.count { $0 == .unreachable }
         return Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
             var node = PlacementNode(id, rack: image.nodes[id]?.rack)
             if image.nodes[id] == nil || image.state(of: id) == .leaving {

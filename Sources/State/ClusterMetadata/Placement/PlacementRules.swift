@@ -78,11 +78,22 @@ package struct PlacementRules: Sendable {
 
     /// Balancing gives a node leaderships and single replicas, so clients must be able to reach it.
     private var uncheckedAddress: String? {
-        nodes.first { $0.acceptsReplicas && $0.awaitsAddressCheck }.map { node in
-            conditions.addresses[node.id] == .unreachable
-                ? "node \(node.id) cannot be reached at its advertised address (correct `advertised`, or cordon the node)"
-                : "node \(node.id) has not passed the address check yet"
+        wrongAddress ?? awaitedNodes.first.map { "node \($0) has not passed the address check yet" }
+    }
+
+    private var awaitedNodes: [NodeID] { nodes.filter { $0.acceptsReplicas && $0.awaitsAddressCheck }.map(\.id) }
+
+    private var wrongAddress: String? {
+        awaitedNodes.first { conditions.addresses[$0] == .unreachable }.map {
+            "node \($0) cannot be reached at its advertised address (correct `advertised`, or cordon the node)"
         }
+    }
+
+    /// The pause as a health problem. Without a requested run, only a wrong address is one.
+    package var reportedPause: String? {
+        guard let pause else { return nil }
+        if image.placement.isBalanceRequested { return "the requested balancing waits: \(pause)" }
+        return pause == wrongAddress ? "balancing waits: \(pause)" : nil
     }
 
     /// False if a plan would certainly be empty. It does not look at the partitions.
