@@ -99,8 +99,9 @@ package struct CoordinatorPlans {
     // MARK: - Offsets
 
     func offsetCommit(_ message: OffsetCommitRequest) -> Whole<OffsetCommitRequest>? {
-        // On a direct listener, a commit takes effect at most once.
-        let retry: RetryRule = request.connection.forwarding == nil ? .ifRejected : .inOrder
+        // On a direct listener, a commit takes effect at most once. But librdkafka would repeat it by itself, after later ones.
+        let isRepeated = request.connection.forwarding != nil || ProvenClients.isLibrdkafka(request.connection.clientSoftware)
+        let retry: RetryRule = isRepeated ? .inOrder : .ifRejected
         return .whole(message, to: group(message.groupId), retry) { response in
             Self.code(of: response.topics.flatMap { $0.partitions.map(\.errorCode) })
         } failure: { code in

@@ -23,12 +23,9 @@ final class CoordinatorRelay {
     /// The latest OffsetCommit that was left to this node's own handler. No forwarded commit may overtake it, or be overtaken by it.
     private var localCommit: (slot: ResponseSlot, at: Instant)?
     private var forwardedCommit: ResponseSlot?
-    /// Whether the client has sent a commit before the response to the previous one. If only the later of two were forwarded, librdkafka
-    /// would overwrite it with its retry of the earlier one.
-    private var overlapsCommits = false
-
-    /// Far below librdkafka's timeouts, after which a consumer commits later offsets through another node.
-    private static let commitAgeMax: Duration = .seconds(10)
+    /// Whether two commits have overlapped, or one has failed. If only the later of two were forwarded, librdkafka would overwrite it
+    /// with its retry of the earlier one.
+    private var mayRetryEarlierCommit = false
 
     private init(for client: Client, forwarder: Forwarder) {
         self.client = client
@@ -77,7 +74,7 @@ final class CoordinatorRelay {
             return true
         }
         if request.apiKey == .offsetCommit {
-            if isPending(localCommit?.slot) { overlapsCommits = true }
+            if isPending(localCommit?.slot) { mayRetryEarlierCommit = true }
             localCommit = (request.slot, forwarder.runtime.now)
         }
         return false
@@ -92,6 +89,8 @@ final class CoordinatorRelay {
         }
         let mayRepeat =
             client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(request, of: shard, after: error)
+        // The next commit may be on its way already.
+        if !mayRepeat, request.apiKey == .offsetCommit { mayRetryEarlierCommit = true }
         guard mayRepeat, request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return false }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         session.survivesPauses = client == .librdkafkaAdmin
@@ -132,8 +131,13 @@ final class CoordinatorRelay {
         }
         guard request.apiKey == .offsetCommit else { return true }
         // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
-        guard let localCommit, !overlapsCommits, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
-        return forwarder.runtime.now - localCommit.at < Self.commitAgeMax
+        guard let localCommit, !mayRetryEarlierCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else {
+            return false
+        }
+        // The commit may have waited unread through a pause, and the hang-up may arrive only after it.
+        let now = forwarder.runtime.environment.clock.now
+        return now - localCommit.at < PauseWatch.longPause
+            && !forwarder.pauses.wasPausedLong(since: request.connection.establishedAt, at: now)
     }
 
     func connectionClosed(_ reason: CloseReason) { session.take()?.connectionClosed(reason) }

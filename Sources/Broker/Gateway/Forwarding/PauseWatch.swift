@@ -6,8 +6,11 @@ import Synchronization
 /// During a pause, clients give up on their requests and repeat them through another node. Forwarding the originals afterwards would apply
 /// them twice and out of order: a late EndTxn would end the producer's next transaction.
 package final class PauseWatch: Sendable {
+    /// Kafka would have fenced the node by then. It is far below librdkafka's default timeouts.
+    static let longPause: Duration = .seconds(10)
+
     private let gapMax: Duration
-    private let times = Mutex<(heartbeat: Instant?, resumed: Instant?)>((nil, nil))
+    private let times = Mutex<(heartbeat: Instant?, resumed: Instant?, resumedAfterLong: Instant?)>((nil, nil, nil))
 
     init(gapMax: Duration) { self.gapMax = gapMax }
 
@@ -15,6 +18,7 @@ package final class PauseWatch: Sendable {
     package func noteHeartbeat(at now: Instant?) {
         times.withLock { times in
             if let now, let last = times.heartbeat, now - last > gapMax { times.resumed = now }
+            if let now, let last = times.heartbeat, now - last > Self.longPause { times.resumedAfterLong = now }
             times.heartbeat = now
         }
     }
@@ -24,6 +28,14 @@ package final class PauseWatch: Sendable {
         times.withLock { times in
             if let last = times.heartbeat, now - last > gapMax { return true }
             return times.resumed.map { $0 > start } ?? false
+        }
+    }
+
+    /// The same for a pause of more than ``longPause``.
+    func wasPausedLong(since start: Instant, at now: Instant) -> Bool {
+        times.withLock { times in
+            if let last = times.heartbeat, now - last > Self.longPause { return true }
+            return times.resumedAfterLong.map { $0 > start } ?? false
         }
     }
 }

@@ -67,22 +67,23 @@ import Testing
         #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
     }
 
-    @Test(arguments: [1, 2]) func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyOverlap(count: Int) throws {
+    @Test(arguments: [(Int64(4), [true]), (4, [false, false]), (12, [false])])
+    func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyOverlapOrAreOld(seconds: Int64, expected: [Bool]) throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))
         let link = try cluster.connect(to: coordinator)
         link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
         var commit = OffsetCommitRequest.with { $0.groupId = "g" }
         commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
         _ = try send(commit, version: 8, on: link)
-        pause(coordinator, seconds: 4)
+        pause(coordinator, seconds: seconds)
         commit.topics[0].partitions[0].committedOffset = 1
         var succeeded: [Bool?] = []
-        for _ in 0..<count {
+        for _ in expected {
             link.ask(commit, 8...8, cluster.world) { response, _ in succeeded.append(response?.topics[0].partitions[0].errorCode.isNone) }
         }
         link.flush(cluster.world)
-        try cluster.run(until: "the node responds") { succeeded.count == count }
-        #expect(succeeded == (count == 1 ? [true] : [false, false]))
+        try cluster.run(until: "the node responds") { succeeded.count == expected.count }
+        #expect(succeeded.compactMap(\.self) == expected)
     }
 
     @Test func aStoppedNodeIsOmittedAtOnceOnlyForJavaAndSarama() throws {
