@@ -44,6 +44,8 @@ final class ClusterFixture {
     private let voters: [VoterID]
     private let configure: (inout NodeConfiguration) -> Void
     private let network = Network()
+    /// The pairs of nodes of which neither has the other's address.
+    private var strangers: Set<Set<Int32>> = []
     private var now = Instant.origin
 
     init(nodes: Int32, configure: @escaping (inout NodeConfiguration) -> Void = { _ in }) throws {
@@ -65,7 +67,8 @@ final class ClusterFixture {
         try start(id, directory: directory ?? UInt64(id) + 100)
     }
 
-    func start(_ id: Int32, directory: UInt64? = nil) throws {
+    /// - Parameter contact: the only node whose address it has; nil: it has all.
+    func start(_ id: Int32, directory: UInt64? = nil, contact: Int32? = nil) throws {
         var configuration = NodeConfiguration()
         (configuration.id, configuration.firstVoters, configuration.newDirectoryID) = (NodeID(id), voters, directory ?? UInt64(id))
         configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node-\(id)", port: 9092)]
@@ -78,11 +81,15 @@ final class ClusterFixture {
         // Each call advances the seed. Without this, all nodes would draw the same election timeouts.
         for _ in 0..<100 * id { _ = environment.random(for: "") }
         let node = try Node(configuration, features: allFeatures, environment: environment, peers: Links(network: network, sender: id))
-        for other in members.values {
-            node.introduced(other.node.identity.voter)
-            other.node.introduced(node.identity.voter)
+        for (otherID, other) in members {
+            if contact ?? otherID == otherID { connect(node, other.node) } else { strangers.insert([id, otherID]) }
         }
         members[id] = Member(environment: environment, node: node, cores: try (0..<2).map { try node.makeCore($0) })
+    }
+
+    private func connect(_ node: Node, _ other: Node) {
+        node.introduced(other.identity.voter)
+        other.introduced(node.identity.voter)
     }
 
     /// Ends the node's process, by default after a checkpoint of all its Raft groups.
@@ -112,7 +119,12 @@ final class ClusterFixture {
     @discardableResult
     func deliver() -> Bool {
         guard !delaysFrames else { return false }
-        var frames = network.take()
+        for pair in network.dialled.withLock({ strangers.intersection($0) }) {
+            strangers.remove(pair)
+            let nodes = pair.sorted().compactMap { members[$0]?.node }
+            if nodes.count == 2 { connect(nodes[0], nodes[1]) }
+        }
+        var frames = network.take().filter { strangers.isEmpty || !strangers.contains([$0.sender, $0.receiver]) }
         for index in frames.indices { inspect?(&frames[index].0) }
         for (frame, _, receiver) in frames where frame.notes.isEmpty && frame.messages.isEmpty { heartbeatsSent[receiver, default: 0] += 1 }
         for (frame, sender, receiver) in frames where !isolated.contains(sender) && !isolated.contains(receiver) && members[sender] != nil {
@@ -180,6 +192,7 @@ final class ClusterFixture {
     }
 
     private final class Network: Sendable {
+        let dialled = Mutex<Set<Set<Int32>>>([])
         private let frames = Mutex<[(PeerFrame, sender: Int32, receiver: Int32)]>([])
 
         func add(_ frame: PeerFrame, from sender: Int32, to receiver: Int32) { frames.withLock { $0.append((frame, sender, receiver)) } }
@@ -197,5 +210,9 @@ final class ClusterFixture {
         let sender: Int32
 
         func send(_ frame: PeerFrame, to node: NodeID) { network.add(frame, from: sender, to: node.rawValue) }
+
+        func learnIfUnknown(_ node: NodeID, host _: String, port _: Int) {
+            network.dialled.withLock { _ = $0.insert([sender, node.rawValue]) }
+        }
     }
 }
