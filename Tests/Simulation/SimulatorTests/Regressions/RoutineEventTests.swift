@@ -67,7 +67,7 @@ import Testing
         #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
     }
 
-    @Test(arguments: [(Int64(4), [true]), (4, [false, false]), (12, [false])])
+    @Test(arguments: [(4, [true]), (4, [false, false]), (12, [false])] as [(Int64, [Bool])])
     func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyOverlapOrAreOld(seconds: Int64, expected: [Bool]) throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))
         let link = try cluster.connect(to: coordinator)
