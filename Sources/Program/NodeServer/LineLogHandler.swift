@@ -27,7 +27,7 @@ struct LineLogHandler: LogHandler {
     private static let lines = LogLevel.allCases.map { Counter(label: "martlet_log_lines_total", dimensions: [("level", $0.name)]) }
 
     private static let queue = LogQueue(
-        bytesMax: 4 << 20, lane: LogLane(name: "log"), writeAtOnce: { LogOutput.appendToStandardErrorAtOnce($0, unreadPercentMax: 50) },
+        bytesMax: 4 << 20, lane: LogLane(name: "log"), writeAtOnce: { LogOutput.appendAtOnce($0, unreadPercentMax: 50) },
         write: { try LogOutput.standardError.append($0, unreadPercentMax: 50) })
 
     init(threshold: LogThreshold, format: LogFormat, recent: RecentLog) {

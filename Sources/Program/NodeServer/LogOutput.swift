@@ -34,20 +34,16 @@ final class LogOutput: Sendable {
         if code != 0 { throw failure(code) }
     }
 
-    /// Writes to a regular file, or to a pipe or socket that has room. A terminal does not report how much room it has.
-    /// - Returns: false if the write could have waited for a reader, or has failed.
-    static func appendToStandardErrorAtOnce(_ text: String, unreadPercentMax: Int) -> Bool {
-        var status = stat()
-        if fstat(STDERR_FILENO, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
-            return standardError.isMidLine.withLock { writeAll(text, to: STDERR_FILENO, isMidLine: &$0) == 0 }
-        }
+    /// Writes only to a pipe or socket that has room. A terminal does not report its room, and even `fstat` can hang on a file.
+    /// - Returns: false if the write could have blocked, or has failed.
+    static func appendAtOnce(_ text: String, to descriptor: Int32 = STDERR_FILENO, unreadPercentMax: Int) -> Bool {
         // The audit log's thread may be blocked while it holds the lock.
         let isWritten = standardError.isMidLine.withLockIfAvailable { isMidLine -> Bool in
-            guard let unread = unreadPercent, unread <= unreadPercentMax else { return false }
+            guard let unread = unreadPercent(of: descriptor), unread <= unreadPercentMax else { return false }
             // `poll` promises room for only `PIPE_BUF` bytes.
-            var output = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+            var output = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
             guard text.utf8.count < Int(PIPE_BUF), poll(&output, 1, 0) > 0 else { return false }
-            return writeAll(text, to: STDERR_FILENO, isMidLine: &isMidLine) == 0
+            return writeAll(text, to: descriptor, isMidLine: &isMidLine) == 0
         }
         return isWritten ?? false
     }
@@ -68,18 +64,18 @@ final class LogOutput: Sendable {
     /// Like ``append(_:)``, but first waits while more than this share of a pipe or socket is unread. The rest is for more urgent text:
     /// a crashing thread writes its message directly, and the process would not end if that blocked.
     func append(_ text: String, unreadPercentMax: Int) throws(Failure) {
-        while path == nil, let unread = Self.unreadPercent, unread > unreadPercentMax { usleep(2000) }
+        while path == nil, let unread = Self.unreadPercent(of: STDERR_FILENO), unread > unreadPercentMax { usleep(2000) }
         try append(text)
     }
 
-    /// How full the buffer of standard error is; nil if it is neither a pipe nor a socket.
-    private static var unreadPercent: Int? {
-        var capacity = fcntl(STDERR_FILENO, getPipeSize)
+    /// How full the buffer of an output is; nil if it is neither a pipe nor a socket.
+    private static func unreadPercent(of descriptor: Int32) -> Int? {
+        var capacity = fcntl(descriptor, getPipeSize)
         let isPipe = capacity > 0
         var length = socklen_t(MemoryLayout<Int32>.size)
-        guard isPipe || getsockopt(STDERR_FILENO, SOL_SOCKET, SO_SNDBUF, &capacity, &length) == 0 else { return nil }
+        guard isPipe || getsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &capacity, &length) == 0 else { return nil }
         var unread: Int32 = 0
-        guard capacity > 0, ioctl(STDERR_FILENO, UInt(isPipe ? FIONREAD : TIOCOUTQ), &unread) == 0 else { return nil }
+        guard capacity > 0, ioctl(descriptor, UInt(isPipe ? FIONREAD : TIOCOUTQ), &unread) == 0 else { return nil }
         return Int(unread) * 100 / Int(capacity)
     }
 

@@ -91,9 +91,9 @@ def test_a_node_is_removed_only_if_that_can_finish_and_can_be_added_again(new_cl
     assert "lowers fault tolerance" in run(first, "cluster", "remove-node", "3", flag).stderr
     # The command has waited for the metadata and both kinds of coordinator shard, so the node can go at once.
     third.kill()
-    logs = first.log.read_text() + second.log.read_text() + third.log.read_text()
     for group in (0, 1, 2, 1 << 48, (1 << 48) + 1):
-        assert re.search(f"Raft group {group}: voters 1, 2[; ]", logs)
+        line = f"Raft group {group}: voters 1, 2[; ]"
+        until("the change is logged", lambda line=line: any(re.search(line, node.log.read_text()) for node in (first, second, third)))
     expect(Confluent(f"{first.address},{second.address}"), "t")
 
     third.launch()

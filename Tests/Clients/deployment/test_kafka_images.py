@@ -131,7 +131,8 @@ def test_a_node_keeps_the_data_that_it_had_before_it_followed_the_variables(tmp_
     variables = {"KAFKA_LISTENERS": f"PLAINTEXT://127.0.0.1:{port}", "KAFKA_BROKER_ID": "0", "KAFKA_LOG_DIRS": str(tmp_path / "logs")}
     with container(tmp_path, variables) as log, Wire("127.0.0.1", port) as wire:
         assert wire.create_topic("kept") == TOPIC_ALREADY_EXISTS
-        assert "logs is not used, because this node's data is in" in log.read_text() and not (tmp_path / "logs").exists()
+        until("the warning", lambda: "logs is not used, because this node's data is in" in log.read_text())
+        assert not (tmp_path / "logs").exists()
 
 
 def test_a_listener_keeps_to_its_own_connection_limit(tmp_path: pathlib.Path) -> None:

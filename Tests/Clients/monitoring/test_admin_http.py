@@ -255,7 +255,7 @@ def test_an_exposed_admin_port_needs_a_token_except_for_health(new_node):
     node.admin_host = "0.0.0.0"
     node.launch()
     assert node.process.wait(DEADLINE) != 0
-    assert "set admin.token" in node.log_tail() and "admin.security=open" in node.log_tail()
+    assert node.says("set admin.token") and node.says("admin.security=open")
     node.process = None
 
     node.environment = {"MARTLET_ADMIN_TOKEN": "s3cret"}

@@ -116,7 +116,7 @@ def test_a_full_disk_of_one_node_stops_no_writes(new_cluster, small_disk):
     count = SIZE_MB * 256
     acknowledged, errors = produce(cluster, "full", count, 60, partition, idempotent=True)
     assert sorted(acknowledged) == list(range(count)) and not errors
-    assert "below the reserve" in small.log.read_text()
+    assert small.says("below the reserve")
     assert len(read_all(cluster, "full", count - 1, partition)) == count
     # A restart of the full node changes nothing.
     small.kill()

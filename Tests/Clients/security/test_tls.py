@@ -143,6 +143,7 @@ def test_each_library_is_refused_for_the_cause_that_is_named(node, certificates,
     with ThreadPoolExecutor(len(causes)) as pool:
         for attempt in [pool.submit(refused, *how) for how in causes]:
             attempt.result()
+    assert all(node.says(cause) for cause in causes.values()), lines(node)
     assert sorted(cause for cause in causes.values() if sum(cause in x for x in lines(node)) == 1) == sorted(causes.values()), lines(node)
 
 

@@ -42,7 +42,7 @@ def test_a_full_disk_refuses_records_and_loses_none(new_node, small_disk):
     while not again and time.monotonic() < deadline:
         again, _ = produce(node, "again", 10, 3)
     assert again, "no record was taken after the topic was deleted"
-    assert "below the reserve" in node.log.read_text()
+    assert node.says("below the reserve")
 
 
 def test_compaction_waits_for_room(new_node, small_disk):

@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 import Synchronization
 import Testing
 
@@ -28,6 +29,13 @@ struct LogQueueTests {
             for job in jobs.withLock({ exchange(&$0, with: []) }) { job() }
             return text.withLock { exchange(&$0, with: "") }
         }
+    }
+
+    @Test func onlyTheWorkerThreadWritesToAFile() throws {
+        let file = try #require(tmpfile())
+        defer { fclose(file) }
+        #expect(!LogOutput.appendAtOnce("a\n", to: fileno(file), unreadPercentMax: 50))
+        #expect(lseek(fileno(file), 0, SEEK_END) == 0)
     }
 
     @Test func aLineIsWrittenAtOnceUnlessItWouldWaitOrOvertake() {

@@ -92,9 +92,11 @@ package final class MachineEnvironment: NodeEnvironment {
         logger.log(level: Logger.Level(level), "\(message())")
     }
 
-    /// Exits immediately with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
+    /// Exits with status 70 (`EX_SOFTWARE`) and no cleanup: the state in memory may be wrong, and must not reach the disk.
     package static let exit: @Sendable (String) -> Void = { reason in
-        // The other threads still run, so this one waits for no reader. SIGALRM ends the process if a file or terminal stalls.
+        // The last lines often explain the exit. The other threads still run, so the wait is short.
+        LogLane.flush(within: .milliseconds(20))
+        // SIGALRM ends the process if a file or terminal stalls.
         alarm(10)
         let line = Array("martlet: \(reason)\n".utf8.prefix(Int(PIPE_BUF)))
         var output = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)

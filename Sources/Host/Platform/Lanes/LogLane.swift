@@ -2,7 +2,7 @@ import Environment
 import Glibc
 import Synchronization
 
-/// A worker thread that writes a log. An orderly exit waits briefly for the jobs of all such threads. A crash does not.
+/// A worker thread that writes a log. An exit waits briefly for the jobs of all such threads. A trap does not.
 package final class LogLane: Lane {
     private static let unfinishedJobs = Atomic<Int>(0)
 
@@ -18,11 +18,11 @@ package final class LogLane: Lane {
         }
     }
 
-    /// Waits until all logs are written, but only for about 2 s, because their reader may have stalled.
-    package static func flush() {
-        var pausesLeft = 400
+    /// Waits until all logs are written, but only for about `limit`, because their output may have stalled.
+    package static func flush(within limit: Duration = .seconds(2)) {
+        var pausesLeft = Int(limit / Duration.milliseconds(1))
         while pausesLeft > 0, unfinishedJobs.load(ordering: .acquiring) > 0 {
-            usleep(5000)
+            usleep(1000)
             pausesLeft -= 1
         }
     }
