@@ -207,6 +207,8 @@ package struct OffsetQuery: Sendable {
     /// `read_committed`: ignore the records from the last stable offset on.
     package var committedOnly = false
     package var currentLeaderEpoch: Int32?
+    /// Whether a follower responds from its own log, which may lag.
+    package var mayFollow = false
 
     package init(_ kind: Kind, currentLeaderEpoch: Int32? = nil) {
         self.kind = kind

@@ -21,6 +21,20 @@ struct ReplicaQueryTests {
         }
     }
 
+    @Test func aFollowerChecksTheEpochAndListsOffsetsOnlyForDebugging() throws {
+        try awaitEnd(1)
+        let client = try ClusterConnection(to: 2, of: script.cluster)
+        func listEnd(epoch: Int32, replica: Int32 = -1) throws -> ListOffsetsResponse.ListOffsetsPartitionResponse {
+            var request = ListOffsetsRequest.with { $0.replicaId = replica }
+            request.topics = [.init(name: "kv", partitions: [.with { ($0.timestamp, $0.currentLeaderEpoch) = (-1, epoch) }])]
+            return try client.send(request, version: 7).topics[0].partitions[0]
+        }
+        let epoch = try #require(script.partition(on: 1)?.state.leadership?.epoch)
+        let codes = try [-1, epoch, -2, epoch + 1].map { try listEnd(epoch: $0).errorCode }
+        #expect(codes == [.notLeaderOrFollower, .notLeaderOrFollower, .fencedLeaderEpoch, .unknownLeaderEpoch])
+        #expect(try listEnd(epoch: epoch, replica: -2).offset == 1)
+    }
+
     @Test func everyReplicaReportsTheCoordinatorEpochOfTheLastMarker() throws {
         let end = TransactionEnd(producerID: 7, producerEpoch: 0, commits: true, serial: 1, coordinatorEpoch: 12)
         script.engine(on: 1)?.endTransaction(end, in: script.group) { _ in }

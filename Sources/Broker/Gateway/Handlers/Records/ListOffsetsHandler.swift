@@ -15,6 +15,9 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...11
     static let forwarding = ForwardingRule { $0.start($0.partitions.listOffsets) }
 
+    /// With this replica id, a tool inspects a follower.
+    private static let debuggingReplicaID: Int32 = -2
+
     let partitions: PartitionClient
 
     private struct Item: Sendable {
@@ -55,9 +58,10 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
     func handle(_ message: ListOffsetsRequest, _ request: Request) {
         let version = request.version
         let isolation = message.isolationLevel
+        let mayFollow = message.replicaId == Self.debuggingReplicaID
         let (items, repeated) = Self.distinctPartitions(of: message)
         partitions.fanOut(items, for: request, partition: { ($0.topic, $0.index) }, isSearch: \.isSearch) { engine, group, item, done in
-            Self.look(engine, group, item, committedOnly: isolation == 1, done)
+            Self.look(engine, group, item, committedOnly: isolation == 1, mayFollow: mayFollow, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
@@ -90,7 +94,7 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
     }
 
     private static func look(
-        _ engine: any StorageEngine, _ group: RaftGroupID, _ item: Item, committedOnly: Bool,
+        _ engine: any StorageEngine, _ group: RaftGroupID, _ item: Item, committedOnly: Bool, mayFollow: Bool,
         _ done: @escaping (Result<OffsetOutcome, StorageError>) -> Void
     ) {
         let kind: OffsetQuery.Kind =
@@ -106,6 +110,7 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
         // Unlike in Fetch, only -1 means "no epoch". Other negative values are compared.
         var query = OffsetQuery(kind, currentLeaderEpoch: item.epoch == -1 ? nil : item.epoch)
         query.committedOnly = committedOnly
+        query.mayFollow = mayFollow
         engine.offset(query, in: group, done: done)
     }
 

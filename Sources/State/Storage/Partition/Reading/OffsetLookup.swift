@@ -19,6 +19,11 @@ struct OffsetLookup {
         if case .readOnly(let lastTerm) = partition.role { return findAsReadOnly(query, lastTerm: lastTerm, done) }
         let leadership: PartitionLeadership
         do throws(StorageError) {
+            // As in Kafka, a follower checks the epoch first.
+            if case .follower = partition.role, !partition.isToBeRestored {
+                try ReadAdmission(partition: partition).validateFollowerEpoch(query.currentLeaderEpoch)
+                if query.mayFollow { return resolve(query, done) }
+            }
             leadership = try partition.requireLeadership(currentLeaderEpoch: query.currentLeaderEpoch)
         } catch {
             return done(.failure(error))
@@ -91,7 +96,7 @@ struct OffsetLookup {
         to query: OffsetQuery, with found: Result<FoundRecord?, StorageError>, localStart: Int64, _ done: @escaping Completion
     ) {
         guard !partition.isRemoved else { return done(.failure(.notLeader(leader: nil))) }
-        guard partition.role.servesConsumers else { return done(.failure(.notLeader(leader: partition.leader))) }
+        guard partition.role.servesConsumers || query.mayFollow else { return done(.failure(.notLeader(leader: partition.leader))) }
         switch found {
         case .success where log.startOffset != localStart: resolve(query, done)
         case .success(nil): done(noMatch)

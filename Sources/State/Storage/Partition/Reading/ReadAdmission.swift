@@ -109,12 +109,8 @@ struct ReadAdmission {
     private func admitAsFollower(_ request: ReadRequest, leaderlessSince: Instant?) throws(StorageError) -> ReadOutcome {
         // A follower applies records only after its own sync. The error sends the client back to the leader.
         if replica.hasSickDisk { throw .notLeader(leader: nil) }
-        if replica.leader != nil {
-            if let epoch = request.currentLeaderEpoch {
-                if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
-                if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
-            }
-        } else {
+        try validateFollowerEpoch(request.currentLeaderEpoch)
+        if replica.leader == nil {
             guard let leaderlessSince, partition.environment.clock.now - leaderlessSince < Self.leaderlessMax else {
                 throw .notLeader(leader: nil)
             }
@@ -126,6 +122,13 @@ struct ReadAdmission {
         // If this replica has the records and does not know yet that they are committed, the client waits as if at the end.
         guard request.offset <= end || request.offset <= uncommittedEnd else { throw .notHereYet }
         return emptyOutcome
+    }
+
+    /// A follower without a leader knows no epoch to compare with.
+    func validateFollowerEpoch(_ epoch: Int32?) throws(StorageError) {
+        guard let epoch, replica.leader != nil else { return }
+        if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
+        if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
     }
 
     /// Where the log will end if all received entries are committed.
