@@ -26,6 +26,8 @@ final class LogRetention: CoreService {
     private let retentionInterval: Duration
     private var nextRound: Instant
     private var nextRetention: Instant
+    /// Nil unless producers expire so soon that they need passes between the rounds.
+    private var nextExpiry: Instant?
     private var eagerUntil = Instant.origin
     private var pass: Pass?
 
@@ -46,12 +48,20 @@ final class LogRetention: CoreService {
         retentionInterval = context.limits.recordLog.retentionInterval
         nextRound = now + Self.roundInterval
         nextRetention = now + min(Self.firstRetention, retentionInterval)
+        let settings = BrokerSettings(staticConfigs: context.configuration.settings)
+        nextExpiry = Self.expiryInterval(for: settings[BrokerConfigs.producerIDExpiration]).map { now + $0 }
+    }
+
+    /// A producer expires up to two passes late.
+    private static func expiryInterval(for expiration: Duration) -> Duration? {
+        expiration / 4 < roundInterval ? max(.seconds(1), expiration / 4) : nil
     }
 
     func turn(at now: Instant) -> Instant? {
         let isRound = now >= nextRound
         let isRetention = now >= nextRetention
-        if pass == nil, isRound || isRetention {
+        if pass == nil, isRound || isRetention || now >= nextExpiry ?? nextRound {
+            nextExpiry = Self.expiryInterval(for: producerExpiration).map { now + $0 * roundStretch }
             if isRound { nextRound = now + Self.roundInterval * roundStretch }
             if isRetention { nextRetention = now + retentionInterval }
             pass = Pass(isRound: isRound, isRetention: isRetention, slices: SlicedPass(context, at: now))
@@ -62,7 +72,7 @@ final class LogRetention: CoreService {
             let hasEnded = current.slices.step(at: now) { visit($0, isRound: isRound, isRetention: isRetention) }
             if hasEnded { endPass() } else { pass = current }
         }
-        return pass?.slices.next ?? min(nextRound, nextRetention)
+        return pass?.slices.next ?? min(nextRound, nextRetention, nextExpiry ?? nextRound)
     }
 
     private var featuresCanFreeSpace: Bool { featureServices.observers.contains { $0.canFreeSpace } }
@@ -109,8 +119,8 @@ final class LogRetention: CoreService {
             guard let partition = context.engine.partition(group) else { continue }
             if isRetention || isEager { partition.retention.enforce(at: confirmed, isPressed: isPressed) }
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
+            if isRound || nextExpiry != nil { partition.producers.expire(silentFor: expiration) }
             if isRound {
-                partition.producers.expire(silentFor: expiration)
                 hangingTransactions.inspect(partition)
                 stalledTransactions.inspect(partition)
                 for observer in featureServices.observers { observer.inspect(partition) }

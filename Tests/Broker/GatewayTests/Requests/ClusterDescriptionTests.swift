@@ -147,7 +147,7 @@ import Testing
             return try clients.flatMap { try $0.send(request, version: 0).topics[0].partitions[0].activeProducers.map(\.lastTimestamp) }
         }
         #expect(try timestamps() == [.max, .max, .max])
-        try cluster.advance(by: .seconds(25))
+        try cluster.advance(by: .seconds(7))
         #expect(try timestamps().isEmpty)
     }
 }
