@@ -30,7 +30,7 @@ JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineAppli
 JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "lists", "lag"]
 OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
 
-MOVED = {KafkaError.NOT_LEADER_FOR_PARTITION}
+MOVED = {KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.FENCED_LEADER_EPOCH}
 """librdkafka does not repeat a query of watermarks when the leader has changed."""
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
 """Nor does it repeat that query or an admin call when the broker restarts."""

@@ -76,7 +76,7 @@ def test_lag_is_what_the_consumer_knows_and_never_negative(new_cluster):
             try:
                 return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)[1]
             except KafkaException as error:
-                if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION or time.monotonic() > deadline:
+                if error.args[0].code() not in (KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.FENCED_LEADER_EPOCH) or time.monotonic() > deadline:
                     raise
             time.sleep(0.1)
 

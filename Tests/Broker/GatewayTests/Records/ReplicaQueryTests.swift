@@ -26,7 +26,8 @@ struct ReplicaQueryTests {
         let client = try ClusterConnection(to: 2, of: script.cluster)
         func listEnd(epoch: Int32, replica: Int32 = -1) throws -> ListOffsetsResponse.ListOffsetsPartitionResponse {
             var request = ListOffsetsRequest.with { $0.replicaId = replica }
-            request.topics = [.init(name: "kv", partitions: [.with { ($0.timestamp, $0.currentLeaderEpoch) = (-1, epoch) }])]
+            let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.timestamp, $0.currentLeaderEpoch) = (-1, epoch) }
+            request.topics = [.with { ($0.name, $0.partitions) = ("kv", [partition]) }]
             return try client.send(request, version: 7).topics[0].partitions[0]
         }
         let epoch = try #require(script.partition(on: 1)?.state.leadership?.epoch)
