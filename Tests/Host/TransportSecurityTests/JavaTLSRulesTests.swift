@@ -89,6 +89,16 @@ import Testing
         #expect(try failures(of: "admin", trusting: "server") == [Self.untrusted])
     }
 
+    @Test func nodesThatShareASelfSignedServerCertificateAcceptEachOther() throws {
+        try issue("node", "extendedKeyUsage=serverAuth")
+        try folder.shell("openssl x509 -req -in request -signkey node.key -extfile extensions -out node.pem")
+        let files = TLSFiles(certificate: folder.file("node.pem"), key: folder.file("node.key"), authorities: folder.file("node.pem"))
+        let peer = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required))
+        #expect(failure(client: peer, server: peer) == nil)
+        try issue("admin", by: "node")
+        #expect(try failures(of: "admin", trusting: "node") == [Self.untrusted])
+    }
+
     @Test func aRootThatIsNoCAServesOnlyAClusterThatRunsOnIt() throws {
         try issue("root")
         try folder.shell("openssl x509 -req -in request -signkey root.key -extfile extensions -out root.pem")

@@ -75,9 +75,11 @@ enum JavaTLSRules {
         setVerificationFlags(verification, BoringSSLConstant.partialChain)
         guard verifyCertificate(verification) == 1, let chain = verifiedChain(verification) else { return false }
         if !isStrict, extensionFlags(stackElement(chain, stackCount(chain) - 1)) & BoringSSLConstant.selfSigned != 0 { return true }
-        // BoringSSL does not check the key usage of a pinned certificate.
+        // BoringSSL does not check the key usage of a pinned certificate. Java and 0.6.0 accept a self-signed one in either role.
+        let own = stackElement(chain, 0)
+        let isSelfSigned = extensionFlags(own) & BoringSSLConstant.selfSigned != 0
         let isOfClient = isServer(attachment(verification, connectionIndex())) == 1
-        guard hasPurpose(stackElement(chain, 0), isOfClient ? BoringSSLConstant.client : BoringSSLConstant.server, 0) == 1 else {
+        guard isSelfSigned || hasPurpose(own, isOfClient ? BoringSSLConstant.client : BoringSSLConstant.server, 0) == 1 else {
             setVerificationError(verification, BoringSSLConstant.invalidPurpose)
             return false
         }
