@@ -1,6 +1,7 @@
 #include "ccrashnote.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -12,6 +13,8 @@ static void record(int number) {
     // If this fails, the next crash tries again.
     if (current.group != 0 && write(notes, &current, sizeof current) > 0) fdatasync(notes);
     current.group = 0;
+    // The last log lines often explain the crash. Their thread gets 20 ms to write them.
+    poll(NULL, 0, 20);
     sigaction(number, &previous[number], NULL);
     raise(number);
 }

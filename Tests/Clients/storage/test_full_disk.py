@@ -70,7 +70,7 @@ def test_compaction_waits_for_room(new_node, small_disk):
     assert {record.key for record in left} == {b"key-%d" % n for n in range(10)}
     # More records are taken all the same.
     offsets(client.produce("states", 0, [Record(b"last", b"key-%d" % n) for n in range(10)]))
-    assert node.log.read_text().count("cannot be compacted") == 1
+    assert node.says("cannot be compacted") and node.log.read_text().count("cannot be compacted") == 1
     filler.unlink()
     while len(client.replay("states", 0)) >= len(left):
         assert time.monotonic() < deadline, node.log.read_text()

@@ -2,7 +2,7 @@ import Environment
 import Glibc
 import Synchronization
 
-/// A worker thread that writes a log. An exit waits briefly for the jobs of all such threads. A trap does not.
+/// A worker thread that writes a log. An exit waits briefly for the jobs of all such threads.
 package final class LogLane: Lane {
     private static let unfinishedJobs = Atomic<Int>(0)
 
