@@ -124,6 +124,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let journalBypass = FeatureLevel(17)
     /// Nodes report their clocks to each other.
     public static let clockReports = FeatureLevel(18)
+    /// A partition's checkpoints and snapshots have the coordinator epoch of each producer's last marker.
+    public static let coordinatorEpochs = FeatureLevel(18)
     /// All nodes refuse to delete a protected topic or its records.
     public static let deletionProtection = FeatureLevel(18)
     /// Nodes confirm received bytes, serve several pieces of a snapshot at once, and let rarely written partitions sleep sooner.

@@ -68,6 +68,17 @@ import Testing
             parsing: RecordBatch.endOfTransaction(marker, producerID: producer, producerEpoch: 0, timestamp: 5, baseOffset: offset))
     }
 
+    @Test func coordinatorEpochsAreStoredOnlyFromTheirFeatureLevel() throws {
+        var image = PartitionImage()
+        var without = image
+        image.endTransaction(of: try marker(true, 3, 9), serial: 4, commits: true, coordinatorEpoch: 12)
+        without.endTransaction(of: try marker(true, 3, 9), serial: 4, commits: true)
+        let reloaded = try #require(PartitionImage(decoding: image.encoded(at: .coordinatorEpochs)))
+        #expect(reloaded.producers == image.producers && reloaded.producers[3]?.coordinatorEpoch == 12)
+        let earlier = FeatureLevel.coordinatorEpochs.previous
+        for kept in [image, reloaded] { #expect(kept.encoded(at: earlier) == without.encoded(at: earlier)) }
+    }
+
     @Test func bytesThatAreNoImageAreRefused() throws {
         var image = PartitionImage()
         image.endTransaction(of: try marker(false, 3, 9), serial: 4, commits: false)

@@ -238,7 +238,7 @@ package struct ProducerSummary: Sendable {
     package var lastTimestamp: Int64
     /// The first offset of the producer's open transaction; nil if it has none.
     package var transactionStart: Int64?
-    /// That of the producer's last marker; -1 if it has none, and 0 if the replica knows the marker only from a checkpoint or snapshot.
+    /// That of the producer's last marker; -1 if it has none. See ``ProducerState/coordinatorEpoch``.
     package var coordinatorEpoch: Int32
 
     package init(

@@ -112,7 +112,7 @@ struct PartitionAppender {
         if partition.rules.hasSourceEpochs { noteGaps(in: batches, after: logEnd) }
         for ((header, transaction), batch) in zip(batches.headers, batches.inLog) {
             if let transaction, header.isControl {
-                MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, in: partition, producers)
+                MarkerCommand(serial: transaction, batch: batch.bytes).replay(header, in: partition)
             } else {
                 producers.replayBatch(header, opening: transaction)
             }

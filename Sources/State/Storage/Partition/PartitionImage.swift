@@ -13,7 +13,7 @@ package struct PartitionImage: Hashable, Sendable {
     var arrivals = ArrivalTimes()
     var features = FeatureSections()
     /// The feature level that the content needs. The image is never written in an older format, even by a node that has not yet learned the
-    /// cluster's level, because that would lose content.
+    /// cluster's level, because that would lose content. Only the producers' coordinator epochs may be lost.
     package private(set) var featureLevel = FeatureLevel.first
 
     package init() {}
@@ -37,11 +37,11 @@ package struct PartitionImage: Hashable, Sendable {
     }
 
     /// Records a transaction marker.
-    package mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool) {
+    package mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool, coordinatorEpoch: Int32 = 0) {
         if let start = producers[marker.producerID]?.transactionStart {
             transactions.end(begunAt: start, by: marker.producerID, commits: commits, markerAt: marker.baseOffset)
         }
-        producers.endTransaction(of: marker, serial: serial)
+        producers.endTransaction(of: marker, serial: serial, coordinatorEpoch: coordinatorEpoch)
         if commits { features.updateAll { $0.noteCommit(marker) } }
         requireFeatureLevel(FeatureLevel.transactions)
     }
@@ -59,13 +59,12 @@ extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
         FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups, FeatureLevel.mirrors,
-        FeatureLevel.publishingPositions)
+        FeatureLevel.publishingPositions, FeatureLevel.coordinatorEpochs)
 
     /// Writes the format version, and then each section. The same image always gives the same bytes.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     package func encoded(at level: FeatureLevel) -> ByteBuffer {
-        // The later formats only add places for features. A partition that uses none keeps the format without them.
-        let level = features.formatLevel ?? min(max(level, featureLevel), FeatureLevel.shareGroups.previous)
+        let level = formatLevel(inClusterAt: level)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
@@ -73,6 +72,13 @@ extension PartitionImage {
         transactions.encode(into: &buffer, at: level)
         features.encode(into: &buffer, at: level)
         return buffer
+    }
+
+    /// The later formats only add coordinator epochs and places for features. A partition that has neither keeps the format without them.
+    private func formatLevel(inClusterAt level: FeatureLevel) -> FeatureLevel {
+        let needed = features.formatLevel ?? min(max(level, featureLevel), FeatureLevel.shareGroups.previous)
+        guard level >= .coordinatorEpochs, producers.states.contains(where: { $0.coordinatorEpoch != 0 }) else { return needed }
+        return max(needed, .coordinatorEpochs)
     }
 
     /// nil if the bytes are invalid, are of a newer format, or need a feature that is not among `sections`.

@@ -9,7 +9,8 @@ package struct PartitionInspector {
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
     package var replicatedState: ByteBuffer {
-        var buffer = partition.image.encoded(at: FeatureLevel.known.upperBound)
+        // Without the coordinator epochs: a replica that restarted below their feature level has lost some.
+        var buffer = partition.image.encoded(at: FeatureLevel.coordinatorEpochs.previous)
         // Not the local start: a follower with a full disk moves that by itself.
         buffer.writeInteger(partition.logStart)
         buffer.writeInteger(partition.log.endOffset)

@@ -107,8 +107,8 @@ package final class PartitionState {
             number: number)
     }
 
-    func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool, _: MarkerWriter.WriteKey) {
-        image.endTransaction(of: marker, serial: serial, commits: commits)
+    func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool, coordinatorEpoch: Int32, _: MarkerWriter.WriteKey) {
+        image.endTransaction(of: marker, serial: serial, commits: commits, coordinatorEpoch: coordinatorEpoch)
     }
 
     func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) { image.producers.replay(command) }

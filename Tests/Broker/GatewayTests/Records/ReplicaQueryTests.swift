@@ -1,6 +1,7 @@
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import Node
 import Testing
 
 @testable import Storage
@@ -39,6 +40,10 @@ struct ReplicaQueryTests {
     @Test func everyReplicaReportsTheCoordinatorEpochOfTheLastMarker() throws {
         let end = TransactionEnd(producerID: 7, producerEpoch: 0, commits: true, serial: 1, coordinatorEpoch: 12)
         script.engine(on: 1)?.endTransaction(end, in: script.group) { _ in }
+        try awaitEnd(2)
+        try script.cluster.stop(3)
+        try script.cluster.start(3)
+        try script.cluster.run(until: "node 3 is ready") { script.cluster.members[3]?.node.isReady == true }
         try awaitEnd(2)
         let request = DescribeProducersRequest.with { $0.topics = [.with { ($0.name, $0.partitionIndexes) = ("kv", [0]) }] }
         for node: Int32 in 1...3 {

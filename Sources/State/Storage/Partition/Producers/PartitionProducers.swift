@@ -26,8 +26,6 @@ package final class PartitionProducers {
     private let partition: PartitionState
     private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
     private var refusedBeginnings = RejectedFirstBatches()
-    /// By producer: the last marker that this replica has applied since it opened. Only DescribeProducers needs it.
-    private var lastMarkers: [Int64: (offset: Int64, coordinatorEpoch: Int32)] = [:]
 
     init(_ partition: PartitionState) { self.partition = partition }
 
@@ -50,21 +48,8 @@ package final class PartitionProducers {
                 ProducerSummary(
                     producerID: id, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence ?? -1,
                     lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart,
-                    coordinatorEpoch: coordinatorEpoch(of: id, state))
+                    coordinatorEpoch: state.markerOffset >= 0 ? state.coordinatorEpoch : -1)
             })
-    }
-
-    private func coordinatorEpoch(of id: Int64, _ state: ProducerState) -> Int32 {
-        if let last = lastMarkers[id], last.offset == state.markerOffset { return last.coordinatorEpoch }
-        // Tools need an epoch for WriteTxnMarkers. A partition fences markers by their serial numbers, so any epoch works.
-        return state.markerOffset >= 0 ? 0 : -1
-    }
-
-    func noteCoordinatorEpoch(of marker: ControlMarker?, _ header: RecordBatchHeader) {
-        switch marker {
-        case .commit(let epoch)?, .abort(let epoch)?: lastMarkers[header.producerID] = (header.baseOffset, epoch)
-        case .other?, nil: break
-        }
     }
 
     // MARK: - Validating
@@ -239,9 +224,6 @@ package final class PartitionProducers {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
         batchesOfFormerLeaders.forgetOld(at: now)
-        if lastMarkers.count > partition.image.producers.count {
-            lastMarkers = lastMarkers.filter { partition.image.producers[$0.key] != nil }
-        }
         guard let leadership = partition.leadership else { return }
         guard partition.settings.expiresProducers else { return evictIfFull(leadership) }
         leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)

@@ -24,6 +24,9 @@ package struct ProducerState: Hashable, Sendable {
     package static let batchesMax = 5
 
     package var epoch: Int16
+    /// That of the marker at ``markerOffset``, for DescribeProducers. It is 0 on a replica that knows the marker only from an image
+    /// without these epochs, so no decision may depend on it.
+    var coordinatorEpoch: Int32 = 0
     /// Oldest first, at most ``batchesMax``.
     package var batches: [Batch]
     /// The largest timestamp of the producer's records, as the producer set it. Expiry entries select producers by it.

@@ -58,9 +58,10 @@ package struct ProducerTable: Hashable, Sendable {
         return true
     }
 
-    mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64) {
+    mutating func endTransaction(of marker: RecordBatchHeader, serial: UInt64, coordinatorEpoch: Int32) {
         byID[marker.producerID, default: ProducerState(epoch: marker.producerEpoch)].endTransaction(
             serial: serial, epoch: marker.producerEpoch, markerAt: marker.baseOffset, timestamp: marker.maxTimestamp)
+        byID[marker.producerID]?.coordinatorEpoch = coordinatorEpoch
     }
 
     mutating func replay(_ command: ProducerCommand) {
@@ -91,6 +92,7 @@ extension ProducerTable {
                 buffer.writeMultipleIntegers(state.transactionStart ?? -1, state.outcomes, state.markerOffset)
             }
             if level >= FeatureLevel.namedMarkers, state.transactionStart != nil { buffer.writeInteger(state.transactionNumber) }
+            if level >= FeatureLevel.coordinatorEpochs { buffer.writeInteger(state.coordinatorEpoch) }
         }
     }
 
@@ -129,6 +131,10 @@ extension ProducerTable {
         if level >= FeatureLevel.namedMarkers, state.transactionStart != nil {
             guard let number = bytes.readInteger(as: UInt64.self) else { return nil }
             state.transactionNumber = number
+        }
+        if level >= FeatureLevel.coordinatorEpochs {
+            guard let coordinatorEpoch = bytes.readInteger(as: Int32.self) else { return nil }
+            state.coordinatorEpoch = coordinatorEpoch
         }
         return state
     }

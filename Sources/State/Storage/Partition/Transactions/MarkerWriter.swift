@@ -37,12 +37,16 @@ struct MarkerCommand {
     var batch: ByteBuffer
 
     /// Records the marker in the image, after it is appended.
-    func replay(_ header: RecordBatchHeader, in partition: PartitionState, _ producers: PartitionProducers) {
+    func replay(_ header: RecordBatchHeader, in partition: PartitionState) {
         do throws(RecordsError) {
             let marker = try RecordBatch(parsing: batch).controlMarker()
             let commits = if case .commit = marker { true } else { false }
-            producers.noteCoordinatorEpoch(of: marker, header)
-            partition.endTransaction(of: header, serial: serial, commits: commits, MarkerWriter.WriteKey())
+            let epoch: Int32 =
+                switch marker {
+                case .commit(let epoch)?, .abort(let epoch)?: epoch
+                case .other?, nil: 0
+                }
+            partition.endTransaction(of: header, serial: serial, commits: commits, coordinatorEpoch: epoch, MarkerWriter.WriteKey())
         } catch {
             violated("a transaction marker that a leader wrote must be valid: \(error)")
         }
