@@ -37,6 +37,17 @@ struct ReplicaQueryTests {
         #expect(try listEnd(epoch: epoch, replica: -2).offset == 1)
     }
 
+    @Test func aFollowerChecksTheEpochOfAReadThatItDoesNotServe() throws {
+        try awaitEnd(1)
+        let epoch = try #require(script.partition(on: 1)?.state.leadership?.epoch)
+        let follower = ReadAdmission(partition: try #require(script.partition(on: 2)).state)
+        let errors: [(Int32, StorageError)] = [(-1, .fencedLeaderEpoch), (0, .notLeader(leader: NodeID(1))), (1, .unknownLeaderEpoch)]
+        for (difference, error) in errors {
+            let request = ReadRequest(offset: 0, bytesMax: 1000, atLeastOneBatch: true, currentLeaderEpoch: epoch + difference)
+            #expect(throws: error) { try follower.admit(request) }
+        }
+    }
+
     @Test func everyReplicaReportsTheCoordinatorEpochOfTheLastMarker() throws {
         let end = TransactionEnd(producerID: 7, producerEpoch: 0, commits: true, serial: 1, coordinatorEpoch: 12)
         script.engine(on: 1)?.endTransaction(end, in: script.group) { _ in }

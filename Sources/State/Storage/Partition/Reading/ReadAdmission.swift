@@ -29,7 +29,8 @@ struct ReadAdmission {
 
     /// Returns the response without its records, or throws the reason why the read is rejected.
     func admit(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
-        switch partition.role {
+        try validateFollowerEpoch(request.currentLeaderEpoch)
+        return switch partition.role {
         case .readOnly(let lastTerm): try admitAsReadOnly(request, lastTerm: lastTerm)
         case .follower(let leaderlessSince) where request.mayFollow: try admitAsFollower(request, leaderlessSince: leaderlessSince)
         case .leader, .follower, .removed: try admitAsLeader(request)
@@ -109,7 +110,6 @@ struct ReadAdmission {
     private func admitAsFollower(_ request: ReadRequest, leaderlessSince: Instant?) throws(StorageError) -> ReadOutcome {
         // A follower applies records only after its own sync. The error sends the client back to the leader.
         if replica.hasSickDisk { throw .notLeader(leader: nil) }
-        try validateFollowerEpoch(request.currentLeaderEpoch)
         if replica.leader == nil {
             guard let leaderlessSince, partition.environment.clock.now - leaderlessSince < Self.leaderlessMax else {
                 throw .notLeader(leader: nil)
@@ -124,9 +124,9 @@ struct ReadAdmission {
         return emptyOutcome
     }
 
-    /// A follower without a leader knows no epoch to compare with.
+    /// As in Kafka, a follower checks the epoch before it reports that it does not lead. Without a leader it has none to compare with.
     func validateFollowerEpoch(_ epoch: Int32?) throws(StorageError) {
-        guard let epoch, replica.leader != nil else { return }
+        guard let epoch, case .follower = partition.role, replica.leader != nil else { return }
         if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
         if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
     }
