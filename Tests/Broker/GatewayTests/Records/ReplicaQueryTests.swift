@@ -37,14 +37,13 @@ struct ReplicaQueryTests {
         #expect(try listEnd(epoch: epoch, replica: -2).offset == 1)
     }
 
-    @Test func aFollowerChecksTheEpochOfAReadThatItDoesNotServe() throws {
+    @Test func aFollowerSendsAReadWithoutARackToTheLeaderWhateverItsEpoch() throws {
         try awaitEnd(1)
         let epoch = try #require(script.partition(on: 1)?.state.leadership?.epoch)
         let follower = ReadAdmission(partition: try #require(script.partition(on: 2)).state)
-        let errors: [(Int32, StorageError)] = [(-1, .fencedLeaderEpoch), (0, .notLeader(leader: NodeID(1))), (1, .unknownLeaderEpoch)]
-        for (difference, error) in errors {
+        for difference: Int32 in -1...1 {
             let request = ReadRequest(offset: 0, bytesMax: 1000, atLeastOneBatch: true, currentLeaderEpoch: epoch + difference)
-            #expect(throws: error) { try follower.admit(request) }
+            #expect(throws: StorageError.notLeader(leader: NodeID(1))) { try follower.admit(request) }
         }
     }
 

@@ -19,8 +19,11 @@ struct OffsetLookup {
         if case .readOnly(let lastTerm) = partition.role { return findAsReadOnly(query, lastTerm: lastTerm, done) }
         let leadership: PartitionLeadership
         do throws(StorageError) {
-            try ReadAdmission(partition: partition).validateFollowerEpoch(query.currentLeaderEpoch)
-            if query.mayFollow, case .follower = partition.role, !partition.isToBeRestored { return resolve(query, done) }
+            // As in Kafka, a follower checks the epoch first.
+            if case .follower = partition.role, !partition.isToBeRestored {
+                try ReadAdmission(partition: partition).validateFollowerEpoch(query.currentLeaderEpoch)
+                if query.mayFollow { return resolve(query, done) }
+            }
             leadership = try partition.requireLeadership(currentLeaderEpoch: query.currentLeaderEpoch)
         } catch {
             return done(.failure(error))

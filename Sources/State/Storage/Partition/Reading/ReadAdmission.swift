@@ -28,9 +28,11 @@ struct ReadAdmission {
     private var outOfRange: StorageError { .offsetOutOfRange(logStart: partition.logStart, logEnd: partition.highWatermark) }
 
     /// Returns the response without its records, or throws the reason why the read is rejected.
+    ///
+    /// Unlike in Kafka, a follower does not check the epoch of a read that only the leader may serve. franz-go follows a leader hint only
+    /// with NOT_LEADER_OR_FOLLOWER, and Java does not refresh its metadata after UNKNOWN_LEADER_EPOCH.
     func admit(_ request: ReadRequest) throws(StorageError) -> ReadOutcome {
-        try validateFollowerEpoch(request.currentLeaderEpoch)
-        return switch partition.role {
+        switch partition.role {
         case .readOnly(let lastTerm): try admitAsReadOnly(request, lastTerm: lastTerm)
         case .follower(let leaderlessSince) where request.mayFollow: try admitAsFollower(request, leaderlessSince: leaderlessSince)
         case .leader, .follower, .removed: try admitAsLeader(request)
@@ -110,6 +112,7 @@ struct ReadAdmission {
     private func admitAsFollower(_ request: ReadRequest, leaderlessSince: Instant?) throws(StorageError) -> ReadOutcome {
         // A follower applies records only after its own sync. The error sends the client back to the leader.
         if replica.hasSickDisk { throw .notLeader(leader: nil) }
+        try validateFollowerEpoch(request.currentLeaderEpoch)
         if replica.leader == nil {
             guard let leaderlessSince, partition.environment.clock.now - leaderlessSince < Self.leaderlessMax else {
                 throw .notLeader(leader: nil)
@@ -124,9 +127,9 @@ struct ReadAdmission {
         return emptyOutcome
     }
 
-    /// As in Kafka, a follower checks the epoch before it reports that it does not lead. Without a leader it has none to compare with.
+    /// A follower without a leader knows no epoch to compare with.
     func validateFollowerEpoch(_ epoch: Int32?) throws(StorageError) {
-        guard let epoch, case .follower = partition.role, replica.leader != nil else { return }
+        guard let epoch, replica.leader != nil else { return }
         if epoch < replica.term.leaderEpoch { throw .fencedLeaderEpoch }
         if epoch > replica.term.leaderEpoch { throw .unknownLeaderEpoch }
     }
