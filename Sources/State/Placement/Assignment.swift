@@ -1,5 +1,12 @@
 import Environment
 
+/// A position in ``Topology/nodes``.
+typealias NodeIndex = Int
+/// A position in ``Assignment/nodeOfSlot``.
+typealias SlotIndex = Int
+/// A position in ``Assignment/partitions``, which holds the partitions of all topics.
+typealias PartitionIndex = Int
+
 /// The planner's working copy of where the replicas are. Each replica has a *slot*, and a partition's first slot is its preferred leader.
 struct Assignment {
     /// How full a move may make a disk.
@@ -11,16 +18,17 @@ struct Assignment {
     }
 
     /// The node of a slot that has none.
-    static let vacant = -1
+    private static let vacant = -1
     /// What a replica weighs besides its bytes, so that empty ones are spread too.
     static let replicaOverhead: Int64 = 16 << 10
 
     let topology: Topology
     private(set) var partitions: [PlacedPartition] = []
     /// The partitions of each topic.
-    private(set) var topics: [Range<Int>] = []
-    private(set) var nodeOfSlot: [Int] = []
-    private(set) var partitionOfSlot: [Int] = []
+    private(set) var topics: [Range<PartitionIndex>] = []
+    /// Use ``node(in:)`` for a slot that may be vacant. Only a change of the replica count has such slots.
+    private(set) var nodeOfSlot: [NodeIndex] = []
+    private(set) var partitionOfSlot: [PartitionIndex] = []
     /// Whether balancing may change the partition.
     var isFree: [Bool] = []
     /// Whether balancing may move only the replicas that this plan has added.
@@ -28,7 +36,7 @@ struct Assignment {
     /// The weight of each node's replicas.
     var loads: [Int64]
     private(set) var reasons: [MoveReason?] = []
-    private var original: [Int] = []
+    private var original: [NodeIndex] = []
     private var firstSlots = [0]
     /// The bytes that belong on each disk, also those that it is still copying after a loss. Those that leave still count, because they
     /// may leave last.
@@ -73,40 +81,45 @@ struct Assignment {
 
     // MARK: - Reading
 
-    func slots(of partition: Int) -> Range<Int> { firstSlots[partition]..<firstSlots[partition + 1] }
+    func slots(of partition: PartitionIndex) -> Range<SlotIndex> { firstSlots[partition]..<firstSlots[partition + 1] }
 
-    func slots(of partitions: Range<Int>) -> Range<Int> { firstSlots[partitions.lowerBound]..<firstSlots[partitions.upperBound] }
+    func slots(of partitions: Range<PartitionIndex>) -> Range<SlotIndex> {
+        firstSlots[partitions.lowerBound]..<firstSlots[partitions.upperBound]
+    }
 
-    func weight(of slot: Int) -> Int64 { partitions[partitionOfSlot[slot]].bytes + Self.replicaOverhead }
+    /// nil if the slot is vacant.
+    func node(in slot: SlotIndex) -> NodeIndex? { nodeOfSlot[slot] == Self.vacant ? nil : nodeOfSlot[slot] }
 
-    func relativeLoad(of node: Int) -> Double { Double(loads[node]) / topology.weights[node] }
+    func weight(of slot: SlotIndex) -> Int64 { partitions[partitionOfSlot[slot]].bytes + Self.replicaOverhead }
+
+    func relativeLoad(of node: NodeIndex) -> Double { Double(loads[node]) / topology.weights[node] }
 
     /// The node's slot in the partition.
-    func slot(of node: Int, in partition: Int) -> Int? { slots(of: partition).first { nodeOfSlot[$0] == node } }
+    func slot(of node: NodeIndex, in partition: PartitionIndex) -> SlotIndex? { slots(of: partition).first { nodeOfSlot[$0] == node } }
 
     /// Whether the node had the partition before the plan, so that it needs no copy.
-    func had(_ partition: Int, on node: Int) -> Bool { slots(of: partition).contains { original[$0] == node } }
+    func had(_ partition: PartitionIndex, on node: NodeIndex) -> Bool { slots(of: partition).contains { original[$0] == node } }
 
-    func replicas(of partition: Int) -> [NodeID] {
+    func replicas(of partition: PartitionIndex) -> [NodeID] {
         guard !slots(of: partition).isEmpty else { return partitions[partition].replicas }
         return slots(of: partition).compactMap { nodeOfSlot[$0] == Self.vacant ? nil : topology.nodes[nodeOfSlot[$0]].id }
     }
 
-    func hasChanged(_ partition: Int) -> Bool {
+    func hasChanged(_ partition: PartitionIndex) -> Bool {
         let slots = slots(of: partition)
         guard reasons[partition] != nil, let first = slots.first else { return false }
         return nodeOfSlot[first] != original[first] || slots.contains { !had(partition, on: nodeOfSlot[$0]) }
     }
 
     /// As if all nodes were up.
-    func faultTolerance(of partition: Int) -> FaultTolerance {
+    func faultTolerance(of partition: PartitionIndex) -> FaultTolerance {
         let racks = slots(of: partition).filter { nodeOfSlot[$0] != Self.vacant }.map { topology.racks[nodeOfSlot[$0]] }
         return FaultTolerance(voters: racks.count, working: racks)
     }
 
     /// How many of the partition's other replicas would share a rack with the node in this slot. A node without a rack may share one
     /// with all of them.
-    func rackMates(of node: Int, in slot: Int) -> Int {
+    func rackMates(of node: NodeIndex, in slot: SlotIndex) -> Int {
         guard topology.hasRacks else { return 0 }
         let slots = slots(of: partitionOfSlot[slot])
         guard let rack = topology.racks[node] else { return slots.count - 1 }
@@ -118,7 +131,7 @@ struct Assignment {
     }
 
     /// Whether the replica would share the node's rack with no more of the others than now. It is the same for all nodes of a rack.
-    func keepsRacksApart(_ slot: Int, movingTo node: Int) -> Bool {
+    func keepsRacksApart(_ slot: SlotIndex, movingTo node: NodeIndex) -> Bool {
         let old = topology.racks[nodeOfSlot[slot]]
         let new = topology.racks[node]
         guard old != new, let old else { return true }
@@ -132,11 +145,11 @@ struct Assignment {
     }
 
     /// A single replica leads, so it belongs on a node that all clients can use.
-    func wouldHide(_ slot: Int, on node: Int) -> Bool {
+    func wouldHide(_ slot: SlotIndex, on node: NodeIndex) -> Bool {
         !topology.nodes[node].servesAllClients && slots(of: partitionOfSlot[slot]).count == 1
     }
 
-    func fits(_ slot: Int, on node: Int, _ need: Need) -> Bool {
+    func fits(_ slot: SlotIndex, on node: NodeIndex, _ need: Need) -> Bool {
         guard let disk = topology.nodes[node].disk else { return true }
         guard need == .optional ? !disk.isFilling : !disk.isNearlyFull else { return false }
         let partition = partitionOfSlot[slot]
@@ -145,14 +158,14 @@ struct Assignment {
     }
 
     /// Whether the node's disk would be no fuller with the replica than the replica's present disk is now.
-    func relieves(_ slot: Int, movingTo node: Int) -> Bool {
+    func relieves(_ slot: SlotIndex, movingTo node: NodeIndex) -> Bool {
         let source = nodeOfSlot[slot]
         guard let from = topology.nodes[source].disk, let to = topology.nodes[node].disk else { return false }
         return Double(loads[node] + weight(of: slot)) * from.usableBytes <= Double(loads[source]) * to.usableBytes
     }
 
     /// Whether balancing may move the replica there. It never brings replicas closer together, and never fills a disk.
-    func mayMove(_ slot: Int, to node: Int) -> Bool {
+    func mayMove(_ slot: SlotIndex, to node: NodeIndex) -> Bool {
         let partition = partitionOfSlot[slot]
         return isFree[partition] && (!keepsOldReplicas || original[slot] == Self.vacant) && self.slot(of: node, in: partition) == nil
             && keepsRacksApart(slot, movingTo: node) && fits(slot, on: node, .optional)
@@ -160,7 +173,7 @@ struct Assignment {
     }
 
     /// Counts a topic's replicas. Those that have no node yet, or must leave theirs, are shared out too.
-    func countReplicas(of partitions: Range<Int>, in shares: inout Shares) {
+    func countReplicas(of partitions: Range<PartitionIndex>, in shares: inout Shares) {
         shares.clear()
         for slot in slots(of: partitions) {
             let node = nodeOfSlot[slot]
@@ -171,21 +184,21 @@ struct Assignment {
 
     // MARK: - Changing
 
-    mutating func move(_ slot: Int, to node: Int, because reason: MoveReason) {
+    mutating func move(_ slot: SlotIndex, to node: NodeIndex?, because reason: MoveReason) {
         book(slot, sign: -1)
-        nodeOfSlot[slot] = node
+        nodeOfSlot[slot] = node ?? Self.vacant
         book(slot, sign: 1)
         note(reason, for: partitionOfSlot[slot])
     }
 
     /// Makes the replica in this slot the preferred leader.
-    mutating func promote(_ slot: Int) {
+    mutating func promote(_ slot: SlotIndex) {
         let partition = partitionOfSlot[slot]
         nodeOfSlot.swapAt(slot, firstSlots[partition])
         note(.leaders, for: partition)
     }
 
-    private mutating func book(_ slot: Int, sign: Int64) {
+    private mutating func book(_ slot: SlotIndex, sign: Int64) {
         let node = nodeOfSlot[slot]
         guard node != Self.vacant else { return }
         let partition = partitionOfSlot[slot]
@@ -194,7 +207,7 @@ struct Assignment {
     }
 
     /// A partition keeps its most urgent reason, unless its moves have been undone.
-    private mutating func note(_ reason: MoveReason, for partition: Int) {
+    private mutating func note(_ reason: MoveReason, for partition: PartitionIndex) {
         reasons[partition] = min(reason, reasons[partition] ?? reason)
         if !hasChanged(partition) { reasons[partition] = nil }
     }

@@ -5,9 +5,9 @@
 struct ByteLeveler {
     private struct Exchange {
         /// The slot that leaves the heavy node.
-        var give: Int
+        var give: SlotIndex
         /// The slot that comes back.
-        var take: Int?
+        var take: SlotIndex?
         var shifted: Int64
         /// What it adds to the plan's copying, beyond `shifted`.
         var waste: Int64
@@ -24,7 +24,7 @@ struct ByteLeveler {
 
     private let shares: Shares
     /// Each node's slots, in order, which groups them by topic.
-    private var held: [[Int]]
+    private var held: [[SlotIndex]]
     private var topicOfPartition: [Int] = []
     /// The replicas of each topic that there are to share.
     private var topicTotals: [Int] = []
@@ -56,7 +56,7 @@ struct ByteLeveler {
     }
 
     /// Ends, because each exchange lowers the sum of the squared loads.
-    private mutating func level(_ nodes: [Int], in assignment: inout Assignment) -> Bool {
+    private mutating func level(_ nodes: [NodeIndex], in assignment: inout Assignment) -> Bool {
         let mean = nodes.reduce(0) { $0 + Double(assignment.loads[$1]) } / nodes.reduce(0) { $0 + assignment.topology.weights[$1] }
         guard mean > 0 else { return false }
         var tried: Set<Attempt> = []
@@ -79,14 +79,14 @@ struct ByteLeveler {
     }
 
     private struct Attempt: Hashable {
-        var heavy: Int
-        var light: Int
+        var heavy: NodeIndex
+        var light: NodeIndex
         var allowsWaste: Bool
 
-        func involves(_ node: Int) -> Bool { node == heavy || node == light }
+        func involves(_ node: NodeIndex) -> Bool { node == heavy || node == light }
     }
 
-    private func nextAttempt(among nodes: [Int], mean: Double, in assignment: Assignment, except tried: Set<Attempt>) -> Attempt? {
+    private func nextAttempt(among nodes: [NodeIndex], mean: Double, in assignment: Assignment, except tried: Set<Attempt>) -> Attempt? {
         let deviations = nodes.map { (node: $0, value: assignment.relativeLoad(of: $0) / mean - 1) }.sorted { $0.value < $1.value }
         for allowsWaste in [false, true] {
             let tolerance = hasOtherMoves && !allowsWaste ? Self.deviationWanted : Self.deviationMax
@@ -143,17 +143,17 @@ struct ByteLeveler {
         }
     }
 
-    private func topic(of slot: Int, in assignment: Assignment) -> Int { topicOfPartition[assignment.partitionOfSlot[slot]] }
+    private func topic(of slot: SlotIndex, in assignment: Assignment) -> Int { topicOfPartition[assignment.partitionOfSlot[slot]] }
 
-    private func exchanges(from heavy: Int, to light: Int, in assignment: Assignment) -> [Exchange] {
+    private func exchanges(from heavy: NodeIndex, to light: NodeIndex, in assignment: Assignment) -> [Exchange] {
         /// What moving the replica adds to the plan's copying.
-        func copying(_ slot: Int, to node: Int) -> Int64 {
+        func copying(_ slot: SlotIndex, to node: NodeIndex) -> Int64 {
             let partition = assignment.partitionOfSlot[slot]
             let before = assignment.had(partition, on: assignment.nodeOfSlot[slot]) ? 0 : assignment.weight(of: slot)
             return (assignment.had(partition, on: node) ? 0 : assignment.weight(of: slot)) - before
         }
         var found: [Exchange] = []
-        func add(_ give: Int, _ take: Int?) {
+        func add(_ give: SlotIndex, _ take: SlotIndex?) {
             let shifted = assignment.weight(of: give) - (take.map(assignment.weight) ?? 0)
             guard shifted > 0 else { return }
             let copied = copying(give, to: light) + (take.map { copying($0, to: heavy) } ?? 0)

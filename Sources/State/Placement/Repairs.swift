@@ -29,11 +29,12 @@ struct Repairs {
     }
 
     /// - Returns: why the replica stays.
-    private mutating func evacuate(_ slot: Int, from node: PlacementNode, _ assignment: inout Assignment) -> PlacementObstacle.Cause? {
+    private mutating func evacuate(_ slot: SlotIndex, from node: PlacementNode, _ assignment: inout Assignment) -> PlacementObstacle.Cause?
+    {
         let partition = assignment.partitions[assignment.partitionOfSlot[slot]]
         // A decommission does not ask: after a recovery, a partition has a leader although most of its replicas are lost.
         if node.fate == .dead, !hasMajority(partition.replicas), partition.former.map(hasMajority) != true { return .noMajority }
-        func mates(_ candidate: Int) -> Int { assignment.rackMates(of: candidate, in: slot) }
+        func mates(_ candidate: NodeIndex) -> Int { assignment.rackMates(of: candidate, in: slot) }
         guard let ideal = idealNode(for: slot, in: assignment, includingDead: node.fate != .dead) else { return .noOtherNode }
         let matesMax = node.fate == .leaves(acceptsFewerRacks: false) ? max(mates(ideal), mates(assignment.nodeOfSlot[slot])) : .max
         let target = choice.target(for: slot, in: assignment, node.fate == .dead ? .optional : .necessary)
@@ -43,7 +44,7 @@ struct Repairs {
     }
 
     /// The node that would keep the racks furthest apart, whether or not it can take the replica now.
-    private func idealNode(for slot: Int, in assignment: Assignment, includingDead: Bool) -> Int? {
+    private func idealNode(for slot: SlotIndex, in assignment: Assignment, includingDead: Bool) -> NodeIndex? {
         let others = topology.nodes.indices.filter { node in
             let fate = topology.nodes[node].fate
             return (fate == .stays || includingDead && fate == .dead)
@@ -52,7 +53,7 @@ struct Repairs {
         return others.min { assignment.rackMates(of: $0, in: slot) < assignment.rackMates(of: $1, in: slot) }
     }
 
-    private func refusal(of node: Int) -> PlacementObstacle.Cause {
+    private func refusal(of node: NodeIndex) -> PlacementObstacle.Cause {
         let wanted = topology.nodes[node]
         return !wanted.isUp ? .down(wanted.id) : wanted.isCordoned ? .cordoned(wanted.id) : .noSpace(wanted.id)
     }
@@ -61,7 +62,7 @@ struct Repairs {
         replicas.count { topology.position(of: $0).map { topology.nodes[$0].isUp } ?? false } > replicas.count / 2
     }
 
-    private mutating func note(_ cause: PlacementObstacle.Cause, for slot: Int, in assignment: Assignment) {
+    private mutating func note(_ cause: PlacementObstacle.Cause, for slot: SlotIndex, in assignment: Assignment) {
         let node = topology.nodes[assignment.nodeOfSlot[slot]].id
         let partition = assignment.partitionOfSlot[slot]
         if let known = obstacles.firstIndex(where: { $0.node == node && $0.cause == cause }) {
@@ -118,7 +119,7 @@ struct Repairs {
     }
 
     /// - Returns: whether a replica has moved.
-    private mutating func separate(_ partition: Int, _ assignment: inout Assignment) -> Bool {
+    private mutating func separate(_ partition: PartitionIndex, _ assignment: inout Assignment) -> Bool {
         let slots = assignment.slots(of: partition)
         let crowded = slots.filter { assignment.rackMates(of: assignment.nodeOfSlot[$0], in: $0) > 0 }
         guard !crowded.isEmpty else { return false }
@@ -128,7 +129,7 @@ struct Repairs {
         else { return false }
         let movable = crowded.filter { placed.manual == nil || $0 != slots.lowerBound }
         guard let slot = choice.worstSlot(among: movable, in: assignment) else { return false }
-        func isBetter(_ node: Int) -> Bool {
+        func isBetter(_ node: NodeIndex) -> Bool {
             assignment.rackMates(of: node, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
         }
         guard let target = choice.target(for: slot, in: assignment, .optional), isBetter(target) else {
@@ -150,7 +151,7 @@ struct Repairs {
         for (node, record) in topology.nodes.enumerated() {
             guard record.fate == .stays, let disk = record.disk, disk.isFilling else { continue }
             let own = assignment.nodeOfSlot.indices.filter { assignment.nodeOfSlot[$0] == node }
-            func bytes(_ slot: Int) -> Int64 { assignment.weight(of: slot) - Assignment.replicaOverhead }
+            func bytes(_ slot: SlotIndex) -> Int64 { assignment.weight(of: slot) - Assignment.replicaOverhead }
             // Replicas that are already leaving do not count.
             var excess = Double(own.reduce(0) { $0 + bytes($1) }) - disk.usableBytes * Self.relievedShare
             for slot in own.sorted(by: { bytes($0) > bytes($1) }) where excess > 0 && bytes(slot) > 0 {

@@ -84,7 +84,7 @@ package struct ReplicaPlanner: Sendable {
             assignment.isFree[partition] = present.count < count
             for _ in min(count, present.count)..<present.count {
                 guard let slot = choice.worstSlot(among: assignment.slots(of: partition), in: assignment) else { break }
-                choice.move(slot, to: Assignment.vacant, in: &assignment, because: .replicas)
+                choice.move(slot, to: nil, in: &assignment, because: .replicas)
             }
             if present.count < count { fill(partition, position: position + partition - others.count, &choice, &assignment) }
         }
@@ -100,11 +100,11 @@ package struct ReplicaPlanner: Sendable {
 
     /// Between equal nodes, the leaders go round. After each round the followers shift one place further from their leader, so that the
     /// load of a failed node spreads over all others.
-    private func fill(_ partition: Int, position: Int, _ choice: inout NodeChoice, _ assignment: inout Assignment) {
+    private func fill(_ partition: PartitionIndex, position: Int, _ choice: inout NodeChoice, _ assignment: inout Assignment) {
         let slots = assignment.slots(of: partition)
         let count = max(1, topology.count)
         let shift = position / count % max(1, count - 1)
-        for slot in slots where assignment.nodeOfSlot[slot] == Assignment.vacant {
+        for slot in slots where assignment.node(in: slot) == nil {
             let first = slot == slots.lowerBound ? position : assignment.nodeOfSlot[slots.lowerBound] + 1 + shift
             guard let node = choice.best(for: slot, in: assignment, from: first, where: { topology.nodes[$0].acceptsReplicas }) else {
                 return

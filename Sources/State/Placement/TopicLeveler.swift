@@ -7,10 +7,14 @@ struct TopicLeveler {
         case replica, leadership
     }
 
+    /// How far a node is above its share. Earlier fields decide first.
+    private typealias ShareLevel = (inTopic: Double, overall: Double)
+    private typealias LoadedLevel = (inTopic: Double, overall: Double, load: Double)
+
     private struct Step {
-        var slot: Int
-        var from: Int
-        var to: Int
+        var slot: SlotIndex
+        var from: NodeIndex
+        var to: NodeIndex
     }
 
     private let item: Item
@@ -18,7 +22,7 @@ struct TopicLeveler {
     /// The leaderships of all topics. They decide between nodes that are level in this one.
     private var totals: Shares
     /// The slots of the topic's items on each node. An entry is stale if its slot has another node by now.
-    private var held: [[Int]]
+    private var held: [[SlotIndex]]
     /// For each pair of nodes, the first entry of `held` that may still be able to move from the one to the other.
     private var cursors: [Int]
     /// The same for each node and rack.
@@ -50,27 +54,27 @@ struct TopicLeveler {
         return hasMoved
     }
 
-    private mutating func count(_ partitions: Range<Int>, in assignment: Assignment) {
+    private mutating func count(_ partitions: Range<PartitionIndex>, in assignment: Assignment) {
         guard item == .leadership else { return assignment.countReplicas(of: partitions, in: &shares) }
         shares.clear()
         for partition in partitions {
-            guard let first = assignment.slots(of: partition).first, assignment.nodeOfSlot[first] != Assignment.vacant else { continue }
-            shares.counts[assignment.nodeOfSlot[first]] += 1
-            if shares.isMember[assignment.nodeOfSlot[first]] { shares.total += 1 }
+            guard let first = assignment.slots(of: partition).first, let leader = assignment.node(in: first) else { continue }
+            shares.counts[leader] += 1
+            if shares.isMember[leader] { shares.total += 1 }
         }
     }
 
-    private func rank(of node: Int, adding extra: Int = 0) -> (Double, Double) {
+    private func rank(of node: NodeIndex, adding extra: Int = 0) -> ShareLevel {
         (shares.level(of: node, adding: extra), item == .leadership ? totals.level(of: node, adding: extra) : 0)
     }
 
     private var isUneven: Bool {
-        var highest = (-Double.infinity, 0.0)
+        var highest: ShareLevel = (inTopic: -.infinity, overall: 0)
         for node in shares.members where shares.counts[node] > 0 && rank(of: node) > highest { highest = rank(of: node) }
         return shares.members.contains { rank(of: $0, adding: 1) < highest }
     }
 
-    private mutating func level(_ partitions: Range<Int>, in assignment: inout Assignment) -> Bool {
+    private mutating func level(_ partitions: Range<PartitionIndex>, in assignment: inout Assignment) -> Bool {
         gather(partitions, in: assignment)
         var isStuck = Array(repeating: false, count: held.count)
         var hasMoved = false
@@ -83,11 +87,11 @@ struct TopicLeveler {
         return hasMoved
     }
 
-    private mutating func gather(_ partitions: Range<Int>, in assignment: Assignment) {
+    private mutating func gather(_ partitions: Range<PartitionIndex>, in assignment: Assignment) {
         for node in held.indices where !held[node].isEmpty { held[node].removeAll(keepingCapacity: true) }
         for partition in partitions where assignment.isFree[partition] {
             for slot in assignment.slots(of: partition).prefix(item == .replica ? .max : 1) {
-                if assignment.nodeOfSlot[slot] != Assignment.vacant { hold(slot, on: assignment.nodeOfSlot[slot]) }
+                if let node = assignment.node(in: slot) { hold(slot, on: node) }
             }
         }
         // If all nodes began with the same partition, all its replicas would move, and the new nodes would share no partition with the old.
@@ -97,7 +101,7 @@ struct TopicLeveler {
         }
     }
 
-    private mutating func hold(_ slot: Int, on node: Int) {
+    private mutating func hold(_ slot: SlotIndex, on node: NodeIndex) {
         if held[node].isEmpty {
             for cursor in node * held.count..<(node + 1) * held.count {
                 cursors[cursor] = 0
@@ -107,11 +111,11 @@ struct TopicLeveler {
         held[node].append(slot)
     }
 
-    private func fullest(in assignment: Assignment, except isStuck: [Bool]) -> Int? {
-        var best: (node: Int, rank: (Double, Double, Double))?
+    private func fullest(in assignment: Assignment, except isStuck: [Bool]) -> NodeIndex? {
+        var best: (node: NodeIndex, rank: LoadedLevel)?
         for node in shares.members where !isStuck[node] && !held[node].isEmpty {
             let (level, total) = rank(of: node)
-            let rank = (level, total, assignment.relativeLoad(of: node))
+            let rank: LoadedLevel = (level, total, assignment.relativeLoad(of: node))
             if best.map({ rank > $0.rank }) ?? true { best = (node, rank) }
         }
         return best?.node
@@ -119,11 +123,11 @@ struct TopicLeveler {
 
     /// The shortest chain of moves that ends on a node below the source, last move first.
     /// - Parameter isStuck: if there is none, the nodes that were reached are marked. No chain starts at any of them either.
-    private mutating func chain(from source: Int, in assignment: Assignment, marking isStuck: inout [Bool]) -> [Step] {
+    private mutating func chain(from source: NodeIndex, in assignment: Assignment, marking isStuck: inout [Bool]) -> [Step] {
         let ceiling = rank(of: source)
         var isSeen = isStuck
         isSeen[source] = true
-        var reached: [(node: Int, steps: [Step])] = [(source, [])]
+        var reached: [(node: NodeIndex, steps: [Step])] = [(source, [])]
         var next = 0
         while next < reached.count {
             let (node, steps) = reached[next]
@@ -140,13 +144,13 @@ struct TopicLeveler {
         return []
     }
 
-    private mutating func lastStep(from node: Int, below ceiling: (Double, Double), after steps: [Step], in assignment: Assignment) -> Step?
+    private mutating func lastStep(from node: NodeIndex, below ceiling: ShareLevel, after steps: [Step], in assignment: Assignment) -> Step?
     {
-        var best: (step: Step, rank: (Double, Double, Double))?
+        var best: (step: Step, rank: LoadedLevel)?
         for target in shares.members {
             let (level, total) = rank(of: target, adding: 1)
             guard (level, total) < ceiling else { continue }
-            let rank = (level, total, assignment.relativeLoad(of: target))
+            let rank: LoadedLevel = (level, total, assignment.relativeLoad(of: target))
             guard best.map({ rank < $0.rank }) ?? true, !steps.contains(where: { $0.from == target }),
                 let step = step(from: node, to: target, after: steps, in: assignment)
             else { continue }
@@ -156,7 +160,7 @@ struct TopicLeveler {
     }
 
     /// A chain changes each partition at most once, because its moves are checked one by one.
-    private mutating func step(from node: Int, to target: Int, after steps: [Step], in assignment: Assignment) -> Step? {
+    private mutating func step(from node: NodeIndex, to target: NodeIndex, after steps: [Step], in assignment: Assignment) -> Step? {
         guard target != node else { return nil }
         let cursor = node * held.count + target
         if item == .replica { cursors[cursor] = max(cursors[cursor], firstReplica(on: node, forRackOf: target, in: assignment)) }
@@ -176,7 +180,7 @@ struct TopicLeveler {
     }
 
     /// Most replicas cannot leave their rack. This finds that out once for all nodes of another.
-    private mutating func firstReplica(on node: Int, forRackOf target: Int, in assignment: Assignment) -> Int {
+    private mutating func firstReplica(on node: NodeIndex, forRackOf target: NodeIndex, in assignment: Assignment) -> Int {
         guard let rack = assignment.topology.racks[target] else { return 0 }
         let cursor = node * held.count + rack
         while rackCursors[cursor] < held[node].count, !assignment.keepsRacksApart(held[node][rackCursors[cursor]], movingTo: target) {

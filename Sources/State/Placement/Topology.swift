@@ -25,7 +25,7 @@ struct Topology: Sendable {
 
     var count: Int { nodes.count }
 
-    func position(of node: NodeID) -> Int? { positions[node] }
+    func position(of node: NodeID) -> NodeIndex? { positions[node] }
 
     /// A node whose disk is unknown counts as a typical one.
     private static func weights(of volumes: [Double?]) -> [Double] {
@@ -40,7 +40,7 @@ struct Topology: Sendable {
 /// Compares what each node has of some replicas or leaderships with its share of them.
 struct Shares {
     /// The nodes that have a share.
-    let members: [Int]
+    let members: [NodeIndex]
     let isMember: [Bool]
     var counts: [Int]
     /// What there is to share.
@@ -73,10 +73,10 @@ struct Shares {
     }
 
     /// How far the node's last item is above its share. Moving an item to a node where its level is lower makes the spread more even.
-    func level(of node: Int, adding extra: Int = 0) -> Double { level(ofItem: counts[node] + extra, on: node, among: total) }
+    func level(of node: NodeIndex, adding extra: Int = 0) -> Double { level(ofItem: counts[node] + extra, on: node, among: total) }
 
     /// The item that rounds a share up has level 0 on every node, so that small topics do not all go to the largest disk.
-    func level(ofItem number: Int, on node: Int, among total: Int) -> Double {
+    func level(ofItem number: Int, on node: NodeIndex, among total: Int) -> Double {
         Double(number - 1 - Int(Double(total) * fractions[node] + 1e-9)) * inverseWeights[node]
     }
 }
