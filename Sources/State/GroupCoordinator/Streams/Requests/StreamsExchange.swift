@@ -19,27 +19,26 @@ struct StreamsExchange {
 
     private var isJoin: Bool { request.memberEpoch == 0 }
 
+    /// What a heartbeat shows about the member's view of its assignment.
+    private enum TaskReport {
+        case current
+        /// The member may have missed its tasks, so the response repeats them.
+        case mayHaveMissedTasks
+        /// It is from an earlier epoch or connection, so the member takes no step.
+        case outdated
+    }
+
     /// - Parameter owned: the tasks that the member runs; nil if it does not say.
     func respond(owned: Set<StreamsTask>?, _ decision: inout GroupDecision) -> StreamsHeartbeatResult {
-        let former = member.connection
-        let isOnOtherConnection = former?.id != client.connection
-        table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: decision.now)
-        // Such a request may have been overtaken by a later one, so what it says about the member's tasks may be outdated.
-        let isFromOlderConnection = isOnOtherConnection && former.map { client.connectedAt < $0.openedAt } ?? false
+        let isReconnected = member.connection.map { $0.id != client.connection } ?? false
         let before = group.logged(member).progress
-        let namesAssignment = owned.map(before.isAssignment) == true && !isFromOlderConnection
-        if namesAssignment { member.isAcknowledged = true }
-        let hasMissedEpoch = !isJoin && request.memberEpoch != before.epoch
-        let lacksTasks = owned.map { owned in before.assigned.contains { !owned.contains($0.item) } } ?? false
-        // Kafka Streams names its tasks only after a change or an error. It would never acknowledge a step that it has missed, nor one
-        // that undoes such a step.
-        let mayFollowError = owned != nil && client.holding != .untested
-        let mayHaveMissedTasks = !isJoin && !namesAssignment && (isOnOtherConnection || hasMissedEpoch || lacksTasks || mayFollowError)
-        if !mayHaveMissedTasks, !hasMissedEpoch, !isFromOlderConnection { advance(owned: owned, &decision) }
+        let report = noteReport(owned: owned, of: before)
+        table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: decision.now)
+        if report == .current { advance(owned: owned, &decision) }
 
         let logged = group.logged(member)
         var response = StreamsGroupHeartbeatResponse.bare(member: member.id, epoch: logged.progress.epoch)
-        if isJoin || mayHaveMissedTasks || !logged.progress.hasSameAssignment(as: before) {
+        if isJoin || report == .mayHaveMissedTasks || !logged.progress.hasSameAssignment(as: before) {
             response.activeTasks = taskIDs(logged.assigned.filter { !$0.isStandby })
             response.standbyTasks = taskIDs(logged.assigned.filter(\.isStandby))
             response.warmupTasks = []
@@ -51,8 +50,7 @@ struct StreamsExchange {
                 $0.statusDetail = detail
             }
         }
-        response.heartbeatIntervalMs = interval(
-            with: statuses.map(\.0), isReconnected: isOnOtherConnection && former != nil)
+        response.heartbeatIntervalMs = interval(with: statuses.map(\.status), isReconnected: isReconnected)
         response.endpointInformationEpoch = group.logged.endpointEpoch
         // The epoch of a joining member may be from a former group of this name.
         if request.endpointInformationEpoch != response.endpointInformationEpoch || (isJoin && response.endpointInformationEpoch != 0) {
@@ -62,6 +60,26 @@ struct StreamsExchange {
     }
 
     // MARK: - Reconciliation
+
+    /// Records an acknowledgement. Call it before the session is renewed, which replaces the member's connection.
+    private func noteReport(owned: Set<StreamsTask>?, of progress: Reconciliation<StreamsTask>) -> TaskReport {
+        let isOnOtherConnection = member.connection?.id != client.connection
+        // Such a request may have been overtaken by a later one, so what it says about the member's tasks may be outdated.
+        if isOnOtherConnection, let former = member.connection, client.connectedAt < former.openedAt {
+            return isJoin ? .outdated : .mayHaveMissedTasks
+        }
+        let namesAssignment = owned.map(progress.isAssignment) == true
+        if namesAssignment { member.isAcknowledged = true }
+        if isJoin { return .current }
+        if request.memberEpoch != progress.epoch { return namesAssignment ? .outdated : .mayHaveMissedTasks }
+        if namesAssignment { return .current }
+        if isOnOtherConnection { return .mayHaveMissedTasks }
+        guard let owned else { return .current }
+        // Kafka Streams names its tasks only after a change or an error. It would never acknowledge a step that it has missed, nor one
+        // that undoes such a step.
+        if client.holding != .untested { return .mayHaveMissedTasks }
+        return progress.assigned.allSatisfy { owned.contains($0.item) } ? .current : .mayHaveMissedTasks
+    }
 
     private func advance(owned: Set<StreamsTask>?, _ decision: inout GroupDecision) {
         let logged = group.logged(member)
@@ -99,9 +117,9 @@ struct StreamsExchange {
         }
     }
 
-    private func statuses(of logged: StreamsMember) -> [(StreamsStatus, String)] {
+    private func statuses(of logged: StreamsMember) -> [(status: StreamsStatus, detail: String)] {
         let membership = group.logged
-        var statuses: [(StreamsStatus, String)] = []
+        var statuses: [(status: StreamsStatus, detail: String)] = []
         if logged.info.topologyEpoch < membership.topology.epoch {
             let detail = "The member's topology epoch \(logged.info.topologyEpoch) is older than the group's, \(membership.topology.epoch)"
             statuses.append((.staleTopology, detail))
