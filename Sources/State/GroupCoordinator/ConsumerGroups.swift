@@ -68,10 +68,11 @@ package final class ConsumerGroups: CoordinatorLogic {
 
     package func lead(_ image: GroupsImage, at now: Instant, in cluster: any ClusterContext) {
         state.load(image)
-        classic.table.adoptMembers(at: now, afterSilence: cluster.hasSilentPeer)
-        consumer.lead(at: now, afterSilence: cluster.hasSilentPeer)
-        share.lead(at: now, afterSilence: cluster.hasSilentPeer)
-        streams.lead(at: now, afterSilence: cluster.hasSilentPeer)
+        let adoption = Adoption(now: now, isAfterSilence: cluster.hasSilentPeer, state: state)
+        classic.table.adoptMembers(adoption)
+        consumer.lead(adoption)
+        share.lead(adoption)
+        streams.lead(adoption)
         offsets.lead(at: now)
     }
 

@@ -74,11 +74,11 @@ final class ClassicGroupTable {
 
     /// Rebuilds the table from the image when this node becomes the leader. Every member gets a full session, a stable group stays stable,
     /// and the timeout of a rebalance in progress restarts.
-    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
-    func adoptMembers(at now: Instant, afterSilence: Bool) {
+    func adoptMembers(_ adoption: Adoption) {
+        let now = adoption.now
         live = [:]
         deadlines.removeAll()
-        let sessionMin = rediscoveryTime(afterSilence: afterSilence)
+        let sessionMin = rediscoveryTime(afterSilence: adoption.isAfterSilence)
         // Sorted, because equal deadlines fire in the order in which they were armed.
         for (name, group) in state.image.groups.inOrder {
             switch group.membership {

@@ -5,7 +5,9 @@ import KafkaProtocol
 
 /// The leader-only state of one shard's consumer groups (KIP-848), with their timers. Members are added, changed and removed only through
 /// it, so that this state and the pending image agree.
-final class ConsumerGroupTable {
+final class ConsumerGroupTable: MemberTable {
+    typealias Group = LiveConsumerGroup
+
     enum Timer {
         case expiry(LiveConsumerGroup, LiveConsumer)
         /// A held heartbeat has reached its end, or may have something to report.
@@ -114,17 +116,8 @@ final class ConsumerGroupTable {
         }
     }
 
-    private func track(_ id: String, in group: LiveConsumerGroup, session: Duration, at now: Instant) -> LiveConsumer {
-        let member = LiveConsumer(id, sessionDeadline: now + session, at: now)
-        group.members[id] = member
-        load.resizeGroup(from: group.members.count - 1, to: group.members.count)
-        armExpiry(of: member, in: group)
-        return member
-    }
-
     private func forget(_ member: LiveConsumer, in group: LiveConsumerGroup) {
-        group.members[member.id] = nil
-        load.resizeGroup(from: group.members.count + 1, to: group.members.count)
+        drop(member, from: group)
         timers.cancel(member.expiryTimer)
         timers.cancel(member.holdTimer)
     }
@@ -139,7 +132,11 @@ final class ConsumerGroupTable {
     func touch(_ member: LiveConsumer, in group: LiveConsumerGroup, from client: GroupClient, session: Duration, at now: Instant) {
         member.touch(from: client, session: session, at: now)
         armExpiry(of: member, in: group)
-        noteReconnection(to: group, at: now)
+        noteReconnection(to: group, at: now) { other, wait in
+            let info = group.logged(other).info
+            let deadline = now + sessionTimeout(of: info, in: group)
+            return info.classic != nil && info.clientID == "sarama" ? max(deadline, wait.promptUntil) : deadline
+        }
     }
 
     /// Holds a heartbeat open until `end`, or until something that the member waits for has happened.
@@ -170,36 +167,20 @@ final class ConsumerGroupTable {
     // MARK: - Leadership
 
     /// Rebuilds the table from the image when this node becomes the leader. Every member keeps its partitions and gets a full session.
-    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
-    func adoptMembers(at now: Instant, afterSilence: Bool) {
-        let sessionMin = afterSilence ? state.limits.unheardMin : .zero
-        let names = state.image.groups.compactMap { $0.value.membership.consumer?.members.isEmpty == false ? Name($0.name) : nil }
-        // Sorted, because equal deadlines fire in the order in which they were armed.
-        for name in names.sorted() {
+    func adoptMembers(_ adoption: Adoption) {
+        let now = adoption.now
+        for name in adoption.groups(where: { $0.consumer?.members.isEmpty == false }) {
             let group = LiveConsumerGroup(name.text, state: state)
             live[group.name] = group
-            if afterSilence { group.reconnectionWait = ReconnectionWait(since: now, state.limits) }
+            group.reconnectionWait = adoption.reconnectionWait
             watch.beginWait(of: group.name, at: now)
             for (id, logged) in group.logged.members.inOrder {
-                let member = track(id, in: group, session: max(sessionTimeout(of: logged.info, in: group), sessionMin), at: now)
+                let member = track(id, in: group, session: adoption.extended(sessionTimeout(of: logged.info, in: group)), at: now)
                 member.isStatic = logged.info.instanceID != nil
                 group.heldPartitions.formUnion(logged.progress.holdings.map(\.item))
                 guard !logged.progress.revoking.isEmpty else { continue }
-                member.rebalanceDeadline = (now + max(logged.info.rebalanceTimeout, sessionMin), .notRevoked)
-                armExpiry(of: member, in: group)
+                resumeRevocation(of: member, in: group, timeout: logged.info.rebalanceTimeout, adoption)
             }
-        }
-    }
-
-    /// If this is the first member to reach this node, and it is prompt, the others get one more session timeout.
-    private func noteReconnection(to group: LiveConsumerGroup, at now: Instant) {
-        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
-        for (_, member) in group.members.inOrder {
-            let info = group.logged(member).info
-            var deadline = now + sessionTimeout(of: info, in: group)
-            if info.classic != nil, info.clientID == "sarama" { deadline = max(deadline, wait.promptUntil) }
-            member.sessionDeadline = min(member.sessionDeadline, deadline)
-            armExpiry(of: member, in: group)
         }
     }
 

@@ -28,9 +28,9 @@ package final class ServerAssignedGroups {
         reporter = ConsumerReporter(state: state, table: table)
     }
 
-    func lead(at now: Instant, afterSilence: Bool) {
-        table.adoptMembers(at: now, afterSilence: afterSilence)
-        planner.lead(at: now)
+    func lead(_ adoption: Adoption) {
+        table.adoptMembers(adoption)
+        planner.lead(at: adoption.now)
     }
 
     /// The groups whose rebalance has stalled, sorted by name.

@@ -17,7 +17,7 @@ package struct ShareMemberSettings: Equatable, Sendable {
 }
 
 /// The leader-only state of a member of a share group.
-final class LiveShareMember {
+final class LiveShareMember: TrackedMember {
     let id: String
     /// The epoch in the member's last response.
     var epoch: Int32
@@ -26,7 +26,7 @@ final class LiveShareMember {
     /// When the member counts as unresponsive, so that others get its partitions too; nil if it already does.
     var unresponsiveAt: Instant?
     /// When the member is removed.
-    var expiresAt: Instant
+    var sessionDeadline: Instant
     var pace = HeartbeatPace()
     let timer = TimerSlot()
 
@@ -35,12 +35,12 @@ final class LiveShareMember {
         self.epoch = epoch
         lastSeen = now
         unresponsiveAt = now
-        expiresAt = now
+        sessionDeadline = now
     }
 }
 
 /// The leader-only state of a share group that has members, or unfinished work for its partitions' leaders.
-final class LiveShareGroup {
+final class LiveShareGroup: TrackedGroup {
     let name: String
     var members = NameTable<LiveShareMember>()
     /// Whether the assignor's input has changed without a new group epoch.
@@ -67,7 +67,9 @@ final class LiveShareGroup {
 }
 
 /// The leader-only state of one shard's share groups, with their timers.
-final class ShareGroupTable {
+final class ShareGroupTable: MemberTable {
+    typealias Group = LiveShareGroup
+
     enum Timer {
         case member(LiveShareGroup, LiveShareMember)
         case upkeep(LiveShareGroup)
@@ -158,8 +160,7 @@ final class ShareGroupTable {
     /// The caller must renew the member's session.
     func track(_ id: String, in group: LiveShareGroup, at now: Instant) -> LiveShareMember {
         let member = LiveShareMember(id, epoch: group.logged.assignmentEpoch, at: now)
-        group.members[id] = member
-        load.resizeGroup(from: group.members.count - 1, to: group.members.count)
+        insert(member, into: group)
         return member
     }
 
@@ -167,13 +168,12 @@ final class ShareGroupTable {
         if member.unresponsiveAt == nil { group.needsAssignment = true }
         member.lastSeen = now
         member.unresponsiveAt = now + interval * 2 + Self.lateness
-        member.expiresAt = now + session
-        arm(member, in: group)
+        member.sessionDeadline = now + session
+        armExpiry(of: member, in: group)
     }
 
     func remove(_ member: LiveShareMember, from group: LiveShareGroup, _ decision: inout GroupDecision) {
-        group.members[member.id] = nil
-        load.resizeGroup(from: group.members.count + 1, to: group.members.count)
+        drop(member, from: group)
         timers.cancel(member.timer)
         group.log(.removed(member.id), &decision)
         group.raiseEpoch(&decision)
@@ -183,12 +183,12 @@ final class ShareGroupTable {
     }
 
     func timerPassed(of member: LiveShareMember, in group: LiveShareGroup, _ decision: inout GroupDecision) {
-        guard member.expiresAt > decision.now else { return remove(member, from: group, &decision) }
+        guard member.sessionDeadline > decision.now else { return remove(member, from: group, &decision) }
         if let due = member.unresponsiveAt, due <= decision.now {
             member.unresponsiveAt = nil
             group.needsAssignment = true
         }
-        arm(member, in: group)
+        armExpiry(of: member, in: group)
     }
 
     /// Shortens the session of a member whose connection has closed. That needs no proof of its death: a member that is removed in error
@@ -196,44 +196,35 @@ final class ShareGroupTable {
     func disconnected(_ connection: ConnectionID, member id: String, in group: LiveShareGroup, closedAt: Instant, isGone: Bool) {
         guard let member = group.members[id], member.connection == connection else { return }
         let grace = max(state.limits.disconnectGrace, isGone ? .zero : state.limits.reconnectWait)
-        member.expiresAt = min(member.expiresAt, closedAt + member.pace.interval + grace)
+        member.sessionDeadline = min(member.sessionDeadline, closedAt + member.pace.interval + grace)
         if isGone {
             member.unresponsiveAt = nil
             group.needsAssignment = true
         }
-        arm(member, in: group)
+        armExpiry(of: member, in: group)
     }
 
-    private func arm(_ member: LiveShareMember, in group: LiveShareGroup) {
-        timers.arm(member.timer, for: .member(group, member), at: min(member.unresponsiveAt ?? member.expiresAt, member.expiresAt))
+    func armExpiry(of member: LiveShareMember, in group: LiveShareGroup) {
+        let due = min(member.unresponsiveAt ?? member.sessionDeadline, member.sessionDeadline)
+        timers.arm(member.timer, for: .member(group, member), at: due)
     }
 
     // MARK: - Leadership
 
     /// Rebuilds the table from the image. Every member keeps its partitions and gets a full session.
-    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
-    func adopt(at now: Instant, afterSilence: Bool) {
-        // Sorted, because equal deadlines fire in the order in which they were armed.
-        for name in state.image.groups.compactMap({ $0.value.membership.share == nil ? nil : Name($0.name) }).sorted() {
+    func adoptMembers(_ adoption: Adoption) {
+        let now = adoption.now
+        for name in adoption.groups(where: { $0.share != nil }) {
             let group = LiveShareGroup(name.text, state: state)
             let timing = state.catalog.shareSettings(of: group.name).timing
-            let session = max(timing.sessionTimeout, afterSilence ? state.limits.unheardMin : .zero)
+            let session = adoption.extended(timing.sessionTimeout)
             live[group.name] = group
-            if afterSilence { group.reconnectionWait = ReconnectionWait(since: now, state.limits) }
+            group.reconnectionWait = adoption.reconnectionWait
             for (id, _) in group.logged.members.inOrder {
                 renew(track(id, in: group, at: now), in: group, session: session, interval: timing.heartbeatInterval, at: now)
             }
             timers.arm(group.upkeep.timer, for: .upkeep(group), at: now)
             closeIfIdle(group, at: now)
-        }
-    }
-
-    /// Call for each heartbeat. If it is the first to reach this node, and it is prompt, the other members get one more session timeout.
-    func noteReconnection(to group: LiveShareGroup, session: Duration, at now: Instant) {
-        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
-        for (_, member) in group.members.inOrder {
-            member.expiresAt = min(member.expiresAt, now + session)
-            arm(member, in: group)
         }
     }
 

@@ -17,9 +17,9 @@ package final class ShareGroups {
         reporter = ShareReporter(state: table.state, table: table)
     }
 
-    func lead(at now: Instant, afterSilence: Bool) {
-        table.adopt(at: now, afterSilence: afterSilence)
-        keeper.lead(at: now)
+    func lead(_ adoption: Adoption) {
+        table.adoptMembers(adoption)
+        keeper.lead(at: adoption.now)
     }
 
     /// Handles the timers that are due, or as many as fit one turn.
@@ -111,7 +111,7 @@ package struct ShareReporter {
             let assignment = Dictionary(member.assignment.topicPartitions.map { ($0.topic, $0.partitions) }, uniquingKeysWith: +)
             return GroupInspection.Member(
                 id: live.id, client: member.clientId, host: member.clientHost, lastSeenMs: (now - live.lastSeen).milliseconds,
-                sessionLeftMs: (live.expiresAt - now).milliseconds, sessionTimeoutMs: session, rebalanceTimeoutMs: 0,
+                sessionLeftMs: (live.sessionDeadline - now).milliseconds, sessionTimeoutMs: session, rebalanceTimeoutMs: 0,
                 heartbeatMs: live.pace.advertised?.milliseconds, assignment: assignment, epoch: live.epoch)
         }
         return inspection

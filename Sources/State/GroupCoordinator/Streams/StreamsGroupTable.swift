@@ -28,10 +28,10 @@ struct TaskHolders {
 }
 
 /// The leader-only state of a streams group that has members. It is rebuilt from the image when a node becomes the leader.
-final class LiveStreamsGroup {
+final class LiveStreamsGroup: TrackedGroup {
     let name: String
     /// They have the connections and deadlines of a consumer group's members, but their heartbeats are never held.
-    fileprivate(set) var members = NameTable<LiveConsumer>()
+    var members = NameTable<LiveConsumer>()
     fileprivate(set) var holders = TaskHolders()
     /// The causes of the next target assignment.
     var draft: RebalanceDraft?
@@ -98,7 +98,9 @@ final class LiveStreamsGroup {
 }
 
 /// The leader-only state of one shard's streams groups, with their timers. Members are added and removed only through it.
-final class StreamsGroupTable {
+final class StreamsGroupTable: MemberTable {
+    typealias Group = LiveStreamsGroup
+
     /// The groups that have members. The image describes all other groups.
     private(set) var live = NameTable<LiveStreamsGroup>()
     private(set) var timers = LazyTimers<(group: LiveStreamsGroup, member: LiveConsumer)>()
@@ -124,17 +126,8 @@ final class StreamsGroupTable {
         return group
     }
 
-    func track(_ id: String, in group: LiveStreamsGroup, session: Duration, at now: Instant) -> LiveConsumer {
-        let member = LiveConsumer(id, sessionDeadline: now + session, at: now)
-        group.members[id] = member
-        load.resizeGroup(from: group.members.count - 1, to: group.members.count)
-        armExpiry(of: member, in: group)
-        return member
-    }
-
     func remove(_ member: LiveConsumer, from group: LiveStreamsGroup, after cause: RebalanceCause, _ decision: inout GroupDecision) {
-        group.members[member.id] = nil
-        load.resizeGroup(from: group.members.count + 1, to: group.members.count)
+        drop(member, from: group)
         timers.cancel(member.expiryTimer)
         group.log(.removed(member.id, at: decision.wallTime), of: member.id, &decision)
         group.raiseEpoch([cause], &decision)
@@ -151,11 +144,7 @@ final class StreamsGroupTable {
     func touch(_ member: LiveConsumer, in group: LiveStreamsGroup, from client: GroupClient, session: Duration, at now: Instant) {
         member.touch(from: client, session: session, at: now)
         armExpiry(of: member, in: group)
-        guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
-        for (_, other) in group.members.inOrder {
-            other.sessionDeadline = min(other.sessionDeadline, now + session)
-            armExpiry(of: other, in: group)
-        }
+        noteReconnection(to: group, session: session, at: now)
     }
 
     /// The threads of a dying process lose their connections at once. That is one loss, and not a sign that the network has failed.
@@ -188,22 +177,18 @@ final class StreamsGroupTable {
     // MARK: - Leadership
 
     /// Rebuilds the table from the image when this node becomes the leader. Every member keeps its tasks and gets a full session.
-    /// - Parameter afterSilence: the previous leader may be unresponsive. Members then get the time that their clients need to notice.
-    func adoptMembers(at now: Instant, afterSilence: Bool) {
-        let sessionMin = afterSilence ? state.limits.unheardMin : .zero
-        let names = state.image.groups.compactMap { $0.value.membership.streams?.members.isEmpty == false ? Name($0.name) : nil }
-        // Sorted, because equal deadlines fire in the order in which they were armed.
-        for name in names.sorted() {
+    func adoptMembers(_ adoption: Adoption) {
+        let now = adoption.now
+        for name in adoption.groups(where: { $0.streams?.members.isEmpty == false }) {
             let group = LiveStreamsGroup(name.text, state: state, at: now)
-            let session = max(state.catalog.streamsSettings(of: group.name).timing.sessionTimeout, sessionMin)
+            let session = adoption.extended(state.catalog.streamsSettings(of: group.name).timing.sessionTimeout)
             live[group.name] = group
-            if afterSilence { group.reconnectionWait = ReconnectionWait(since: now, state.limits) }
+            group.reconnectionWait = adoption.reconnectionWait
             for (id, logged) in group.logged.members.inOrder {
                 let member = track(id, in: group, session: session, at: now)
                 group.holders.add(logged)
                 guard !logged.progress.revoking.isEmpty else { continue }
-                member.rebalanceDeadline = (now + max(logged.info.rebalanceTimeout, sessionMin), .notRevoked)
-                armExpiry(of: member, in: group)
+                resumeRevocation(of: member, in: group, timeout: logged.info.rebalanceTimeout, adoption)
             }
         }
     }

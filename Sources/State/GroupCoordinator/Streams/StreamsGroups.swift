@@ -32,9 +32,9 @@ package final class StreamsGroups {
         reporter = StreamsReporter(state: table.state, table: table)
     }
 
-    func lead(at now: Instant, afterSilence: Bool) {
-        table.adoptMembers(at: now, afterSilence: afterSilence)
-        heartbeats.lead(at: now)
+    func lead(_ adoption: Adoption) {
+        table.adoptMembers(adoption)
+        heartbeats.lead(at: adoption.now)
     }
 }
 

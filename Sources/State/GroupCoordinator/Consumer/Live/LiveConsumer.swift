@@ -4,7 +4,7 @@ import KafkaMessages
 import KafkaProtocol
 
 /// The leader-only state of a member of a consumer or streams group: its connection, its deadlines and its held heartbeat.
-final class LiveConsumer {
+final class LiveConsumer: TrackedMember {
     enum Held {
         case consumer(OpenHeartbeat)
         case classic(ParkedHeartbeat)
@@ -131,7 +131,7 @@ struct OpenHeartbeat {
 }
 
 /// The leader-only state of a consumer group that has members. It is rebuilt from the image when a node becomes the leader.
-final class LiveConsumerGroup {
+final class LiveConsumerGroup: TrackedGroup {
     let name: String
     var members = NameTable<LiveConsumer>()
     /// The partitions that any member holds or is revoking. None of them may be given to another member.

@@ -1,0 +1,19 @@
+import Environment
+import KafkaProtocol
+
+/// The terms on which a new leader takes over the members in its image, for all types of group.
+struct Adoption {
+    let now: Instant
+    /// The previous leader may be unresponsive. Members then get the time that their clients need to notice.
+    let isAfterSilence: Bool
+    let state: GroupShardState
+
+    var reconnectionWait: ReconnectionWait? { isAfterSilence ? ReconnectionWait(since: now, state.limits) : nil }
+
+    func extended(_ timeout: Duration) -> Duration { max(timeout, isAfterSilence ? state.limits.unheardMin : .zero) }
+
+    /// Sorted, because equal deadlines fire in the order in which they were armed.
+    func groups(where isAdopted: (GroupMembership) -> Bool) -> [Name] {
+        state.image.groups.compactMap { isAdopted($0.value.membership) ? Name($0.name) : nil }.sorted()
+    }
+}
