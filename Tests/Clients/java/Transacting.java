@@ -24,7 +24,7 @@ final class Transacting {
                 case "begin": producer.beginTransaction(); break;
                 case "send": producer.send(record(with, words[1])); break;
                 case "write": producer.send(record(with, words[1])).get(); break;
-                case "commit": producer.commitTransaction(); break;
+                case "commit": SenderRace.avoid(); producer.commitTransaction(); break;
                 case "abort": SenderRace.avoid(); producer.abortTransaction(); break;
                 case "close": PRODUCERS.remove(id).close(Duration.ZERO); break;
                 default: throw new IllegalArgumentException(step);
