@@ -15,6 +15,7 @@ from harness.admin import Metrics
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.distance import DelayingRelay
+from harness.majority import lose_disk
 from harness.ports import free_port
 from harness.records import Record
 from harness.waiting import DEADLINE, until
@@ -82,3 +83,14 @@ def test_a_group_reads_every_byte_from_a_node_that_has_caught_up_by_snapshot(dis
     with contextlib.closing(Consumer(settings)) as consumer:
         consumer.subscribe(["events"])
         assert [record.value() for record in consumer.consume(len(values), DEADLINE)] == values
+
+
+def test_a_recovery_does_not_spend_a_round_trip_on_each_transaction_coordinator(distant: Cluster) -> None:
+    admin = AdminClient({"bootstrap.servers": distant.address, "log_level": 0})
+    admin.create_topics([NewTopic("events", 1, replica_assignment=[[3]])])["events"].result(DEADLINE)
+    distant.wait_healthy()
+    lose_disk(distant.nodes[2])
+    distant.nodes[2].start()
+    # The command gets 10 s, and there are 48 coordinator shards.
+    recover = ("cluster", "recover", "--execute", "--accept-loss")
+    until("the partition restarts", lambda: "events-0: restarted empty" in distant.nodes[0].martlet(*recover, status=None))

@@ -36,7 +36,11 @@ extension ReplicationCore {
             replica.raft.forgetLeader()
             return markDirty(replica)
         }
-        guard let rank = ranking.place(of: voter, in: replica.group, replica.configuration, presence) else { return }
+        guard let rank = ranking.place(of: voter, in: replica.group, replica.configuration, presence) else {
+            // Asleep, a learner would believe in its leader for ever if no other is elected.
+            replica.raft.wake()
+            return markDirty(replica)
+        }
         if rank == 0 {
             replica.raft.forgetLeader()
             replica.raft.campaign(prompt: true)

@@ -7,9 +7,10 @@ import KafkaMessages
 import KafkaProtocol
 import Node
 import Raft
-import Replication
 import ShareGroups
 import Testing
+
+@testable import Replication
 
 @Suite struct LostMajorityTests {
     /// Runs the survey of every node, as the server does.
@@ -37,6 +38,21 @@ import Testing
         }
         let response: DescribeQuorumResponse = try cluster.send(request, version: 2)
         #expect(response.nodes.map(\.nodeId) == [2] && response.nodes.first?.listeners.map(\.host) == ["node-2"])
+    }
+
+    @Test func aSleepingLearnerWakesWhenItLosesItsLeader() throws {
+        let cluster = try ClusterFixture(nodes: 3) { $0.endpoints.append(Endpoint(listener: Endpoint.peers, host: "peer", port: 9094)) }
+        try cluster.start(4)
+        try cluster.run(until: "node 4 joins") { cluster.members[4]?.node.isReady == true }
+        try cluster.advance(by: .seconds(10))
+        let learner = try #require(cluster.members[4])
+        let leader = try #require(learner.node.gateway.leaders.leader(of: .metadata)).node
+        let core = try #require(learner.cores.first { $0.replication.replica(.metadata) != nil }).replication
+        try #require(core.replica(.metadata)?.raft.isQuiescent == true)
+        core.peerLost(leader)
+        #expect(core.replica(.metadata)?.raft.isQuiescent == false)
+        try cluster.advance(by: .seconds(10))
+        #expect(learner.node.gateway.leaders.leader(of: .metadata)?.node == leader, "after a false alarm, it finds the leader again")
     }
 
     @Test func aRecoveredShardIsUnderReplicatedAsSoonAsItHasALeader() throws {

@@ -16,6 +16,8 @@ struct InterruptedTransactions {
     private static let timeout: Duration = .seconds(2)
     /// A shard that has no leader for longer has usually lost its majority too. Its own recovery then fences all its producers.
     private static let patience: Duration = .seconds(5)
+    /// The participants that all requests in flight may name together.
+    private static let namedMax = 100_000
 
     /// - Parameter recovered: the Raft groups of the election.
     func abort(in recovered: [RaftGroupID], _ image: MetadataImage) {
@@ -25,17 +27,22 @@ struct InterruptedTransactions {
         ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience)
     }
 
-    /// Asks one shard after the other, because the list of participants may be long. It then starts over with those that have failed.
+    /// Asks all shards at once, unless the list of participants is very long. It then starts over with those that have failed.
     private func ask(_ shards: ArraySlice<RaftGroupID>, about participants: [RaftGroupID], failed: [RaftGroupID], until deadline: Instant) {
-        guard let shard = shards.first else { return askAgain(failed, about: participants, until: deadline) }
-        let proceed = { (isDone: Bool) in
-            ask(shards.dropFirst(), about: participants, failed: isDone ? failed : failed + [shard], until: deadline)
+        guard !shards.isEmpty else { return askAgain(failed, about: participants, until: deadline) }
+        let asked = shards.prefix(max(1, Self.namedMax / participants.count))
+        let failures = Collector<[RaftGroupID]>(count: asked.count) { failures in
+            ask(shards.dropFirst(asked.count), about: participants, failed: failed + failures.joined(), until: deadline)
         }
-        guard let leader = liveCluster.leader(of: shard)?.node else { return proceed(false) }
+        for (position, shard) in asked.enumerated() { send(participants, to: shard) { failures.set(position, $0 ? [] : [shard]) } }
+    }
+
+    private func send(_ participants: [RaftGroupID], to shard: RaftGroupID, done: @escaping (_ isConfirmed: Bool) -> Void) {
+        guard let leader = liveCluster.leader(of: shard)?.node else { return done(false) }
         runtime.ask(for: Self.timeout) {
             peerClient.send(AbortTransactionsCall(shard: shard, participants: participants), to: leader, done: $0)
         } done: {
-            proceed(($0 ?? nil) ?? false)
+            done(($0 ?? nil) ?? false)
         }
     }
 
