@@ -1,10 +1,10 @@
 import Environment
 import Raft
 
-/// The messages that a core sends at the end of its turn: one frame per peer and connection.
+/// The messages that a core sends at the end of its turn: usually one frame per peer and connection.
 struct Outbound {
     /// A cluster has few nodes, so a search is cheaper than a dictionary.
-    private var frames: [(node: NodeID, frame: PeerFrame)] = []
+    private var frames: [(node: NodeID, frame: PeerFrame, isOpen: Bool)] = []
     private var notices: CommitNotices
     /// No client reads from the followers of a coordinator shard. Its notices wait longer, so that its next entry replaces most of them.
     private var shardNotices: CommitNotices
@@ -40,9 +40,18 @@ struct Outbound {
         frames[place].frame.notes.append(note)
     }
 
+    /// Makes later messages arrive after those that were added so far. Within a frame, echoes come after all entries.
+    mutating func endFrame(on lane: PeerFrame.Lane, to node: NodeID) {
+        if let place = openPlace(of: lane, to: node) { frames[place].isOpen = false }
+    }
+
+    private func openPlace(of lane: PeerFrame.Lane, to node: NodeID) -> Int? {
+        frames.indices.first { frames[$0].node == node && frames[$0].frame.lane == lane && frames[$0].isOpen }
+    }
+
     private mutating func place(of lane: PeerFrame.Lane, to node: NodeID) -> Int {
-        for place in frames.indices where frames[place].node == node && frames[place].frame.lane == lane { return place }
-        frames.append((node, PeerFrame(lane)))
+        if let place = openPlace(of: lane, to: node) { return place }
+        frames.append((node, PeerFrame(lane), true))
         return frames.count - 1
     }
 
@@ -50,8 +59,8 @@ struct Outbound {
     mutating func send(by peers: any PeerLinks, at now: Instant) -> Instant? {
         for notice in notices.take(at: now) { add(notice) }
         for notice in shardNotices.take(at: now) { add(notice) }
-        for (node, frame) in frames where frame.lane == .control { peers.send(frame, to: node) }
-        for (node, frame) in frames where frame.lane != .control { peers.send(frame, to: node) }
+        for (node, frame, _) in frames where frame.lane == .control { peers.send(frame, to: node) }
+        for (node, frame, _) in frames where frame.lane != .control { peers.send(frame, to: node) }
         frames.removeAll(keepingCapacity: true)
         return Instant.earliest(notices.due, shardNotices.due)
     }

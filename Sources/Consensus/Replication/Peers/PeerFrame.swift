@@ -2,7 +2,7 @@ public import Environment
 public import NIOCore
 public import Raft
 
-/// Everything that a core sends to one peer over one connection in a turn. An empty frame is a keep-alive.
+/// What a core sends to one peer over one connection in a turn. An empty frame is a keep-alive.
 public struct PeerFrame: Sendable {
     public struct Message: Sendable {
         public var group: RaftGroupID

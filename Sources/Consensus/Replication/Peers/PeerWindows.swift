@@ -63,7 +63,7 @@ final class PeerWindows: AppendGate {
             served?.isUsed = true
             return true
         }
-        if link.window.isOpen, link.queue.isEmpty { return true }
+        if !isServed, link.window.isOpen, link.queue.isEmpty { return true }
         link.queue.add(sender, wasJustServed: isServed)
         return false
     }
@@ -99,6 +99,11 @@ final class PeerWindows: AppendGate {
         for _ in 0..<max(1, core.limits.raft.groupsPerTurn) {
             guard link.window.isOpen, let group = link.queue.takeNext() else { break }
             guard let replica = core.replicas[group] else { continue }
+            // A window that is confirmed only as a whole leaves the link idle for a round trip, and grows with every confirmation.
+            if link.window.takeRequest() {
+                requestConfirmation(on: link)
+                core.outbound.endFrame(on: .bulk, to: link.node)
+            }
             served = (link.node, isUsed: false)
             replica.raft.resumeAppends()
             core.process(replica, at: now)

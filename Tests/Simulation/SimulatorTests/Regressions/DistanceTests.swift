@@ -81,6 +81,26 @@ import Testing
         #expect(cluster.replica(on: 3)?.highWatermark == 24)
     }
 
+    @Test func aLongBacklogKeepsTheLinkBusyAndItsQueueShort() throws {
+        let cluster = try ScriptedCluster(nodes: 3) { profile in
+            profile.limits.peers.socketBytesMax = 100_000
+            profile.limits.raft.appendBytesMax = 110_000
+        }
+        try cluster.createPartition(on: [1, 2, 3], configs: ["segment.bytes": "100000000", "cleanup.policy": "delete"])
+        cluster.world.network.shape(between: 0, and: 2, roundTrip: .milliseconds(100), bytesPerSecond: 1_000_000)
+        try cluster.run(for: .seconds(3))
+        let before = try #require(cluster.world.network.sentBytes(from: 0, to: 2))
+        for _ in 0..<200 { _ = try cluster.beginAppend(.record(bytes: 50_000), on: 1) }
+        var queuedMax = 0
+        for _ in 0..<110 {
+            try cluster.run(for: .milliseconds(100))
+            let sent = try #require(cluster.world.network.sentBytes(from: 0, to: 2)) - before
+            queuedMax = max(queuedMax, sent - 50_000 * Int(cluster.replica(on: 3)?.highWatermark ?? 0))
+        }
+        #expect(queuedMax < 1_400_000)
+        #expect(cluster.replica(on: 3)?.highWatermark == 200)
+    }
+
     @Test func aFollowerThatIsOneRoundTripBehindIsInSync() throws {
         let cluster = try cluster(roundTrip: .milliseconds(300))
         cluster.world.network.shape(between: 0, and: 1, roundTrip: .milliseconds(1), bytesPerSecond: 1 << 30)
