@@ -35,6 +35,8 @@ public protocol Disk: Sendable {
     func takeShortage() -> DiskError?
     /// Zero for a disk that does not count. Does not block.
     var traffic: DiskTraffic { get }
+    /// The bytes per second that background work may write without delaying the journal; nil if there is no limit now. Does not block.
+    var backgroundRate: Int64? { get }
 }
 
 /// Bytes that have gone to a disk since it was opened.
@@ -157,6 +159,8 @@ extension Disk {
     public func takeShortage() -> DiskError? { nil }
 
     public var traffic: DiskTraffic { DiskTraffic() }
+
+    public var backgroundRate: Int64? { nil }
 
     /// Removes a file. A missing file is not an error.
     package func removeIfThere(_ path: String) throws(DiskError) {

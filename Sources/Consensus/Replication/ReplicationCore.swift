@@ -109,7 +109,7 @@ public final class ReplicationCore {
         self.checkpointer = Checkpointer(limits.disk)
         self.replayGuard = ReplayGuard(environment.replayWitness)
         self.ticker = Ticker(limits.raft)
-        self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched)
+        self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched, disk: environment.disk)
         self.entryMemory = EntryMemory(entries ?? SharedLimit(limits.memory.entries, cores: 1))
     }
 

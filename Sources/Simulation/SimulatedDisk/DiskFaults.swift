@@ -21,6 +21,8 @@ package struct DiskFaults: Sendable, Equatable {
     /// How many more changes (writes, syncs, name changes) succeed before the process is killed during one. Of a write, any prefix stays.
     /// Every later call fails, and ``SimulatedDisk/kill()`` returns the disk for the next process.
     package var changesUntilKill: Int?
+    /// The bytes per second that a busy disk leaves for background work.
+    package var backgroundRate: Int64?
 
     package init() {}
 

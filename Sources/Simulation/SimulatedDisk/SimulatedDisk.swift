@@ -73,6 +73,8 @@ package final class SimulatedDisk: Disk {
 
     package func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool { !faults.copiesOnWrite }
 
+    package var backgroundRate: Int64? { faults.backgroundRate }
+
     package func takeShortage() -> DiskError? { shortages.take() }
 
     private func requireResources(_ operation: String, _ path: String, opens: Bool, creates: Bool) throws(DiskError) {

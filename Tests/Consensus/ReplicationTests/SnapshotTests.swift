@@ -235,10 +235,13 @@ import Testing
     }
 
     /// Whoever gives records serves clients beside it.
-    @Test func recordsComeAtABoundedRate() throws {
+    @Test(arguments: [false, true])
+    func recordsComeAtABoundedRate(isSetByDisk: Bool) throws {
         var limits = Self.limits()
-        limits.snapshots.bytesPerSecond = 10 * limits.snapshots.pieceBytesMax
+        let rate = 10 * limits.snapshots.pieceBytesMax
+        limits.snapshots.bytesPerSecond = isSetByDisk ? 10 * rate : rate
         let (leader, new) = try pair(10, limits: limits)
+        new.disk.faults.backgroundRate = Int64(isSetByDisk ? rate : 10 * rate)
         leader.machine.hasRecords = true
         new.machine.needsRecords = true
         run([leader, new], turns: 2000, until: { new.machine.recordBytes > 0 })

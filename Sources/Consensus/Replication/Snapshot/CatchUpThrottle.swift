@@ -37,16 +37,18 @@ public final class CatchUpThrottle {
     /// The newest request of each member that waits for the leader's quota.
     private var held: [(request: SnapshotMessage, at: Instant)] = []
     private(set) var nextRelease: Instant?
+    private let disk: any Disk
 
     /// - Parameter debt: shared by all cores of the node.
-    init(_ limits: SnapshotLimits, debt: ByteDebt) {
+    init(_ limits: SnapshotLimits, debt: ByteDebt, disk: any Disk) {
+        self.disk = disk
         self.limits = limits
         self.debt = debt
         ledger = CatchUpLedger(pieceBytes: limits.pieceBytesMax)
         bytesPerSecond = Int64(limits.bytesPerSecond)
     }
 
-    private var rate: Int64 { max(1, bytesPerSecond) }
+    private var rate: Int64 { max(1, min(bytesPerSecond, disk.backgroundRate ?? .max)) }
 
     // MARK: - Fetching
 

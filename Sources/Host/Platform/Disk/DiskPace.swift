@@ -1,4 +1,5 @@
 import Environment
+import Glibc
 
 /// Decides when background work may use the disk. It needs no figure for the disk's speed: the pace follows the node's own load.
 ///
@@ -10,19 +11,34 @@ struct DiskPace: Sendable {
         case write(bytes: Int)
     }
 
+    /// What background work writes at a time. A volume of 125 MB/s needs 2 ms for it, and counts it as one operation.
+    static let stepBytes = 256 << 10
+    /// The bytes per second that background work gets on any disk. It gets more beside a journal that writes more.
+    private static let rateMin = 40e6
+    private static let readBytesRange = Double(64 << 10)...Double(8 << 20)
+    /// A volume with unused credit seems fast, until a read has used it up.
+    private static let briefReadBytesMax = Double(2 << 20)
+    /// How long a read should occupy the disk. It is also the longest pause after one.
+    static let readTime: Duration = .microseconds(1500)
+    /// How long a read waits for the journal's sync to end.
+    static let syncWaitMax: Duration = .milliseconds(4)
+
+    /// What the next read from the disk fetches.
+    private var readBytes = stepBytes
+    /// Synced by the journal since the last read from the disk began.
+    private var journalBytes = 0
     /// What is left of the cost of the work that has begun.
     private var debt = Duration.zero
     private var updatedAt = Instant.origin
-    /// Until then, the journal counts as in use.
-    private var activeUntil = Instant.origin
-    /// Until then, the disk counts as one on which background work can delay the journal.
-    private var limitedUntil = Instant.origin
+    private var syncedAt: Instant?
+    /// When a sync of the journal was last delayed.
+    private var delayedAt: Instant?
     private var isStopped = false
 
     /// The part of a file to write back after an append: the steps that the append has completed.
     /// - Parameter seed: shifts the steps, so that files which grow at the same rate do not complete theirs together.
     static func completedSteps(by append: Range<Int64>, seed: UInt64) -> Range<Int64> {
-        let step: Int64 = 512 << 10
+        let step = Int64(stepBytes)
         let alignment: Int64 = 4 << 10
         let shift = Int64(seed % UInt64(step / alignment)) * alignment
         func boundary(before position: Int64) -> Int64 { max(0, position - (position + shift) % step) }
@@ -31,9 +47,34 @@ struct DiskPace: Sendable {
 
     /// - Parameter bytes: what the journal has written since its last sync. They pay debt, so that the pace rises with the load.
     mutating func noteJournalSync(bytes: Int, took duration: Duration, at now: Instant) {
-        debt = max(.zero, debt - Self.cost(of: .write(bytes: bytes)))
-        activeUntil = now + .milliseconds(100)
-        if duration >= .milliseconds(10) { limitedUntil = now + .seconds(60) }
+        debt = max(.zero, debt - .seconds(Double(bytes) / Self.rateMin))
+        journalBytes &+= bytes
+        syncedAt = now
+        if duration >= .milliseconds(10) { delayedAt = now }
+    }
+
+    /// The bytes per second for background writes. A delayed sync resets the rate, and it then doubles every 4 s.
+    /// - Returns: nil if neither reads nor writes need a pace.
+    func rate(at now: Instant) -> Double? {
+        // A delayed sync reports nothing until it ends, so a short silence is not an idle journal.
+        guard hasSynced(within: .seconds(1), at: now), let delayedAt, now - delayedAt < .seconds(60) else { return nil }
+        return Self.rateMin * exp2((now - delayedAt) / .seconds(4))
+    }
+
+    /// - Returns: the bytes to fetch.
+    mutating func beginRead() -> Int {
+        journalBytes = 0
+        return readBytes
+    }
+
+    /// Sizes the next read so that a sync waits only briefly for it. On a disk that seeks or is saturated, even a small read takes long,
+    /// so reads grow until they get their share. That exceeds what the journal writes, or a consumer could never catch up.
+    /// - Parameter total: includes the pauses before and after the read.
+    mutating func endRead(took duration: Duration, total: Duration) {
+        let brief = min(Self.briefReadBytesMax, Double(readBytes) * (Self.readTime / max(duration, .microseconds(1))))
+        let share = max(Self.rateMin * (total / .seconds(1)), 1.5 * Double(journalBytes))
+        let wanted = min(max(brief, share), 1.25 * Double(readBytes))
+        readBytes = Int(min(max(wanted, Self.readBytesRange.lowerBound), Self.readBytesRange.upperBound))
     }
 
     /// Lets all further work begin at once.
@@ -43,22 +84,22 @@ struct DiskPace: Sendable {
     mutating func begin(_ work: Work, waitingSince: Instant, at now: Instant) -> Duration? {
         debt = max(.zero, debt - (now - updatedAt))
         updatedAt = now
-        let cost = Self.cost(of: work)
-        guard !isStopped, cost > .zero, now < activeUntil else { return nil }
-        // Checkpoints keep up with any load through their backlog. Compaction has none to go by, so a fast disk must not pace it.
-        if case .write = work, now >= limitedUntil { return nil }
+        let cost = cost(of: work, at: now)
+        guard cost > .zero else { return nil }
         // Waiting threads have no order, so the wait needs a limit.
         guard debt == .zero || now - waitingSince >= .milliseconds(250) else { return min(debt, .milliseconds(5)) }
         debt = cost
         return nil
     }
 
-    private static func cost(of work: Work) -> Duration {
+    private func hasSynced(within time: Duration, at now: Instant) -> Bool { !isStopped && syncedAt.map { now - $0 < time } == true }
+
+    private func cost(of work: Work, at now: Instant) -> Duration {
         switch work {
+        case .checkpoint where !hasSynced(within: .milliseconds(100), at: now): .zero
         // The pauses shrink as the backlog grows, so together they delay no job by more than about a second.
         case .checkpoint(let backlog): .milliseconds(25) * max(0, 80 - backlog) / 80
-        // 40 MB/s.
-        case .write(let bytes): .nanoseconds(25 * bytes)
+        case .write(let bytes): rate(at: now).map { .seconds(Double(bytes) / $0) } ?? .zero
         }
     }
 }

@@ -2,7 +2,7 @@ import Environment
 import Glibc
 import Synchronization
 
-/// Spreads the background writes of one disk over time, as ``DiskPace`` decides, so that the journal's syncs do not wait for a burst.
+/// Spreads the background work of one disk over time, as ``DiskPace`` decides, so that the journal's syncs do not wait for a burst.
 /// It does nothing until it knows the journal's thread. Thread-safe.
 final class DiskPacer: Sendable {
     private let clock = MachineClock()
@@ -12,6 +12,14 @@ final class DiskPacer: Sendable {
     private let journalBytes = Atomic<Int>(0)
     /// Starting writeback blocks while the device's queue is full, so no event loop may do it.
     private static let lane = ThreadLane(name: "writeback")
+    private let isSyncing = Atomic(false)
+    /// Held during a paced read, so that the device's queue has only one.
+    private let reading = Mutex(())
+    /// True in the jobs of a ``PacedLane``. No other thread may wait for the pacer.
+    @TaskLocal static var isInBackground = false
+
+    var rate: Double? { pace.withLock { $0.rate(at: clock.now) } }
+    var pacesThisThread: Bool { Self.isInBackground && rate != nil }
 
     private var isOnJournalThread: Bool { journalThread.load(ordering: .relaxed) == pthread_self() }
 
@@ -29,15 +37,35 @@ final class DiskPacer: Sendable {
         let steps = DiskPace.completedSteps(by: range, seed: file.writebackSeed)
         // Other files are synced at once, or are caches that need never reach the disk.
         guard !steps.isEmpty, journalThread.load(ordering: .relaxed) != 0, file.path.hasPrefix("partitions/") else { return }
+        // Background jobs write their own files out, at their pace.
+        guard !Self.isInBackground else { return }
         // The queue must not keep descriptors open.
         Self.lane.run { [weak file] in file?.startEarlyWriteback(of: steps) }
     }
 
+    func beginSync() { if isOnJournalThread { isSyncing.store(true, ordering: .relaxed) } }
+
     func noteSync(begunAt start: Instant) {
         guard isOnJournalThread else { return }
+        isSyncing.store(false, ordering: .relaxed)
         let bytes = journalBytes.exchange(0, ordering: .relaxed)
         let now = clock.now
         pace.withLock { $0.noteJournalSync(bytes: bytes, took: now - start, at: now) }
+    }
+
+    /// Blocks until no other paced read is in progress, and calls `fetch` with the number of bytes that it may read from the disk.
+    func read(_ fetch: (Int) -> Void) {
+        reading.withLock { _ in
+            let bytes = pace.withLock { $0.beginRead() }
+            let ready = clock.now
+            // A sync consists of several operations in a row. Each of them would wait for another read.
+            while isSyncing.load(ordering: .relaxed), clock.now - ready < DiskPace.syncWaitMax { usleep(200) }
+            let start = clock.now
+            fetch(bytes)
+            let duration = clock.now - start
+            usleep(UInt32(min(duration, DiskPace.readTime).nanosecondsSaturating / 1000))
+            pace.withLock { $0.endRead(took: duration, total: clock.now - ready) }
+        }
     }
 
     /// Blocks until the work may begin.
@@ -51,7 +79,7 @@ final class DiskPacer: Sendable {
     }
 }
 
-/// Paces the sets of jobs that a lane gets, which are checkpoints. Single jobs do not pause.
+/// A lane whose jobs use the disk at the pacer's pace. The jobs of a set, which are checkpoints, also pause before they begin.
 final class PacedLane: Lane {
     private let lane: any Lane
     private let pacer: DiskPacer
@@ -63,7 +91,7 @@ final class PacedLane: Lane {
         self.pacer = pacer
     }
 
-    func run(_ job: @escaping @Sendable () -> Void) { lane.run(job) }
+    func run(_ job: @escaping @Sendable () -> Void) { lane.run { DiskPacer.$isInBackground.withValue(true, operation: job) } }
 
     func run(together jobs: [@Sendable () -> Void]) {
         waiting.wrappingAdd(jobs.count, ordering: .relaxed)

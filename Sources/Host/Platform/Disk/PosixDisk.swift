@@ -53,6 +53,8 @@ package final class PosixDisk: Disk {
 
     package var traffic: DiskTraffic { counters.traffic }
 
+    package var backgroundRate: Int64? { pacer.rate.map { Int64($0) } }
+
     package func exists(_ path: String) throws(DiskError) -> Bool {
         if path.isEmpty || faccessat(root.number, path, F_OK, 0) == 0 { return true }
         if errno == ENOENT { return false }

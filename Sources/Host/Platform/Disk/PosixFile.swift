@@ -21,6 +21,7 @@ package final class PosixFile: DiskFile {
     private static let folioBytesMax = 16 << 10
     /// The step in which a long sync reports its progress.
     private static let progressBytes = 1 << 20
+    private static let adviceBytesMax = 256 << 10
     private static let startWriting: UInt32 = 2  // SYNC_FILE_RANGE_WRITE
 
     init(
@@ -45,6 +46,7 @@ package final class PosixFile: DiskFile {
     }
 
     package func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
+        if let pacer, pacer.pacesThisThread { try prefetch(offset..<offset + Int64(into.count), pacer: pacer) }
         var done = 0
         while done < into.count {
             let count = pread(file.number, into.baseAddress.map { $0 + done }, into.count - done, off_t(offset) + off_t(done))
@@ -57,6 +59,25 @@ package final class PosixFile: DiskFile {
             }
         }
         return done
+    }
+
+    /// Brings a range into the page cache piece by piece. The kernel's own readahead would queue megabytes ahead of the journal's syncs.
+    private func prefetch(_ range: Range<Int64>, pacer: DiskPacer) throws(DiskError) {
+        let size = try size()
+        let end = min(range.upperBound, size)
+        var position = range.lowerBound
+        while let start = firstUncached(from: position, count: Int(end - position)) {
+            pacer.read { bytes in
+                position = min(size, start + Int64(bytes))
+                // The kernel shortens advice that exceeds the device's largest request.
+                for part in stride(from: start, to: position, by: Self.adviceBytesMax) {
+                    _ = posix_fadvise(file.number, off_t(part), min(Self.adviceBytesMax, Int(position - part)), POSIX_FADV_WILLNEED)
+                }
+                // This waits for the piece. The caller's own read repeats and reports any failure.
+                var last: UInt8 = 0
+                _ = pread(file.number, &last, 1, off_t(position - 1))
+            }
+        }
     }
 
     package func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
@@ -86,6 +107,7 @@ package final class PosixFile: DiskFile {
 
     package func sync() throws(DiskError) {
         let start = MachineClock().now
+        pacer?.beginSync()
         defer { pacer?.noteSync(begunAt: start) }
         while isDurable, fdatasync(file.number) != 0 {
             // An interrupted call has lost nothing; any other failure may have dropped the dirty pages.
@@ -123,7 +145,13 @@ package final class PosixFile: DiskFile {
 
     package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
         guard isDurable else { return }
-        pacer?.wait(for: .write(bytes: count))
+        if let pacer, pacer.pacesThisThread {
+            for start in stride(from: 0, to: count, by: DiskPace.stepBytes) {
+                let bytes = min(DiskPace.stepBytes, count - start)
+                pacer.wait(for: .write(bytes: bytes))
+                startWriteOut(from: offset + Int64(start), count: bytes)
+            }
+        }
         switch writeBack(from: offset, count: count, martlet_write_and_wait) {
         case 0: return
         // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
@@ -152,17 +180,20 @@ package final class PosixFile: DiskFile {
         return 0
     }
 
-    package func isInMemory(from offset: Int64, count: Int) -> Bool {
-        guard count > 0 else { return true }
+    package func isInMemory(from offset: Int64, count: Int) -> Bool { firstUncached(from: offset, count: count) == nil }
+
+    /// The first position in the range that is not known to be in the page cache.
+    private func firstUncached(from offset: Int64, count: Int) -> Int64? {
+        guard count > 0 else { return nil }
         let page = sysconf(Int32(_SC_PAGESIZE))
         let start = Int(offset) / page * page
         let length = Int(offset) + count - start
         // The mapping reads nothing from the disk. It is needed only for `mincore`.
-        guard let map = mmap(nil, length, PROT_READ, MAP_SHARED, file.number, off_t(start)), map != MAP_FAILED else { return false }
+        guard let map = mmap(nil, length, PROT_READ, MAP_SHARED, file.number, off_t(start)), map != MAP_FAILED else { return offset }
         defer { munmap(map, length) }
         return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: (length + page - 1) / page) { pages in
-            guard let base = pages.baseAddress, mincore(map, length, base) == 0 else { return false }
-            return pages.allSatisfy { $0 & 1 == 1 }
+            guard let base = pages.baseAddress, mincore(map, length, base) == 0 else { return offset }
+            return pages.firstIndex { $0 & 1 == 0 }.map { Int64(start + $0 * page) }
         }
     }
 

@@ -55,8 +55,8 @@ package final class MachineEnvironment: NodeEnvironment {
         journalLane = (cores as? EventLoopCores)?.pool.gathering(journalThread) ?? journalThread
         backgroundLane = PacedLane(
             AssistedLane(name: "background", threads: min(Self.checkpointThreadsMax, checkpointThreads)), pacer: pacer)
-        cleaningLane = ThreadLane(name: "cleaning")
-        readLane = ParallelLane(name: "read", threads: 4)
+        cleaningLane = PacedLane(ThreadLane(name: "cleaning"), pacer: pacer)
+        readLane = PacedLane(ParallelLane(name: "read", threads: 4), pacer: pacer)
         loginLane = ThreadLane(name: "logins")
         validationLanes = (0..<cores.coreCount).map { ThreadLane(name: "validate-\($0)") }
         largeBatchLane = ThreadLane(name: "large-batches")
@@ -66,7 +66,7 @@ package final class MachineEnvironment: NodeEnvironment {
         // These threads mostly wait for the object store.
         // Besides its uploads, each core exports offsets, and the node has a few jobs of its own.
         let archiving = min(Self.archivingThreadsMax, cores.coreCount * (min(uploadsPerCore, Self.archivingThreadsMax) + 1) + 4)
-        archivingLane = archive == nil ? backgroundLane : BalancedLane(name: "archive", threads: archiving)
+        archivingLane = archive == nil ? backgroundLane : PacedLane(BalancedLane(name: "archive", threads: archiving), pacer: pacer)
         retrievalLane = archive == nil ? readLane : ParallelLane(name: "retrieve", threads: 4)
     }
 

@@ -49,6 +49,49 @@ import Testing
         #expect(waited([.write(bytes: 1 << 30), .checkpoint(backlog: 0)]) < 500)
     }
 
+    @Test func theRateRecoversAfterADelayedSync() {
+        var pace = DiskPace()
+        pace.noteJournalSync(bytes: 0, took: .milliseconds(50), at: .origin)
+        #expect(pace.rate(at: .origin) == 40e6)
+        #expect(pace.rate(at: .origin + .milliseconds(500)) != nil, "the next sync may still be waiting")
+        #expect(pace.rate(at: .origin + .seconds(2)) == nil, "the journal is idle")
+        pace.noteJournalSync(bytes: 0, took: .milliseconds(1), at: .origin + .seconds(20))
+        #expect((pace.rate(at: .origin + .seconds(20)) ?? 0) > 1e9)
+    }
+
+    /// The time of a read once its size has settled, and the MB/s during it.
+    private func settledRead(latency: Duration, megabytesPerSecond: Int) -> (time: Duration, rate: Double) {
+        var pace = DiskPace()
+        var bytes = 0
+        var time = Duration.zero
+        for _ in 0..<50 {
+            bytes = pace.beginRead()
+            time = latency + .microseconds(bytes / megabytesPerSecond)
+            pace.endRead(took: time, total: time)
+        }
+        return (time, Double(bytes) / (time / .microseconds(1)))
+    }
+
+    @Test(arguments: [125, 1000])
+    func aReadOccupiesAVolumeOnlyBriefly(speed: Int) {
+        let read = settledRead(latency: .microseconds(400), megabytesPerSecond: speed)
+        #expect(read.time < .milliseconds(2))
+        #expect(read.rate > Double(speed) / 2)
+    }
+
+    @Test func readsOutrunABusyJournal() {
+        var pace = DiskPace()
+        for _ in 0..<50 {
+            _ = pace.beginRead()
+            pace.noteJournalSync(bytes: 3 << 20, took: .milliseconds(10), at: .origin)
+            pace.endRead(took: .milliseconds(5), total: .milliseconds(10))
+        }
+        let bytes = pace.beginRead()
+        #expect(bytes > 4 << 20)
+    }
+
+    @Test func readsDoNotStarveOnADiskThatSeeks() { #expect(settledRead(latency: .milliseconds(20), megabytesPerSecond: 150).rate > 39) }
+
     @Test(arguments: [0, 1, 77, UInt64.max])
     func eachCompletePageIsWrittenBackOnce(seed: UInt64) {
         var end: Int64 = 0

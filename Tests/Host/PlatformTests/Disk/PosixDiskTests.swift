@@ -35,6 +35,21 @@ import Testing
         #expect(disk.traffic.writtenOut == (6 << 20) + 400)
     }
 
+    @Test func pacedWritesAndReadsKeepEveryByte() throws {
+        let file = try disk.open("segment", .create)
+        let bytes = (0..<700_001).map { UInt8($0 % 251) }
+        try write(bytes, at: 0, to: file)
+        disk.pacer.adoptJournalThread()
+        try DiskPacer.$isInBackground.withValue(true) {
+            disk.pacer.noteSync(begunAt: MachineClock().now + .milliseconds(-20))
+            try file.writeOut(from: 0, count: bytes.count)
+            try file.sync()
+            file.dropFromMemory(from: 0, count: bytes.count)
+            let read = try contents(file)
+            #expect(read == bytes)
+        }
+    }
+
     @Test func aFileThatWasCreatedAheadIsEmptyAndReplacesNoOther() async throws {
         try write([1, 2], at: 0, to: try disk.createPromptly("first"))
         for (name, expected) in [("second", [UInt8]()), ("first", [1, 2])] {
