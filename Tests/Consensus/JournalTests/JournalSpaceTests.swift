@@ -36,6 +36,27 @@ import Testing
         #expect(found?.entries.map(\.index.rawValue) == [196, 197, 198, 199, 200])
     }
 
+    @Test func manyLogsMoveOutOfASegmentInSmallSteps() throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = 4_000_000
+        limits.uncheckpointedBytesMax = 4_000_000
+        let opened = try JournalTests.open(SimulatedDisk(seed: 19), limits: limits)
+        let payload = String(repeating: "x", count: 20_000)
+        for index in 1...260 as ClosedRange<UInt64> {
+            let before = opened.journal.statistics.bytesReappended
+            try opened.journal.submit(
+                batch(index) {
+                    if index <= 20 { $0.append(RaftGroupID(100 + index), [JournalTests.entry(1, 1, payload)]) }
+                    $0.append(group, [JournalTests.entry(index, 1, payload)])
+                    if index > 1 { $0.release(group, through: JournalTests.position(index - 1)) }
+                })
+            opened.lane.drain()
+            #expect(opened.journal.statistics.bytesReappended - before < 100_000)
+        }
+        #expect(opened.journal.statistics.bytesReappended >= 400_000)
+        #expect(opened.journal.statistics.segments == 1)
+    }
+
     @Test func anIdleGroupDoesNotPinOldSegments() throws {
         let disk = SimulatedDisk(seed: 15)
         var limits = JournalLimits()

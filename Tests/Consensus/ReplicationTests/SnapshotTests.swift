@@ -234,6 +234,18 @@ import Testing
         #expect(Int(new.machine.recordBytes) / limits.snapshots.pieceBytesMax >= 5)
     }
 
+    @Test func aRaisedLimitOverridesTheDisksPace() throws {
+        var limits = Self.limits()
+        limits.snapshots.bytesPerSecond = 2 * SnapshotLimits().bytesPerSecond
+        let (leader, new) = try pair(10, limits: limits)
+        new.disk.faults.backgroundRate = 1
+        leader.machine.hasRecords = true
+        new.machine.needsRecords = true
+        let wanted = 20 * limits.snapshots.pieceBytesMax
+        run([leader, new], turns: 2300, until: { Int(new.machine.recordBytes) >= wanted })
+        #expect(Int(new.machine.recordBytes) >= wanted)
+    }
+
     /// Whoever gives records serves clients beside it.
     @Test(arguments: [false, true])
     func recordsComeAtABoundedRate(isSetByDisk: Bool) throws {

@@ -22,6 +22,14 @@ extension JournalIndex {
         case entries(RaftGroupID, [JournalRecordPlace])
     }
 
+    /// What a flush moves on average. Its clients wait for these bytes, so they are few until the journal is half a segment too large.
+    private func reappendStepBytes(limits: JournalLimits) -> Int {
+        totalBytes - limits.segmentBytes / 2 > limits.totalBytesWanted || totalBytes > limits.totalBytesMax ? .max : 64 << 10
+    }
+
+    /// The flushes that move nothing after one that has moved these bytes. A group's log moves as a whole, so it can exceed a step.
+    func reappendPause(after bytes: Int, limits: JournalLimits) -> Int { min(16, bytes / reappendStepBytes(limits: limits)) }
+
     /// The records to move out of the oldest segment now. A small journal moves nothing. A larger one moves them if the segment holds few
     /// live bytes, and above `totalBytesWanted` it always does. A group with a long log waits for its checkpoint, unless it is offline.
     ///
@@ -33,8 +41,9 @@ extension JournalIndex {
         guard total > limits.totalBytesWanted || oldest.liveBytes <= limits.segmentBytes / 8 else { return [] }
         var result: [Reappend] = []
         var bytes = 0
+        let step = min(limits.syncBytesMax, reappendStepBytes(limits: limits))
         for places in living(in: oldest) {
-            if bytes >= limits.syncBytesMax { break }
+            if bytes >= step { break }
             if let held = places.hardState, held.segment == oldest.number {
                 result.append(.hardState(places.group, held.state))
                 bytes += 64

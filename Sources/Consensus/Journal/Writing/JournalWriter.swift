@@ -32,7 +32,7 @@ struct JournalWriter: Sendable {
     private var scratch: [UInt8] = []
     /// Nil if the host does not review how the journal ends.
     var mark: DurableMark?
-    /// How many flushes to skip before trying to re-append again, after an attempt found nothing to move.
+    /// How many flushes to skip before trying to re-append again.
     private var reappendPause = 0
     /// The groups to checkpoint that the client has not been notified of, and the number of flushes until the next check.
     private var wantedCheckpoints: [RaftGroupID] = []
@@ -137,6 +137,7 @@ struct JournalWriter: Sendable {
         if reappended.isEmpty, !batches.isEmpty { reappended = try reappends() }
         for operation in reappended { flush.add(operation) }
         let reappendedBytes = reappended.isEmpty ? 0 : flush.length
+        if reappendedBytes > 0 { reappendPause = index.reappendPause(after: reappendedBytes, limits: index.excusingOffline(limits)) }
         for batch in batches {
             for operation in batch.operations {
                 if let law = index.admit(operation) { throw .stopped(reason: law) }

@@ -48,7 +48,11 @@ public final class CatchUpThrottle {
         bytesPerSecond = Int64(limits.bytesPerSecond)
     }
 
-    private var rate: Int64 { max(1, min(bytesPerSecond, disk.backgroundRate ?? .max)) }
+    /// An operator who has raised the limit prefers a quick repair to low latency, so the disk's pace does not apply.
+    private var rate: Int64 {
+        if bytesPerSecond > Int64(SnapshotLimits().bytesPerSecond) { return bytesPerSecond }
+        return max(1, min(bytesPerSecond, disk.backgroundRate ?? .max))
+    }
 
     // MARK: - Fetching
 

@@ -19,7 +19,8 @@ final class DiskPacer: Sendable {
     @TaskLocal static var isInBackground = false
 
     var rate: Double? { pace.withLock { $0.rate(at: clock.now) } }
-    var pacesThisThread: Bool { Self.isInBackground && rate != nil }
+    var pacesWrites: Bool { Self.isInBackground && rate != nil }
+    var pacesReads: Bool { Self.isInBackground && pace.withLock { $0.pacesReads(at: clock.now) } }
 
     private var isOnJournalThread: Bool { journalThread.load(ordering: .relaxed) == pthread_self() }
 
@@ -64,7 +65,7 @@ final class DiskPacer: Sendable {
             fetch(bytes)
             let duration = clock.now - start
             usleep(UInt32(min(duration, DiskPace.readTime).nanosecondsSaturating / 1000))
-            pace.withLock { $0.endRead(took: duration, total: clock.now - ready) }
+            pace.withLock { $0.endRead(took: duration, total: clock.now - ready, at: clock.now) }
         }
     }
 

@@ -46,7 +46,7 @@ package final class PosixFile: DiskFile {
     }
 
     package func read(at offset: Int64, into: UnsafeMutableRawBufferPointer) throws(DiskError) -> Int {
-        if let pacer, pacer.pacesThisThread { try prefetch(offset..<offset + Int64(into.count), pacer: pacer) }
+        if let pacer, pacer.pacesReads { try prefetch(offset..<offset + Int64(into.count), pacer: pacer) }
         var done = 0
         while done < into.count {
             let count = pread(file.number, into.baseAddress.map { $0 + done }, into.count - done, off_t(offset) + off_t(done))
@@ -145,7 +145,7 @@ package final class PosixFile: DiskFile {
 
     package func writeOut(from offset: Int64, count: Int) throws(DiskError) {
         guard isDurable else { return }
-        if let pacer, pacer.pacesThisThread {
+        if let pacer, pacer.pacesWrites {
             for start in stride(from: 0, to: count, by: DiskPace.stepBytes) {
                 let bytes = min(DiskPace.stepBytes, count - start)
                 pacer.wait(for: .write(bytes: bytes))

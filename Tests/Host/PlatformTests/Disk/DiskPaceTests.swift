@@ -14,6 +14,7 @@ import Testing
         var pace = pace
         var now = Instant.origin
         var total = 0
+        if sync != nil { pace.noteJournalSync(bytes: 0, took: .zero, at: now) }
         for work in works {
             let start = now
             while true {
@@ -42,15 +43,45 @@ import Testing
 
     @Test func compactionDoesNotWaitOnAFastDisk() { #expect(waited(writes, sync: .milliseconds(1)) == 0) }
 
-    @Test func thePaceRisesWithTheLoad() { #expect(waited(checkpoints + writes, bytes: 400_000) < waited(checkpoints + writes) / 5) }
+    @Test func thePaceRisesWithTheLoad() { #expect(waited(checkpoints + writes, bytes: 1_000_000) < waited(checkpoints + writes) / 5) }
 
     @Test func workAlwaysFinishes() {
-        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 1500)
-        #expect(waited([.write(bytes: 1 << 30), .checkpoint(backlog: 0)]) < 500)
+        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 2000)
+        #expect(waited([.write(bytes: 1 << 30), .write(bytes: 1), .checkpoint(backlog: 0)]) < 500)
+    }
+
+    @Test func aModerateLoadDoesNotHurryCheckpoints() { #expect(waited(checkpoints, bytes: 30_000) == waited(checkpoints)) }
+
+    @Test func rareSlowSyncsAndAnAlwaysSlowDiskSetNoPace() {
+        var fast = DiskPace()
+        var slow = DiskPace()
+        for number in 0..<1000 {
+            let now = Instant.origin + .milliseconds(20 * number)
+            fast.noteJournalSync(bytes: 0, took: .milliseconds(number % 100 == 99 ? 15 : 1), at: now)
+            slow.noteJournalSync(bytes: 0, took: .milliseconds(15), at: now)
+            #expect(fast.rate(at: now) == nil)
+            #expect(slow.rate(at: now) == nil)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func readersThatStayBehindGetTheWholeDisk(isContinuous: Bool) {
+        var pace = DiskPace()
+        var pacedSeconds = 0
+        for second in 1...1100 {
+            let now = Instant.origin + .seconds(second)
+            pace.noteJournalSync(bytes: 0, took: .zero, at: now)
+            pace.noteJournalSync(bytes: 0, took: .milliseconds(50), at: now)
+            guard pace.pacesReads(at: now) else { continue }
+            pacedSeconds += 1
+            pace.endRead(took: .milliseconds(1), total: .milliseconds(isContinuous ? 1000 : 200), at: now)
+        }
+        #expect(pacedSeconds == (isContinuous ? 120 : 1100))
     }
 
     @Test func theRateRecoversAfterADelayedSync() {
         var pace = DiskPace()
+        pace.noteJournalSync(bytes: 0, took: .zero, at: .origin)
         pace.noteJournalSync(bytes: 0, took: .milliseconds(50), at: .origin)
         #expect(pace.rate(at: .origin) == 40e6)
         #expect(pace.rate(at: .origin + .milliseconds(500)) != nil, "the next sync may still be waiting")
@@ -67,7 +98,7 @@ import Testing
         for _ in 0..<50 {
             bytes = pace.beginRead()
             time = latency + .microseconds(bytes / megabytesPerSecond)
-            pace.endRead(took: time, total: time)
+            pace.endRead(took: time, total: time, at: .origin)
         }
         return (time, Double(bytes) / (time / .microseconds(1)))
     }
@@ -84,7 +115,7 @@ import Testing
         for _ in 0..<50 {
             _ = pace.beginRead()
             pace.noteJournalSync(bytes: 3 << 20, took: .milliseconds(10), at: .origin)
-            pace.endRead(took: .milliseconds(5), total: .milliseconds(10))
+            pace.endRead(took: .milliseconds(5), total: .milliseconds(10), at: .origin)
         }
         let bytes = pace.beginRead()
         #expect(bytes > 4 << 20)

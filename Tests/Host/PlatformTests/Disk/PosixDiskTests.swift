@@ -41,7 +41,8 @@ import Testing
         try write(bytes, at: 0, to: file)
         disk.pacer.adoptJournalThread()
         try DiskPacer.$isInBackground.withValue(true) {
-            disk.pacer.noteSync(begunAt: MachineClock().now + .milliseconds(-20))
+            disk.pacer.noteSync(begunAt: MachineClock().now)
+            disk.pacer.noteSync(begunAt: MachineClock().now + .milliseconds(-50))
             try file.writeOut(from: 0, count: bytes.count)
             try file.sync()
             file.dropFromMemory(from: 0, count: bytes.count)
