@@ -172,6 +172,19 @@ import Testing
         #expect(try JournalTests.open(disk.crash(), limits: limits).groups[offline]?.entries.count == 25)
     }
 
+    @Test func theOldestLogOfASegmentIsCheckpointedFirst() throws {
+        var limits = JournalLimits()
+        limits.uncheckpointedBytesMax = 20_000
+        let opened = try JournalTests.open(SimulatedDisk(seed: 20), limits: limits)
+        let entry = JournalTests.entry(1, 1, String(repeating: "x", count: 1000))
+        for index in 1...24 as ClosedRange<UInt64> {
+            try opened.journal.submit(batch(index) { $0.append(RaftGroupID(100 - index), [entry]) })
+            opened.lane.drain()
+        }
+        let wanted = opened.client.takeWanted()
+        #expect(wanted.first?.first == RaftGroupID(99))
+    }
+
     @Test func groupsThatPinOldSegmentsAreNamedForACheckpoint() throws {
         var limits = JournalLimits()
         limits.segmentBytes = 10_000

@@ -110,9 +110,17 @@ extension JournalIndex {
         var result: [RaftGroupID] = []
         var found: Int64 = 0
         for segment in segments where found < excess {
-            for places in living(in: segment) where places.entries.first?.segment == segment.number && !offline.contains(places.group) {
-                result.append(places.group)
-                found += places.entryBytes
+            // The oldest logs go first. References fill a segment slowly, so it also holds those of groups that have just had a checkpoint.
+            var logs: [(position: Int64, group: RaftGroupID, bytes: Int64)] = []
+            for places in living(in: segment) {
+                guard let first = places.entries.first, first.segment == segment.number, !offline.contains(places.group) else { continue }
+                logs.append((first.position, places.group, places.entryBytes))
+                // The next flush waits for this search.
+                if logs.count == 1024 { break }
+            }
+            for log in logs.sorted(by: { $0.position < $1.position }) {
+                result.append(log.group)
+                found += log.bytes
                 if found >= excess || result.count == 256 { return result }
             }
         }
