@@ -42,6 +42,14 @@ import Testing
         #expect(load.choice.bypassesMedium)
     }
 
+    @Test func theBypassReturnsSoonForALightLoad() {
+        var load = Load()
+        load.run(seconds: 5, bypass: 16, journal: 47)
+        #expect(!load.choice.bypassesMedium)
+        load.run(seconds: 20, bypass: 16, journal: 47, pause: .seconds(1))
+        #expect(load.choice.bypassesMedium)
+    }
+
     @Test func theBypassReturnsLongAfterTheDiskWasSaturated() {
         var load = Load()
         load.run(seconds: 5, bypass: 16, journal: 47)

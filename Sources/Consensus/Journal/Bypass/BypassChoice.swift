@@ -42,7 +42,9 @@ struct BypassChoice: Sendable {
         let age = changedAt.map { now - $0 } ?? Self.retryTime
         let isSaturated = period.busy / (now - period.start) >= 0.8
         guard isSaturated, period.mediumBytes >= max(1 << 20, period.bytes / 8) else {
-            if !bypassesMedium, age >= Self.calmRetryTime { change(at: now) }
+            // The bypass easily carries a light load, so a brief peak must not double the bytes written for long.
+            let isLight = Double(period.bytes) / ((now - period.start) / .seconds(1)) < otherRate / 3
+            if !bypassesMedium, age >= (isLight ? Self.retryTime : Self.calmRetryTime) { change(at: now) }
             return
         }
         let measured = Double(period.bytes) / (period.busy / .seconds(1))
