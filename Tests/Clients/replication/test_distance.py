@@ -92,5 +92,4 @@ def test_a_recovery_does_not_spend_a_round_trip_on_each_transaction_coordinator(
     lose_disk(distant.nodes[2])
     distant.nodes[2].start()
     # The command gets 10 s, and there are 48 coordinator shards.
-    recover = ("cluster", "recover", "--execute", "--accept-loss")
-    until("the partition restarts", lambda: "events-0: restarted empty" in distant.nodes[0].martlet(*recover, status=None))
+    assert "events-0: restarted empty" in distant.nodes[0].martlet("cluster", "recover", "--execute", "--accept-loss", status=None)

@@ -20,6 +20,7 @@ package struct ClusterRecovery {
     private static let epochJumpMin: Int32 = 50
     /// For how long after an election a run finishes its repairs.
     private static let repairMinutes: Int64 = 24 * 60
+    private static let checkedAtOnce = 1000
 
     package init(_ client: KafkaClient, acceptsLoss: Bool) {
         self.client = client
@@ -39,16 +40,25 @@ package struct ClusterRecovery {
         return true
     }
 
-    /// Recovers these partitions, and then repairs the state that refers to them or to the coordinators.
+    /// Recovers these partitions and any other selected one that needs it. Then repairs the state that refers to them or to the coordinators.
     /// - Parameter leaderEpochs: those of all selected partitions. A run that has recovered some of them may have been interrupted.
     package mutating func recover(
         _ partitions: [TopicPartition], leaderEpochs: [TopicPartition: Int32], atMs time: Int64
     ) async throws(KafkaClientError) {
-        outcomes += try await election.run(Dictionary(grouping: partitions, by: \.topic).mapValues { $0.map(\.partition) })
+        try await elect(partitions[...])
+        // For a few seconds after a loss, Metadata still names the former leader. So the node judges the other partitions too.
+        let others = Set(leaderEpochs.keys).subtracting(partitions).sorted()
+        for start in stride(from: 0, to: others.count, by: Self.checkedAtOnce) {
+            try await elect(others[start...].prefix(Self.checkedAtOnce))
+        }
         earlierLosses = leaderEpochs.compactMapValues { Self.lostEpoch(before: $0, atMs: time) }
         for outcome in outcomes { earlierLosses[outcome.place] = nil }
         // Transactions come before committed offsets, as in the elections.
         for state in ReplicatedState.ordered.reversed() { await repair(state) }
+    }
+
+    private mutating func elect(_ partitions: ArraySlice<TopicPartition>) async throws(KafkaClientError) {
+        outcomes += try await election.run(Dictionary(grouping: partitions, by: \.topic).mapValues { $0.map(\.partition) })
     }
 
     /// An epoch between the lost and the new ones; nil unless the leader epoch is near the minutes since 1970, as a recovery leaves it.
