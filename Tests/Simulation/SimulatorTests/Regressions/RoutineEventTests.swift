@@ -75,13 +75,21 @@ import Testing
         var commit = OffsetCommitRequest.with { $0.groupId = "g" }
         commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
         _ = try send(commit, version: 8, on: link)
-        pause(coordinator, seconds: seconds)
+        // Commits overlap only if the node reads them before it learns of the election.
+        let overlap = expected.count > 1
+        if overlap { cluster.isolate(coordinator) } else { pause(coordinator, seconds: seconds) }
         commit.topics[0].partitions[0].committedOffset = 1
         var succeeded: [Bool?] = []
         for _ in expected {
             link.ask(commit, 8...8, cluster.world) { response, _ in succeeded.append(response?.topics[0].partitions[0].errorCode.isNone) }
         }
         link.flush(cluster.world)
+        if overlap {
+            try cluster.run(for: .milliseconds(50))
+            pause(coordinator, seconds: seconds)
+            try cluster.run(for: .seconds(seconds - 1))
+            cluster.healNetwork()
+        }
         try cluster.run(until: "the node responds") { succeeded.count == expected.count }
         #expect(succeeded.compactMap(\.self) == expected)
     }
