@@ -40,7 +40,8 @@ package struct ClusterRecovery {
         return true
     }
 
-    /// Recovers these partitions and any other selected one that needs it. Then repairs the state that refers to them or to the coordinators.
+    /// Recovers these partitions and any other selected one that needs it. Then repairs the state that refers to them or to the
+    /// coordinators.
     /// - Parameter leaderEpochs: those of all selected partitions. A run that has recovered some of them may have been interrupted.
     package mutating func recover(
         _ partitions: [TopicPartition], leaderEpochs: [TopicPartition: Int32], atMs time: Int64
