@@ -231,17 +231,6 @@ import Testing
         #expect(try Self.open(disk.crash()).groups[group]?.entries == [Self.entry(1)])
     }
 
-    @Test(arguments: [false, true])
-    func aBusyDiskIsPreallocatedInSmallerSteps(isBusy: Bool) throws {
-        let disk = SimulatedDisk(seed: 1)
-        if isBusy { disk.faults.backgroundRate = 1 }
-        let opened = try Self.open(disk)
-        try opened.journal.submit(batch(1) { $0.append(group, [Self.entry(1)]) })
-        opened.lane.drain()
-        let sizes = try disk.list("journal").map { try disk.open("journal/" + $0, .read).size() >> 16 }
-        #expect(sizes == [isBusy ? 4 : 16])
-    }
-
     @Test func aDamagedMiddleIsRefusedNamingFileAndOffset() throws {
         let disk = SimulatedDisk(seed: 12)
         var limits = JournalLimits()

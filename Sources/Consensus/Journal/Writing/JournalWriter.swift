@@ -240,9 +240,7 @@ struct JournalWriter: Sendable {
         let newEnd = end + length
         let isTight = freeBytes < 4 * limits.freeBytesReserve
         guard newEnd + headroom > fileBytes else { return 0 }
-        // The flush waits for its zeros, so a busy disk gets them in smaller steps.
-        let step = isTight || disk.backgroundRate == nil ? limits.growthBytes : limits.growthBytes / 4
-        let wanted = isTight || length < Int64(step / 4) ? Int64(step) : headroom
+        let wanted = isTight || length < Int64(limits.growthBytes / 4) ? Int64(limits.growthBytes) : headroom
         return Int(max(0, min(wanted, limits.segmentBytes - newEnd)))
     }
 
