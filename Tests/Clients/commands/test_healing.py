@@ -87,7 +87,9 @@ def test_only_its_own_directory_cordons_a_node(new_node: Callable[..., Node]) ->
     def accepts_replicas() -> bool:
         return run(node, "topics", "create", f"t{next(names)}").returncode == 0
 
-    change(node, "cluster", "configure", "--node", "1", f"cordoned.log.dirs=/other,{node.directory}/data/")
+    mistyped = run(node, "cluster", "configure", "--node", "1", "cordoned.log.dirs=/other")
+    assert mistyped.returncode == 1 and f"this node's directory is {node.directory}/data" in mistyped.stderr
+    change(node, "cluster", "configure", "--node", "1", f"cordoned.log.dirs={node.directory}/data/")
     until("the node is cordoned", lambda: not accepts_replicas(), pause=0.5)
-    change(node, "cluster", "configure", "--node", "1", "cordoned.log.dirs=/other")
+    change(node, "cluster", "configure", "--node", "1", "--delete", "cordoned.log.dirs")
     until("the node accepts replicas", accepts_replicas, pause=0.5)

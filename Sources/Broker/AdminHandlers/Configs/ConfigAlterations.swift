@@ -57,6 +57,10 @@ struct ConfigAlterer {
                     outcomes[place] = (.topicAuthorizationFailed, denial)
                 } else if case .group(let group) = alteration.resource, let refusal = deadLetters.refusal(of: alteration, of: group) {
                     outcomes[place] = refusal
+                } else if let path = unknownCordon(in: alteration) {
+                    outcomes[place] = (
+                        .invalidRequest, "cordoned.log.dirs names \(path), but this node's directory is \(localNode.logDirectory)"
+                    )
                 } else {
                     wanted.append((place, targets.attributed(deadLetters.attributed(alteration))))
                 }
@@ -87,5 +91,12 @@ struct ConfigAlterer {
             }
             done(outcomes)
         }
+    }
+
+    /// A mistyped path would cordon nothing. As in Kafka, only the node itself can tell.
+    private func unknownCordon(in alteration: ConfigAlteration) -> String? {
+        guard alteration.resource == .node(localNode.id) else { return nil }
+        let additions = alteration.operations.filter { $0.name == BrokerConfigs.cordonedLogDirs.name && [.set, .append].contains($0.verb) }
+        return additions.flatMap { ConfigKind.list($0.value ?? "") }.first { !localNode.isLogDirectory($0) }
     }
 }

@@ -63,10 +63,11 @@ package final class LocalNode: Sendable {
 
     /// Whether `cordoned.log.dirs` names this node's directory (KIP-1066).
     package func isCordoned(in image: MetadataImage) -> Bool {
-        settings(in: image)[BrokerConfigs.cordonedLogDirs].contains {
-            $0 == "*" || $0.split(separator: "/") == logDirectory.split(separator: "/")
-        }
+        settings(in: image)[BrokerConfigs.cordonedLogDirs].contains(where: isLogDirectory)
     }
+
+    /// Whether an entry of `cordoned.log.dirs` stands for this node's directory.
+    package func isLogDirectory(_ path: String) -> Bool { path == "*" || path.split(separator: "/") == logDirectory.split(separator: "/") }
 
     /// The core that drives a Raft group. Groups are numbered in order of creation, so the partitions of a topic spread evenly.
     package func owner(of group: RaftGroupID) -> Int { Self.owner(of: group, cores: coreCount) }
