@@ -19,10 +19,12 @@ final class Checkpointer {
     init(_ limits: DiskLimits) { runningMax = max(1, limits.checkpointsMax) }
 
     func request(_ groups: [RaftGroupID], always: Bool, on core: ReplicationCore) {
-        var jobs: [@Sendable () -> Void] = []
-        for group in groups where core.replicas[group] != nil {
+        var begun: [CheckpointSet.Member] = []
+        for group in groups {
+            // The journal repeats its request until the checkpoint has finished.
+            guard let replica = core.replicas[group], always || !replica.checkpointing else { continue }
             if !group.isPartition {
-                if let job = begin(group, always: always, on: core) { jobs.append(job) }
+                if let member = begin(group, always: always, on: core) { begun.append(member) }
             } else if let known = isForced[group] {
                 isForced[group] = known || always
             } else {
@@ -30,12 +32,13 @@ final class Checkpointer {
                 waiting.append(group)
             }
         }
-        beginWaiting(after: jobs, on: core)
+        beginWaiting(after: begun, on: core)
     }
 
     /// Bypasses the queue, so that the checkpoint precedes the caller's next background job.
     func beginAtOnce(_ group: RaftGroupID, on core: ReplicationCore) {
-        if let job = begin(group, always: false, on: core) { core.environment.backgroundLane.run(job) }
+        guard let member = begin(group, always: false, on: core) else { return }
+        core.environment.backgroundLane.run { member.finish(member.checkpoint.work()) }
     }
 
     /// Calls `done` on the background thread when the requested checkpoints have run, or those that could begin before the deadline.
@@ -45,23 +48,25 @@ final class Checkpointer {
         beginWaiting(on: core)
     }
 
-    private func beginWaiting(after begun: [@Sendable () -> Void] = [], on core: ReplicationCore) {
-        var jobs = begun
+    private func beginWaiting(after begun: [CheckpointSet.Member] = [], on core: ReplicationCore) {
+        var members = begun
         if !waiting.isEmpty, core.environment.clock.now >= deadline {
             waiting = []
             isForced = [:]
         }
-        while running < runningMax, let group = waiting.popFirst() {
-            if let job = begin(group, always: isForced.removeValue(forKey: group) ?? false, on: core) { jobs.append(job) }
+        // Small sets cost the disk more operations, so a few requests wait for the checkpoints in progress, and gather meanwhile.
+        let isDue = running == 0 || waiting.count >= CheckpointSet.membersMax
+        while isDue, running < runningMax, let group = waiting.popFirst() {
+            if let member = begin(group, always: isForced.removeValue(forKey: group) ?? false, on: core) { members.append(member) }
         }
-        core.environment.backgroundLane.run(together: jobs)
+        core.environment.backgroundLane.run(together: CheckpointSet.jobs(for: members))
         guard waiting.isEmpty else { return }
         for done in followUps { core.environment.backgroundLane.run(done) }
         followUps = []
     }
 
     /// - Returns: the blocking part of the checkpoint; nil if the group needs none, or cannot have one now.
-    private func begin(_ group: RaftGroupID, always: Bool, on core: ReplicationCore) -> (@Sendable () -> Void)? {
+    private func begin(_ group: RaftGroupID, always: Bool, on core: ReplicationCore) -> CheckpointSet.Member? {
         guard let replica = core.replicas[group], !replica.checkpointing, !replica.isBusyWithSnapshot, replica.raft.isAppliedDurable,
             always || replica.raft.applied > replica.checkpointed.index,
             let mark = replica.raft.mark(at: replica.raft.applied),
@@ -69,8 +74,7 @@ final class Checkpointer {
         else { return nil }
         replica.checkpointing = true
         if group.isPartition { running += 1 }
-        return { [inbox = core.inbox, environment = core.environment] in
-            let outcome = checkpoint.work()
+        return CheckpointSet.Member(checkpoint: checkpoint) { [inbox = core.inbox, environment = core.environment] outcome in
             if let failure = outcome.failure, failure.kind == .syncFailed {
                 return environment.crash("checkpoint of Raft group \(group) failed: \(failure)")
             }

@@ -112,10 +112,27 @@ public enum GroupRole: Equatable, Sendable {
 
 /// A checkpoint in progress.
 public struct Checkpoint: Sendable {
-    /// Syncs files and writes the manifest. Runs on the background thread.
-    public var work: @Sendable () -> CheckpointOutcome
+    public enum Progress: Sendable {
+        case continues(Checkpoint)
+        case finished(CheckpointOutcome)
+    }
 
-    public init(work: @escaping @Sendable () -> CheckpointOutcome) { self.work = work }
+    /// Does the next part of syncing the files and writing the manifest. Runs on the background thread.
+    let step: @Sendable () -> Progress
+
+    /// Checkpoints that begin together take their steps in turns.
+    public init(step: @escaping @Sendable () -> Progress) { self.step = step }
+
+    /// A checkpoint of a single step.
+    public init(work: @escaping @Sendable () -> CheckpointOutcome) { step = { .finished(work()) } }
+
+    /// Runs all remaining steps.
+    public func work() -> CheckpointOutcome {
+        switch step() {
+        case .continues(let rest): rest.work()
+        case .finished(let outcome): outcome
+        }
+    }
 }
 
 /// The result of a checkpoint's work.

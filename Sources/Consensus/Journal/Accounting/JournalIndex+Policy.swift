@@ -71,13 +71,14 @@ extension JournalIndex {
         return wanted.isEmpty ? [] : Array(wanted.prefix(checkpointsAtOnce(limits: limits)))
     }
 
-    /// A burst of checkpoints delays the journal's syncs. Just over its limits the journal asks for 8, and an eighth over them for 256.
+    /// A burst of checkpoints delays the journal's syncs, but each core needs several at once to share their syncs. Just over its limits
+    /// the journal asks for 32, and an eighth over them for 256.
     private func checkpointsAtOnce(limits: JournalLimits) -> Int {
         let fullness = max(
             Double(uncheckpointedBytes) / Double(max(1, limits.uncheckpointedBytesMax)),
             Double(totalBytes) / Double(max(1, limits.totalBytesWanted)),
             Double(uncheckpointedEntries) / Double(max(1, limits.entriesMax(groups: groupCount))))
-        return Int(min(256, max(8, (fullness - 1) * 8 * 256)))
+        return Int(min(256, max(32, (fullness - 1) * 8 * 256)))
     }
 
     /// The groups with the most entries, if there are too many entries. A small entry costs as much to replay as a large one.

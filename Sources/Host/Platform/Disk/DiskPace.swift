@@ -6,7 +6,7 @@ import Glibc
 /// Each piece of work delays the start of the next by its cost. Work that takes longer than its cost, as on a saturated disk, never waits.
 struct DiskPace: Sendable {
     enum Work {
-        /// - Parameter backlog: the checkpoints that wait after this one.
+        /// - Parameter backlog: the sets of checkpoints that wait after this one.
         case checkpoint(backlog: Int)
         case write(bytes: Int)
     }
@@ -23,7 +23,7 @@ struct DiskPace: Sendable {
     /// How long a read waits for the journal's sync to end.
     static let syncWaitMax: Duration = .milliseconds(4)
     private static let delayMax: Duration = .milliseconds(30)
-    /// A checkpoint takes three commits of ext4's journal, which are about 35 operations.
+    /// Between two sets of checkpoints. A full set takes about 150 operations on ext4.
     private static let checkpointPause: Duration = .milliseconds(40)
     /// The pause also ends when the journal has written this much, so that checkpoints keep up on a fast disk.
     private static let checkpointPauseBytes = 2 << 20
@@ -128,7 +128,7 @@ struct DiskPace: Sendable {
         guard case .checkpoint(let backlog) = work else { return rate(at: now) == nil ? .zero : debt }
         guard let checkpointedAt, hasSynced(within: .milliseconds(100), at: now), bytesSinceCheckpoint < Self.checkpointPauseBytes
         else { return .zero }
-        // The pauses shrink as the backlog grows, so together they delay no job by more than 2 s.
-        return Self.checkpointPause * max(0, 80 - backlog) / 80 - (now - checkpointedAt)
+        // The pauses shrink as the backlog grows, so together they delay no job by more than 250 ms.
+        return Self.checkpointPause * max(0, 10 - backlog) / 10 - (now - checkpointedAt)
     }
 }

@@ -80,11 +80,11 @@ final class DiskPacer: Sendable {
     }
 }
 
-/// A lane whose jobs use the disk at the pacer's pace. The jobs of a set, which are checkpoints, also pause before they begin.
+/// A lane whose jobs use the disk at the pacer's pace. Jobs that run together are sets of checkpoints, which pause before they begin.
 final class PacedLane: Lane {
     private let lane: any Lane
     private let pacer: DiskPacer
-    /// The jobs of all sets that have not begun.
+    /// The sets of checkpoints that have not begun.
     private let waiting = Atomic<Int>(0)
 
     init(_ lane: any Lane, pacer: DiskPacer) {

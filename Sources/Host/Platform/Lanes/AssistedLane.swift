@@ -1,11 +1,8 @@
 import Environment
 import Synchronization
 
-/// A worker thread that runs its jobs in order, and shares each large set of independent jobs with assistant threads.
+/// A worker thread that runs its jobs in order, and shares independent jobs with assistant threads.
 package final class AssistedLane: Lane {
-    /// A few large syncs gain nothing from running concurrently, and would delay the journal's syncs more.
-    private static let jobsPerThreadMin = 8
-
     private let lane: ThreadLane
     private let assistants: [ThreadLane]
 
@@ -19,7 +16,7 @@ package final class AssistedLane: Lane {
 
     package func run(together jobs: [@Sendable () -> Void]) {
         guard !jobs.isEmpty else { return }
-        let helping = assistants.prefix(max(0, jobs.count / Self.jobsPerThreadMin - 1))
+        let helping = assistants.prefix(jobs.count - 1)
         let shared = SharedJobs(jobs)
         lane.run {
             for assistant in helping {

@@ -2,11 +2,13 @@ import Environment
 
 extension Disk {
     /// Creates or overwrites a small file, in place.
-    func writeWhole(_ bytes: [UInt8], to path: String, syncs: Bool = true) throws(DiskError) {
+    @discardableResult
+    func writeWhole(_ bytes: [UInt8], to path: String, syncs: Bool = true) throws(DiskError) -> any DiskFile {
         let file = try open(path, .create)
         try bytes.withUnsafeBufferPointer { (raw) throws(DiskError) in try file.write(at: 0, [UnsafeRawBufferPointer(raw)]) }
         if try file.size() > Int64(bytes.count) { try file.truncate(to: Int64(bytes.count)) }
         if syncs { try file.sync() }
+        return file
     }
 
     /// - Returns: nil if there is no such directory.

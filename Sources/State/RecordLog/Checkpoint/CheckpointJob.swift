@@ -3,9 +3,14 @@ import Environment
 /// The blocking part of a checkpoint. ``PartitionLog/beginCheckpoint(applied:ownerState:)`` creates it on the core, a worker thread runs
 /// it, and ``PartitionLog/finishCheckpoint(_:)`` receives the result.
 ///
-/// The job syncs the segments, writes the manifest under a temporary name, renames it, and then removes the obsolete files. A crash at any
-/// point leaves either the old or the new manifest, with all the files that it lists.
+/// The job writes the manifest under a temporary name, syncs it and the segments, renames it, and then removes the obsolete files. A crash
+/// at any point leaves either the old or the new manifest, with all the files that it lists.
 package struct CheckpointJob: Sendable {
+    /// A sync commits all changes that the file system has pending. Jobs that take each step together therefore share these commits.
+    private enum Step {
+        case writeOut, sync, rename, syncDirectory, removeObsolete
+    }
+
     let disk: any Disk
     let directory: String
     /// Dirty segment files.
@@ -24,15 +29,96 @@ package struct CheckpointJob: Sendable {
     /// Nil if the checkpoint may fail on a full disk.
     var reserve: ManifestReserve?
 
-    /// Blocks.
+    private var step = Step.writeOut
+    private var indexed: [SegmentReader] = []
+    /// Why the disk could not take the temporary manifest.
+    private var shortage: DiskError?
+
+    private var temporaryPath: String { "\(directory)/\(SegmentFiles.manifestTemporary)" }
+
+    init(disk: any Disk, directory: String, applied: AppliedPosition, cleanedUpTo: Int64, isFirst: Bool, reserve: ManifestReserve?) {
+        self.disk = disk
+        self.directory = directory
+        self.applied = applied
+        self.cleanedUpTo = cleanedUpTo
+        self.isFirst = isFirst
+        self.reserve = reserve
+    }
+
+    /// Runs all remaining steps. Blocks.
     package func run() -> CheckpointResult {
-        var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes)
+        var job = self
+        while true {
+            if let result = job.advance() { return result }
+        }
+    }
+
+    /// Runs the next step. Blocks.
+    /// - Returns: nil if further steps remain.
+    package mutating func advance() -> CheckpointResult? {
         do throws(DiskError) {
-            for file in files { try file.sync() }
-            try writeIndexes(&result)
-            try writeManifest()
-            if isFirst, let parent = directory.lastIndex(of: "/").map({ directory[..<$0] }) { try disk.syncDirectory(String(parent)) }
-            result.isDurable = true
+            switch step {
+            case .writeOut:
+                for file in files { try file.writeOut() }
+                try writeTemporaryManifest()
+                step = .sync
+            case .sync:
+                for file in files { try file.sync() }
+                try writeIndexes()
+                if shortage == nil { try disk.open(temporaryPath, .readWrite).sync() }
+                step = .rename
+            case .rename:
+                try replaceManifest()
+                step = .syncDirectory
+            case .syncDirectory:
+                try disk.syncDirectory(directory)
+                if isFirst, let end = directory.lastIndex(of: "/") { try disk.syncDirectory(String(directory[..<end])) }
+                step = .removeObsolete
+            case .removeObsolete: return removeObsolete()
+            }
+            return nil
+        } catch {
+            return CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, indexed: indexed, failure: error)
+        }
+    }
+
+    /// The file is closed until its sync, so that many jobs need few descriptors. The write-out reports any failed write before that.
+    private mutating func writeTemporaryManifest() throws(DiskError) {
+        do throws(DiskError) {
+            try disk.writeWhole(manifest, to: temporaryPath, syncs: false).writeOut(from: 0, count: manifest.count)
+        } catch {
+            guard error.kind == .noSpace else { throw error }
+            shortage = error
+        }
+    }
+
+    /// On a full disk, a later checkpoint writes the rest.
+    private mutating func writeIndexes() throws(DiskError) {
+        do throws(DiskError) {
+            for var reader in unindexed {
+                guard let bytes = try index(of: &reader) else { continue }
+                // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.
+                try disk.writeWhole(bytes, to: "\(directory)/\(SegmentFiles.index(reader.id))")
+                indexed.append(reader)
+            }
+        } catch {
+            guard error.kind == .noSpace else { throw error }
+        }
+    }
+
+    private func replaceManifest() throws(DiskError) {
+        do throws(DiskError) {
+            if let shortage { throw shortage }
+            try disk.rename(temporaryPath, to: "\(directory)/\(SegmentFiles.manifest)")
+        } catch {
+            guard error.kind == .noSpace, !obsolete.isEmpty, let reserve else { throw error }
+            try reserve.replaceManifest(in: directory, with: manifest, obsolete: obsolete, on: disk)
+        }
+    }
+
+    private func removeObsolete() -> CheckpointResult {
+        var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, indexed: indexed, isDurable: true)
+        do throws(DiskError) {
             for segment in obsolete {
                 for name in SegmentFiles.all(segment) { try disk.removeIfThere("\(directory)/\(name)") }
                 result.removed.append(segment)
@@ -41,29 +127,6 @@ package struct CheckpointJob: Sendable {
             result.failure = error
         }
         return result
-    }
-
-    /// On a full disk, a later checkpoint writes the rest.
-    private func writeIndexes(_ result: inout CheckpointResult) throws(DiskError) {
-        do throws(DiskError) {
-            for var reader in unindexed {
-                guard let bytes = try index(of: &reader) else { continue }
-                // Writing in place is safe: the checksum detects a torn index, and the index can be rebuilt.
-                try disk.writeWhole(bytes, to: "\(directory)/\(SegmentFiles.index(reader.id))")
-                result.indexed.append(reader)
-            }
-        } catch {
-            guard error.kind == .noSpace else { throw error }
-        }
-    }
-
-    private func writeManifest() throws(DiskError) {
-        do throws(DiskError) {
-            try disk.replace("\(directory)/\(SegmentFiles.manifest)", with: manifest)
-        } catch {
-            guard error.kind == .noSpace, !obsolete.isEmpty, let reserve else { throw error }
-            try reserve.replaceManifest(in: directory, with: manifest, obsolete: obsolete, on: disk)
-        }
     }
 
     /// - Returns: nil if the segment is damaged. A later read reports the damage.

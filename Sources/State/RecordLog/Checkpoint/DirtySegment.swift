@@ -15,13 +15,24 @@ struct DirtySegment: Sendable {
     private let source: Source
     /// The position of the first unsynced byte.
     private let position: Int64
+    private let size: Int64
+
+    /// The disk starts the writeback of earlier bytes while they are appended.
+    private static let unwrittenBytesMax: Int64 = 256 << 10
 
     init(_ segment: Segment, of log: PartitionLog) throws(RecordLogError) {
         position = segment.durableSize
+        size = segment.size
         source =
             segment.unwatchedSize > segment.durableSize
             ? .evicted(SegmentReader(segment, of: log).ignoringOutvoted)
             : .open(try log.file(of: segment))
+    }
+
+    /// Writes the newest bytes to the device, so that the next sync of any file also commits their place. Blocks.
+    func writeOut() throws(DiskError) {
+        let start = max(position, size - Self.unwrittenBytesMax)
+        if case .open(let file) = source, start < size { try file.writeOut(from: start, count: Int(size - start)) }
     }
 
     /// Blocks.

@@ -4,7 +4,7 @@ import Testing
 @testable import Platform
 
 @Suite struct DiskPaceTests {
-    private let checkpoints = Array(repeating: DiskPace.Work.checkpoint(backlog: 7), count: 8)
+    private let checkpoints = Array(repeating: DiskPace.Work.checkpoint(backlog: 1), count: 8)
     private let writes = Array(repeating: DiskPace.Work.write(bytes: 1 << 20), count: 8)
 
     /// The milliseconds that the work waits in all, beside a journal that completes a sync of the given duration every millisecond.
@@ -46,7 +46,7 @@ import Testing
     @Test func thePaceRisesWithTheLoad() { #expect(waited(checkpoints + writes, bytes: 1_000_000) < waited(checkpoints + writes) / 5) }
 
     @Test func workAlwaysFinishes() {
-        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 2000)
+        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 250)
         #expect(waited([.write(bytes: 1 << 30), .write(bytes: 1), .checkpoint(backlog: 0)]) < 500)
     }
 

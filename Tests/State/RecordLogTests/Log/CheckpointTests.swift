@@ -18,6 +18,23 @@ import Testing
         #expect(try fixture.log.readAll() == first.bytes)
     }
 
+    @Test(arguments: 1...4)
+    func aPowerLossBetweenStepsLeavesTheOldOrTheNewCheckpoint(steps: Int) throws {
+        let fixture = try LogFixture(.small(segmentBytes: 400))
+        try fixture.log.append(TestBatch.row(from: 0, count: 2))
+        try fixture.log.checkpoint(applied: 2)
+        try fixture.log.append(TestBatch.row(from: 2, count: 8))
+        var job = try fixture.log.beginCheckpoint(applied: AppliedPosition(index: 10, term: 0), ownerState: ByteBuffer())
+        for _ in 0..<steps {
+            let result = job.advance()
+            #expect(result == nil)
+        }
+        let possible: [UInt64] = steps < 3 ? [2] : steps == 3 ? [2, 10] : [10]
+        let opened = try fixture.reopen()
+        #expect(possible.contains(opened.applied.index))
+        #expect(try fixture.log.verify() == opened.applied.index)
+    }
+
     @Test func aFailedSyncMakesNothingDurable() throws {
         // Every sync of a checkpoint in turn.
         for number in 0..<6 {

@@ -20,14 +20,19 @@ struct PartitionSnapshotter {
         do throws(RecordLogError) {
             let job = try partition.log.beginCheckpoint(
                 applied: AppliedPosition(mark.position), ownerState: ownerState(mark.configuration, partition.image))
-            return Checkpoint(work: {
-                let result = job.run()
-                return CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
-            })
+            return Self.steps(of: job)
         } catch {
             partition.environment.log(.error, "checkpoint of Raft group \(partition.group) cannot start: \(error)")
             return nil
         }
+    }
+
+    private static func steps(of job: CheckpointJob) -> Checkpoint {
+        Checkpoint(step: {
+            var job = job
+            guard let result = job.advance() else { return .continues(steps(of: job)) }
+            return .finished(CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result))
+        })
     }
 
     /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
