@@ -109,7 +109,7 @@ extension RaftGroup {
 
     private mutating func receiveAccepted(_ i: Int, _ match: LogIndex) {
         let isNew = leading.progress[i].accept(match)
-        if match == log.last.index || isNew && leading.progress[i].state != .probe { leading.progress[i].isUnproven = false }
+        if match == log.last.index { leading.progress[i].isUnproven = false }
         leading.progress[i].replicateIfMatched(at: match, logStart: log.start.index)
         leading.wantsFlush = true
         let member = leading.progress[i].id

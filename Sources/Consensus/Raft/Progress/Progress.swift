@@ -105,6 +105,8 @@ struct Progress: Sendable {
     /// - Returns: whether `match` advanced.
     mutating func accept(_ index: LogIndex) -> Bool {
         let isNew = index > match
+        // An empty probe ends before `next`. A later index shows stored entries, even if their probe has been repeated meanwhile.
+        if state == .probe ? index >= next : isNew { isUnproven = false }
         if isNew { match = index }
         if next <= match { next = match.next }
         var answered = 0
