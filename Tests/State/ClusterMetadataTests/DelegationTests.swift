@@ -51,6 +51,18 @@ struct DelegationTests {
         #expect(outcome.isDone && outcome.hasSucceeded)
     }
 
+    @Test("the rejection of a distant controller arrives before the request is repeated, and so counts")
+    mutating func distantRejection() throws {
+        delegation.roundTrip = .milliseconds(300)
+        let outcome = ask { _ in [Self.registration(5)] }
+        let first = try #require(proceed())
+        now = now + .milliseconds(301)
+        #expect(proceed() == nil)
+        delegation.answered(first.number, .diskFull, version: 0)
+        _ = proceed()
+        #expect(outcome.isDone && !outcome.hasSucceeded)
+    }
+
     @Test("a lost question is asked again, with the same version, so that it cannot happen twice")
     mutating func asksAgain() throws {
         _ = ask { _ in [Self.registration(5)] }

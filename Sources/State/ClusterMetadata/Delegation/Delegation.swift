@@ -51,8 +51,10 @@ struct Delegation {
     private var nextSweep = Instant.origin
     private var nextNumber: UInt64 = 1
 
-    /// The retry interval for a request without a response.
+    /// The retry interval for a request without a response, besides the round trip.
     static let patience: Duration = .milliseconds(250)
+    /// To the controller. A rejection counts only if it arrives before the request is repeated.
+    var roundTrip = Duration.zero
 
     var isEmpty: Bool { waiting.isEmpty && finished.isEmpty }
 
@@ -139,7 +141,7 @@ struct Delegation {
             self.attempt
             ?? Attempt(version: image.version, commands: operation.decide(image).map { $0.encoded(at: image.featureLevel) })
         defer { self.attempt = attempt }
-        if let asked = attempt.requestedAt, attempt.askedOf == leader, now - asked < Self.patience { return nil }
+        if let asked = attempt.requestedAt, attempt.askedOf == leader, now - asked < Self.patience + roundTrip { return nil }
         guard attempt.seen == 0, attempt.confirmed == nil else { return nil }
         attempt.requestedAt = now
         attempt.askedOf = leader
@@ -155,7 +157,7 @@ struct Delegation {
     func due(at now: Instant) -> Instant? {
         guard let operation = waiting.first else { return nil }
         // If the retry time has passed, the operation is waiting for a leader or for the log.
-        let again = (attempt?.requestedAt ?? now) + Self.patience
+        let again = (attempt?.requestedAt ?? now) + Self.patience + roundTrip
         return min(operation.deadline > now ? operation.deadline : .distantFuture, again > now ? again : now + Self.patience)
     }
 

@@ -76,6 +76,7 @@ extension MetadataMachine {
             for operation in delegation.takeAll() { carryOut(operation) }
         } else {
             let leader = replica.leader?.node
+            if let leader { delegation.roundTrip = replica.roundTrip(to: leader) }
             if let message = delegation.proceed(image, leader: leader == replica.node ? nil : leader, canElect: canElect, at: now) {
                 sendRequest(message.to, message.number, message.request)
             }
