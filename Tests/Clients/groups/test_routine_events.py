@@ -21,9 +21,10 @@ from harness.cluster import Cluster
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
-pytestmark = pytest.mark.measures(seconds=45)
-
 SECONDS = float(os.environ.get("MARTLET_ROUTINE_SECONDS", 0))
+
+pytestmark = [pytest.mark.measures(seconds=45), pytest.mark.timeout(600 + SECONDS)]
+
 PARTITIONS = range(3)
 IDLE_GROUPS = {f"idle-{number}" for number in range(6)}
 JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineApplication.java"
