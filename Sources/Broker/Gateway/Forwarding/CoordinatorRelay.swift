@@ -21,11 +21,10 @@ final class CoordinatorRelay {
     /// Whether this node has been the coordinator for the connection. A member that has merely asked the wrong node gets NOT_COORDINATOR.
     private var hasServed = false
     /// The latest OffsetCommit that was left to this node's own handler. No forwarded commit may overtake it, or be overtaken by it.
-    private var localCommit: (slot: ResponseSlot, at: Instant)?
+    private var localCommit: (slot: ResponseSlot, previous: ResponseSlot?, at: Instant)?
     private var forwardedCommit: ResponseSlot?
-    /// Whether two commits have overlapped, or one has failed. If only the later of two were forwarded, librdkafka would overwrite it
-    /// with its retry of the earlier one.
-    private var mayRetryEarlierCommit = false
+    /// If a later commit were forwarded, librdkafka would overwrite it with its retry of the failed one.
+    private var hasFailedCommit = false
 
     private init(for client: Client, forwarder: Forwarder) {
         self.client = client
@@ -66,17 +65,18 @@ final class CoordinatorRelay {
         }
     }
 
+    private func isPending(_ commit: ResponseSlot?, beside request: Request) -> Bool {
+        commit.map { $0 >= request.connection.oldestPendingSlot } ?? false
+    }
+
     private func forward(_ request: Request) -> Bool {
-        func isPending(_ commit: ResponseSlot?) -> Bool { commit.map { $0 >= request.connection.oldestPendingSlot } ?? false }
-        let relays = isPending(forwardedCommit) || client == .classicMembers && forwarder.relaysMembers && !isPending(localCommit?.slot)
+        let relaysAll = client == .classicMembers && forwarder.relaysMembers && !isPending(localCommit?.slot, beside: request)
+        let relays = relaysAll || isPending(forwardedCommit, beside: request)
         if let session, relays, forwarder.forwardByRule(request, in: session) {
             if request.apiKey == .offsetCommit { forwardedCommit = request.slot }
             return true
         }
-        if request.apiKey == .offsetCommit {
-            if isPending(localCommit?.slot) { mayRetryEarlierCommit = true }
-            localCommit = (request.slot, forwarder.runtime.now)
-        }
+        if request.apiKey == .offsetCommit { localCommit = (request.slot, localCommit?.slot, forwarder.runtime.now) }
         return false
     }
 
@@ -90,7 +90,7 @@ final class CoordinatorRelay {
         let mayRepeat =
             client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(request, of: shard, after: error)
         // The next commit may be on its way already.
-        if !mayRepeat, request.apiKey == .offsetCommit { mayRetryEarlierCommit = true }
+        if !mayRepeat, request.apiKey == .offsetCommit { hasFailedCommit = true }
         guard mayRepeat, request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return false }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         session.survivesPauses = client == .librdkafkaAdmin
@@ -130,10 +130,10 @@ final class CoordinatorRelay {
         case .overloaded: return false
         }
         guard request.apiKey == .offsetCommit else { return true }
+        // A later commit may succeed on this node, and an earlier one may yet fail.
+        guard let localCommit, localCommit.slot == request.slot, !isPending(localCommit.previous, beside: request) else { return false }
         // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
-        guard let localCommit, !mayRetryEarlierCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else {
-            return false
-        }
+        guard !hasFailedCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
         // The commit may have waited unread through a pause, and the hang-up may arrive only after it.
         let now = forwarder.runtime.environment.clock.now
         return now - localCommit.at < PauseWatch.longPause

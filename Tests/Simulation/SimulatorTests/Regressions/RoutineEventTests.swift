@@ -74,6 +74,8 @@ import Testing
         link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
         var commit = OffsetCommitRequest.with { $0.groupId = "g" }
         commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        // An overlap that has ended does not count.
+        link.ask(commit, 8...8, cluster.world) { _, _ in }
         _ = try send(commit, version: 8, on: link)
         // Commits overlap only if the node reads them before it learns of the election.
         let overlap = expected.count > 1
