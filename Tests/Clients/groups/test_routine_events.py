@@ -31,10 +31,8 @@ JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineAppli
 JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "lists", "lag"]
 OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
 
-MOVED = {KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.FENCED_LEADER_EPOCH}
-"""librdkafka does not repeat a query of watermarks when the leader has changed."""
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
-"""Nor does it repeat that query or an admin call when the broker restarts."""
+"""librdkafka does not repeat a query of watermarks or an admin call when the broker restarts."""
 NO_COORDINATOR = {KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE}
 """A Kafka broker that restarts gives up its groups too."""
 
@@ -51,8 +49,8 @@ class Applications(contextlib.ExitStack):
         self.event = "the first start"
         self.ending = threading.Event()
 
-    def repeat(self, name: str, step: Callable[[], object], always: Collection[int] = (), in_restarts: Collection[int] = ()) -> None:
-        """A step returns False if it has made no progress. The other arguments are the errors that it may get."""
+    def repeat(self, name: str, step: Callable[[], object], in_restarts: Collection[int] = ()) -> None:
+        """A step returns False if it has made no progress. It may get the errors `in_restarts` while a node restarts."""
 
         def run() -> None:
             while not self.ending.wait(0.5):
@@ -60,7 +58,7 @@ class Applications(contextlib.ExitStack):
                     self.steps[name] += step() is not False
                 except Exception as error:
                     code = error.args[0].code() if isinstance(error, KafkaException) else None
-                    if code not in always and not (code in in_restarts and self.event.startswith("a restart")):
+                    if not (code in in_restarts and self.event.startswith("a restart")):
                         self.errors.append(f"{name}: {error!r}")
 
         self.steps[name] = 0
@@ -126,7 +124,7 @@ class Applications(contextlib.ExitStack):
         self.repeat("admin", administer, in_restarts=DISCONNECTED)
         self.repeat("lists", list_groups, in_restarts=DISCONNECTED)
         self.repeat("resets", lambda: set_offset(admin, "reset", self.steps["resets"]), in_restarts=DISCONNECTED | NO_COORDINATOR)
-        self.repeat("lag", read_lag, always=MOVED, in_restarts=DISCONNECTED)
+        self.repeat("lag", read_lag, in_restarts=DISCONNECTED)
         for protocol in ("classic", "consumer"):
             self.start_member(protocol)
 

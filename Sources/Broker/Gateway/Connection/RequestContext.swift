@@ -19,7 +19,7 @@ package final class RequestContext {
     private let workMax: Int
     private var workLeft: Int
     private var responseBytesLeft: Int
-    /// Set while the request may be forwarded if it misses its coordinator.
+    /// Set while the request may be forwarded if it misses its coordinator or leader.
     var relay: CoordinatorRelay?
 
     init(principal: Principal, listener: ListenerName, limits: ConnectionLimits) {

@@ -4,7 +4,7 @@ import GroupCoordinator
 import KafkaProtocol
 
 /// Lets a former coordinator go on serving one direct connection by forwarding its requests, if NOT_COORDINATOR would harm its client.
-/// Confined to its core.
+/// A former leader does the same with librdkafka's ListOffsets. Confined to its core.
 final class CoordinatorRelay {
     private enum Client {
         /// Sarama, kafka-go, KafkaJS and ruby-kafka would give up their partitions. After the first miss, all their requests are forwarded.
@@ -60,7 +60,7 @@ final class CoordinatorRelay {
         // A leave must not overtake a forwarded commit.
         case .leaveGroup: return hasMembers ? .classicMembers : nil
         case .offsetCommit, .offsetFetch: return hasMembers ? .classicMembers : admin
-        case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete: return admin
+        case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete, .listOffsets: return admin
         default: return nil
         }
     }
@@ -91,7 +91,13 @@ final class CoordinatorRelay {
             client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(request, of: shard, after: error)
         // The next commit may be on its way already.
         if !mayRepeat, request.apiKey == .offsetCommit { hasFailedCommit = true }
-        guard mayRepeat, request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return false }
+        return mayRepeat && takesOver(request)
+    }
+
+    /// Call when a request that may be repeated has missed a leader.
+    /// - Returns: true if the whole request is forwarded instead, and its handler must not respond.
+    func takesOver(_ request: Request) -> Bool {
+        guard request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return false }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         session.survivesPauses = client == .librdkafkaAdmin
         guard session.survivesPauses || !session.wasPaused else { return false }

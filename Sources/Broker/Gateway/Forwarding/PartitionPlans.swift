@@ -7,7 +7,7 @@ import NIOCore
 
 /// The plans of the requests that partition leaders serve, except Fetch (``LeaderReads``).
 ///
-/// Clients of a single-address listener get no leader epochs, so an epoch in a request is not checked.
+/// An epoch in a request is not checked. Clients of a single-address listener get no epochs, and a relayed request has an old one.
 struct PartitionPlans {
     let request: Request
     let metadata: MetadataImage

@@ -96,6 +96,24 @@ import Testing
         #expect(succeeded.compactMap(\.self) == expected)
     }
 
+    @Test(arguments: ["librdkafka", "apache-kafka-java"]) func aPausedLeaderRelaysOnlyLibrdkafkasOffsetQueries(software: String) throws {
+        let before = try #require(leader(of: cluster.partition))
+        let link = try cluster.connect(to: 1)
+        link.introduce(as: software, version: "2.16.0", cluster.world)
+        var partition = ListOffsetsRequest.ListOffsetsPartition()
+        partition.timestamp = -1
+        partition.currentLeaderEpoch = Int32(before.term.rawValue) - 1
+        var query = ListOffsetsRequest.with { $0.replicaId = -1 }
+        query.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [partition]) }]
+        func succeeds() throws -> Bool { try send(query, version: 7, on: link).topics[0].partitions[0].errorCode.isNone }
+        try #require(try succeeds())
+        pause(1, seconds: 4)
+        #expect(try succeeds() == (software == "librdkafka"))
+        try cluster.run(until: "node 1 leads again") { leader(of: cluster.partition)?.node == NodeID(1) }
+        try #require(leader(of: cluster.partition) != before)
+        #expect(try succeeds() == (software == "librdkafka"))
+    }
+
     @Test func aStoppedNodeIsOmittedAtOnceOnlyForJavaAndSarama() throws {
         cluster.kill(3)
         try cluster.run(until: "node 1 knows it") { cluster.node(1)?.gateway.liveCluster.presence.gone == [NodeID(3)] }

@@ -63,6 +63,8 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
         partitions.fanOut(items, for: request, partition: { ($0.topic, $0.index) }, isSearch: \.isSearch) { engine, group, item, done in
             Self.look(engine, group, item, committedOnly: isolation == 1, mayFollow: mayFollow, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
+            // librdkafka passes these errors to an application that reads watermarks, so each pause would fail a reader of lag.
+            if outcomes.contains(where: Self.hasMissedLeader), request.context.relay?.takesOver(request) == true { return }
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
                 if response.topics.last?.name.hasSameBytes(as: item.topic) != true {
@@ -74,6 +76,14 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
                 response.topics[response.topics.count - 1].partitions.append(Self.answer(item, outcome, version))
             }
             request.respond(response)
+        }
+    }
+
+    private static func hasMissedLeader(_ outcome: PartitionOutcome<OffsetOutcome>) -> Bool {
+        guard case .failure(let error) = outcome else { return false }
+        switch error {
+        case .notLeader, .outcomeUnknown, .fencedLeaderEpoch, .unknownLeaderEpoch: return true
+        default: return false
         }
     }
 
