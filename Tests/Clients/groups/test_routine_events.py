@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Collection, Iterator
 
 import pytest
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, ShareConsumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters.java import Java
@@ -127,6 +127,7 @@ class Applications(contextlib.ExitStack):
         self.repeat("lag", read_lag, in_restarts=DISCONNECTED)
         for protocol in ("classic", "consumer"):
             self.start_member(protocol)
+        self.start_worker()
 
     def start_member(self, protocol: str) -> None:
         consumer = self.enter_context(Consumer({**self.settings, "group.id": protocol, "group.protocol": protocol}))
@@ -138,6 +139,17 @@ class Applications(contextlib.ExitStack):
             return bool(records)
 
         self.repeat(protocol, consume)
+
+    def start_worker(self) -> None:
+        worker = self.enter_context(ShareConsumer({**self.settings, "group.id": "queue"}))
+        worker.subscribe(["orders"])
+
+        def work() -> bool:
+            records = list(worker.poll(0.1))
+            assert not [record.error() for record in records if record.error()]
+            return bool(records)
+
+        self.repeat("queue", work)
 
     def start_operator(self) -> None:
         def check_health() -> None:

@@ -60,6 +60,8 @@ public class RoutineApplication {
         repeat("lists", () -> {
             long groups = admin.listGroups().all().get().stream().filter(group -> group.groupId().startsWith("idle-")).count();
             if (groups != Integer.parseInt(arguments[1])) throw new IllegalStateException(groups + " idle groups are listed");
+            var ids = admin.listTransactions().all().get().stream().map(listing -> listing.transactionalId()).toList();
+            if (!ids.contains("java")) throw new IllegalStateException("the listed transactional ids are " + ids);
             return true;
         });
         repeat("lag", () -> {
