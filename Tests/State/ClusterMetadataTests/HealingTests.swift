@@ -224,6 +224,21 @@ struct HealingTests {
         #expect(rules(.balance).scope == .balance)
     }
 
+    @Test mutating func balancingAwaitsTheFirstResultsOfTheAddressCheck() {
+        conditions.isCheckingAddress = true
+        form("abcde")
+        #expect(rules(.balance).scope == .racks && rules(.balance).voters.count == 3)
+        conditions.addresses[NodeID(1)] = .unreachable
+        #expect(rules(.balance).scope == .balance)
+    }
+
+    @Test mutating func aSingleNodeAwaitsNoAddressCheck() {
+        conditions.isCheckingAddress = true
+        form("a")
+        apply(image.featureLevelRaise(isFirstStart: true))
+        #expect(rules(.balance).scope == .balance)
+    }
+
     @Test mutating func movesWithoutAMajorityLeaveTheWindow() {
         form("abca", partitions: 100)
         var queue = MoveQueue(MovePlan(rules(.balance), sizes: nil))

@@ -18,5 +18,7 @@ package final class ConditionTable: Sendable {
 
     package func note(_ address: AddressState, of node: NodeID) { conditions.withLock { $0.addresses[node] = address } }
 
+    package func note(isCheckingAddress: Bool) { conditions.withLock { $0.isCheckingAddress = isCheckingAddress } }
+
     package func note(_ outages: [NodeID: NodeConditions.Outage]) { conditions.withLock { $0.outages = outages } }
 }

@@ -101,6 +101,8 @@ struct AddressCheck {
 
     /// - Returns: whether the node was found reachable.
     private func checkAtStart() async -> Bool {
+        conditions.note(isCheckingAddress: true)
+        defer { conditions.note(isCheckingAddress: false) }
         var failure: AddressVerdict?
         var look = 0
         let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }

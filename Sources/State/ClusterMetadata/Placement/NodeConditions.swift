@@ -18,6 +18,8 @@ package struct NodeConditions: Sendable {
 
     /// The results of other nodes' attempts to connect to each node's advertised addresses.
     package var addresses: [NodeID: AddressState] = [:]
+    /// Whether this node's own first check is in progress, so that results are about to arrive. A simulated node makes none.
+    package var isCheckingAddress = false
     package var outages: [NodeID: Outage] = [:]
     package var disks: [NodeID: DiskSpace] = [:]
     /// The nodes that report `cordoned.log.dirs`, which may be in their configuration files.
@@ -44,7 +46,10 @@ package struct NodeConditions: Sendable {
         let unreachable = wronglyAdvertised(in: image)
         // The voters serve clients already. If most of them fail the check, as behind NAT, a new node may never pass it either.
         let results = (image.shards?.replicas ?? []).filter { outages[$0] != .dead }.compactMap { addresses[$0] }
-        let canCheckAddresses = results.count { $0 == .reached } > results.count { $0 == .unreachable }
+        let failures = results.count { $0 == .unreachable }
+        // No voter has a result right after a start, or when a single node gets its first peer.
+        let expectsResults = isCheckingAddress && failures == 0 && image.nodes.count > 1
+        let canCheckAddresses = results.count { $0 == .reached } > failures || expectsResults
         return Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
             var node = PlacementNode(id, rack: image.nodes[id]?.rack)
             if image.nodes[id] == nil || image.state(of: id) == .leaving {
