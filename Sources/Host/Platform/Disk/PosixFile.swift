@@ -154,10 +154,11 @@ package final class PosixFile: DiskFile {
         }
         switch writeBack(from: offset, count: count, martlet_write_and_wait) {
         case 0: return
-        // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost.
-        case EIO, ENOSPC: throw DiskError(.syncFailed, operation: "write out", path: path)
         // Not every file system and sandbox has this call.
-        default: try sync()
+        case ENOSYS, EPERM, EINVAL, ESPIPE, EOPNOTSUPP: try sync()
+        // The kernel reports a write-back error only once: the next sync may succeed although these bytes are lost. XFS passes on the
+        // device's own error, such as ENODATA or ETIMEDOUT.
+        default: throw DiskError(.syncFailed, operation: "write out", path: path)
         }
     }
 
