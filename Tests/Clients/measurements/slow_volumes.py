@@ -1,0 +1,89 @@
+"""Two models of a cloud volume, each with ext4 on a loop device. Their limits apply to every writer, also to the kernel's own. Needs root."""
+
+import contextlib
+import dataclasses
+import os
+import pathlib
+import struct
+import subprocess
+from collections.abc import Callable, Iterator
+
+BLKIO = pathlib.Path("/sys/fs/cgroup/blkio")
+
+
+@dataclasses.dataclass(frozen=True)
+class Speed:
+    megabytes: int
+    operations: int
+
+
+UNLIMITED = Speed(0, 0)
+
+
+@dataclasses.dataclass(frozen=True)
+class Volume:
+    place: pathlib.Path
+    limit: Callable[[Speed], None]
+
+
+def run(*command: object) -> None:
+    subprocess.run([str(word) for word in command], check=True)
+
+
+def format_image(folder: pathlib.Path) -> pathlib.Path:
+    folder.mkdir()
+    image = folder / "image"
+    run("truncate", "--size=32G", image)
+    run("mkfs.ext4", "-q", "-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1", image)
+    return image
+
+
+@contextlib.contextmanager
+def mounted(image: pathlib.Path, place: pathlib.Path) -> Iterator[pathlib.Path]:
+    place.mkdir()
+    run("mount", "-o", "loop,noinit_itable", image, place)
+    try:
+        yield place
+    finally:
+        run("umount", place)
+
+
+@contextlib.contextmanager
+def sliced(folder: pathlib.Path) -> Iterator[Volume]:
+    """The kernel allows a burst in each time slice, and counts every block of ext4's journal as an operation. Reads are free. Needs cgroup v1."""
+    with mounted(format_image(folder), folder / "disk") as place:
+        device = f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
+
+        def limit(speed: Speed) -> None:
+            (BLKIO / "blkio.throttle.write_bps_device").write_text(f"{device} {speed.megabytes * 10**6}")
+            (BLKIO / "blkio.throttle.write_iops_device").write_text(f"{device} {speed.operations}")
+
+        try:
+            yield Volume(place, limit)
+        finally:
+            limit(UNLIMITED)
+
+
+@contextlib.contextmanager
+def queued(folder: pathlib.Path) -> Iterator[Volume]:
+    """Reads and writes wait in one queue, and no burst is allowed. Needs Debian's libfuse3-dev."""
+    image, limits, program, fuse = format_image(folder), folder / "limits", folder / "queued_volume", folder / "fuse"
+    source = pathlib.Path(__file__).with_name("queued_volume.c")
+    run("cc", "-O2", "-Wall", "-Werror", "-I/usr/include/fuse3", "-o", program, source, "-lfuse3")
+    fuse.mkdir()
+    with contextlib.ExitStack() as stack:
+        file = stack.enter_context(limits.open("wb", buffering=0))
+
+        def limit(speed: Speed) -> None:
+            os.pwrite(file.fileno(), struct.pack("qq", speed.megabytes * 10**6, speed.operations), 0)
+
+        limit(UNLIMITED)
+        run(program, image, limits, fuse)
+        # The program ends when the loop device has released its file.
+        stack.callback(run, "umount", "--lazy", fuse)
+        place = stack.enter_context(mounted(fuse / "image", folder / "disk"))
+        stack.callback(limit, UNLIMITED)
+        yield Volume(place, limit)
+
+
+DEVICES = {"sliced": sliced, "queued": queued}
