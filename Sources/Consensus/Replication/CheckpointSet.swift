@@ -1,6 +1,6 @@
 /// Checkpoints that take each of their steps together, on one worker thread.
 ///
-/// They share the commits of the file system's journal. On ext4, that saves about two thirds of a checkpoint's disk operations.
+/// They share the commits of the file system's journal. On ext4, that saves about half of a checkpoint's disk operations.
 enum CheckpointSet {
     struct Member: Sendable {
         let checkpoint: Checkpoint
@@ -8,8 +8,8 @@ enum CheckpointSet {
         let finish: @Sendable (CheckpointOutcome) -> Void
     }
 
-    /// Larger sets save little more, and their syncs would delay the journal's for longer.
-    static let membersMax = 16
+    /// Larger sets save little more, and their bursts of operations would delay the journal's syncs.
+    static let membersMax = 8
 
     /// Returns one blocking job for each set.
     static func jobs(for members: [Member]) -> [@Sendable () -> Void] {

@@ -25,6 +25,15 @@ class Volume:
     place: pathlib.Path
     limit: Callable[[Speed], None]
 
+    def writes(self) -> int:
+        """The operations so far, before the kernel has merged any."""
+        figures = pathlib.Path(f"/sys/dev/block/{device_of(self.place)}/stat").read_text().split()
+        return int(figures[4]) + int(figures[5])
+
+
+def device_of(place: pathlib.Path) -> str:
+    return f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
+
 
 def run(*command: object) -> None:
     subprocess.run([str(word) for word in command], check=True)
@@ -52,7 +61,7 @@ def mounted(image: pathlib.Path, place: pathlib.Path) -> Iterator[pathlib.Path]:
 def sliced(folder: pathlib.Path) -> Iterator[Volume]:
     """The kernel allows a burst in each time slice, and counts every block of ext4's journal as an operation. Reads are free. Needs cgroup v1."""
     with mounted(format_image(folder), folder / "disk") as place:
-        device = f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
+        device = device_of(place)
 
         def limit(speed: Speed) -> None:
             (BLKIO / "blkio.throttle.write_bps_device").write_text(f"{device} {speed.megabytes * 10**6}")

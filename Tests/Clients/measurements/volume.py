@@ -92,9 +92,11 @@ def steady(options: argparse.Namespace) -> None:
             stage.fill_journal(partitions)
             free = stage.latency(partitions, rate, min(60, options.seconds))
             stage.limit(CLOUD)
+            began, before = time.monotonic(), stage.volumes[0].writes()
             limited = stage.latency(partitions, rate, options.seconds)
+            operations = (stage.volumes[0].writes() - before) / (time.monotonic() - began)
         figures = {name: limited[name] for name in ("p50", "p99", "p999")} | {"p99_unlimited": free["p99"], "ratio": limited["p99"] / free["p99"]}
-        show({"nodes": nodes, "partitions": partitions, "mb_per_second": rate, **figures})
+        show({"nodes": nodes, "partitions": partitions, "mb_per_second": rate, "operations": operations, **figures})
 
 
 def neighbours(stage: Stage, member: MemberProcess, seconds: float) -> dict[str, float]:

@@ -33,7 +33,7 @@ import Testing
     @Test func manyCheckpointsFormSeveralSetsAndEachFinishesOnce() {
         let trace = Trace()
         let jobs = CheckpointSet.jobs(for: (0..<33).map { trace.member("\($0)", steps: 2) })
-        #expect(jobs.count == 3)
+        #expect(jobs.count == 5)
         for job in jobs { job() }
         #expect(trace.events.withLock { $0 }.filter { $0.hasSuffix("finished") } == (0..<33).map { "\($0) finished" })
     }

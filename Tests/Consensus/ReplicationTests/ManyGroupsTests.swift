@@ -155,11 +155,11 @@ import Testing
     @Test func singleRequestsGatherWhileACheckpointIsInProgress() throws {
         let node = try cluster(1, Limits())[0]
         let core = try #require(node.core)
-        for group in groups[..<10] { core.checkpoint([group]) }
+        for group in groups[..<6] { core.checkpoint([group]) }
         #expect(groups.count { core.replica($0)?.checkpointing == true } == 1)
-        for group in groups[10..<20] { core.checkpoint([group]) }
+        for group in groups[6..<12] { core.checkpoint([group]) }
         #expect(groups.count { core.replica($0)?.checkpointing == true } == 1 + CheckpointSet.membersMax)
         run([node], turns: 5)
-        #expect(core.groupsToCheckpoint.filter(\.isPartition) == Array(groups[20...]))
+        #expect(core.groupsToCheckpoint.filter(\.isPartition) == Array(groups[12...]))
     }
 }

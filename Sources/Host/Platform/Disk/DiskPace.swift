@@ -23,8 +23,8 @@ struct DiskPace: Sendable {
     /// How long a read waits for the journal's sync to end.
     static let syncWaitMax: Duration = .milliseconds(4)
     private static let delayMax: Duration = .milliseconds(30)
-    /// Between two sets of checkpoints. A full set takes about 150 operations on ext4.
-    private static let checkpointPause: Duration = .milliseconds(40)
+    /// Between two sets of checkpoints. A full set takes about 100 operations on ext4.
+    private static let checkpointPause: Duration = .milliseconds(70)
     /// The pause also ends when the journal has written this much, so that checkpoints keep up on a fast disk.
     private static let checkpointPauseBytes = 2 << 20
 
@@ -128,7 +128,7 @@ struct DiskPace: Sendable {
         guard case .checkpoint(let backlog) = work else { return rate(at: now) == nil ? .zero : debt }
         guard let checkpointedAt, hasSynced(within: .milliseconds(100), at: now), bytesSinceCheckpoint < Self.checkpointPauseBytes
         else { return .zero }
-        // The pauses shrink as the backlog grows, so together they delay no job by more than 250 ms.
-        return Self.checkpointPause * max(0, 10 - backlog) / 10 - (now - checkpointedAt)
+        // The pauses shrink as the backlog grows, so together they delay no job by more than 0.7 s.
+        return Self.checkpointPause * max(0, 16 - backlog) / 16 - (now - checkpointedAt)
     }
 }

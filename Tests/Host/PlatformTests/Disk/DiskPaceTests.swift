@@ -46,7 +46,7 @@ import Testing
     @Test func thePaceRisesWithTheLoad() { #expect(waited(checkpoints + writes, bytes: 1_000_000) < waited(checkpoints + writes) / 5) }
 
     @Test func workAlwaysFinishes() {
-        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 250)
+        #expect(waited((0..<10_000).reversed().map { .checkpoint(backlog: $0) }) < 700)
         #expect(waited([.write(bytes: 1 << 30), .write(bytes: 1), .checkpoint(backlog: 0)]) < 500)
     }
 
