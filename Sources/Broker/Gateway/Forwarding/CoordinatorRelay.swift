@@ -20,9 +20,7 @@ final class CoordinatorRelay {
     private var session: ForwardingSession?
     /// Whether this node has been the coordinator for the connection. A member that has merely asked the wrong node gets NOT_COORDINATOR.
     private var hasServed = false
-    /// The latest OffsetCommit that was left to this node's own handler. No forwarded commit may overtake it, or be overtaken by it.
-    private var localCommit: (slot: ResponseSlot, previous: ResponseSlot?, at: Instant)?
-    private var forwardedCommit: ResponseSlot?
+    private var commits = CommitOrder()
     /// If a later commit were forwarded, librdkafka would overwrite it with its retry of the failed one.
     private var hasFailedCommit = false
 
@@ -65,18 +63,25 @@ final class CoordinatorRelay {
         }
     }
 
-    private func isPending(_ commit: ResponseSlot?, beside request: Request) -> Bool {
-        commit.map { $0 >= request.connection.oldestPendingSlot } ?? false
+    /// The name under which a commit keeps its order. All requests of classic members share one.
+    private func group(of request: Request) -> String {
+        guard client == .librdkafkaAdmin, request.apiKey == .offsetCommit else { return "" }
+        do throws(ProtocolError) {
+            return try WireReader.open(request.body) { reader throws(ProtocolError) in try reader.string(request.version >= 8) }
+        } catch {
+            // The handler meets the same error, and closes the connection.
+            return ""
+        }
     }
 
     private func forward(_ request: Request) -> Bool {
-        let relaysAll = client == .classicMembers && forwarder.relaysMembers && !isPending(localCommit?.slot, beside: request)
-        let relays = relaysAll || isPending(forwardedCommit, beside: request)
-        if let session, relays, forwarder.forwardByRule(request, in: session) {
-            if request.apiKey == .offsetCommit { forwardedCommit = request.slot }
+        let group = self.group(of: request)
+        let relaysAll = client == .classicMembers && forwarder.relaysMembers && !commits.hasLocalCommit(of: group, beside: request)
+        if let session, relaysAll || commits.mustForward(request, of: group), forwarder.forwardByRule(request, in: session) {
+            if request.apiKey == .offsetCommit { commits.noteForwarded(request, of: group) }
             return true
         }
-        if request.apiKey == .offsetCommit { localCommit = (request.slot, localCommit?.slot, forwarder.runtime.now) }
+        if request.apiKey == .offsetCommit { commits.noteLocal(request, of: group, at: forwarder.runtime.now) }
         return false
     }
 
@@ -105,10 +110,7 @@ final class CoordinatorRelay {
         // Other groups of the request may miss their coordinators too.
         request.context.relay = nil
         guard forwarder.takeOver(request, in: session) else { return false }
-        if localCommit?.slot == request.slot {
-            localCommit = nil
-            forwardedCommit = request.slot
-        }
+        if request.apiKey == .offsetCommit { commits.noteForwarded(request, of: group(of: request)) }
         return true
     }
 
@@ -122,7 +124,7 @@ final class CoordinatorRelay {
         }
         return switch request.apiKey {
         case .joinGroup, .syncGroup, .heartbeat: true
-        case .offsetCommit: request.slot == localCommit?.slot
+        case .offsetCommit: commits.isLatest(request, of: group(of: request))
         // Later versions have a result for each of several groups.
         case .offsetFetch: request.version < 8
         default: false
@@ -136,13 +138,12 @@ final class CoordinatorRelay {
         case .overloaded: return false
         }
         guard request.apiKey == .offsetCommit else { return true }
-        // A later commit may succeed on this node, and an earlier one may yet fail.
-        guard let localCommit, localCommit.slot == request.slot, !isPending(localCommit.previous, beside: request) else { return false }
+        guard let arrival = commits.arrival(ofOnlyCommit: request, of: group(of: request)) else { return false }
         // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
         guard !hasFailedCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
         // The commit may have waited unread through a pause, and the hang-up may arrive only after it.
         let now = forwarder.runtime.environment.clock.now
-        return now - localCommit.at < PauseWatch.longPause
+        return now - arrival < PauseWatch.longPause
             && !forwarder.pauses.wasPausedLong(since: request.connection.establishedAt, at: now)
     }
 

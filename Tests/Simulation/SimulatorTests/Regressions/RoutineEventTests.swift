@@ -96,6 +96,32 @@ import Testing
         #expect(succeeded.compactMap(\.self) == expected)
     }
 
+    @Test func aPausedCoordinatorRelaysOverlappingCommitsOfDifferentGroups() throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let shards = try #require(cluster.metadata(on: coordinator)?.shards)
+        let groups: [String] = (0..<1000).map { "g\($0)" }.filter { shards.group(for: $0) == RaftGroupID(1) }
+        let link = try cluster.connect(to: coordinator)
+        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        var commit = OffsetCommitRequest.with { $0.groupId = groups[0] }
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        cluster.isolate(coordinator)
+        var succeeded: [Bool?] = []
+        for group in groups.prefix(20) {
+            commit.groupId = group
+            link.ask(commit, 8...8, cluster.world) { response, _ in succeeded.append(response?.topics[0].partitions[0].errorCode.isNone) }
+        }
+        link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(50))
+        pause(coordinator, seconds: 4)
+        try cluster.run(for: .seconds(3))
+        let successor = try #require(leader(of: RaftGroupID(1), on: coordinator % 3 + 1))
+        try #require(Int(successor.node.rawValue) != coordinator)
+        cluster.healNetwork()
+        try cluster.run(until: "the node responds") { succeeded.count == 20 }
+        #expect(succeeded.allSatisfy { $0 == true })
+    }
+
     @Test(arguments: ["librdkafka", "apache-kafka-java"]) func aPausedLeaderRelaysOnlyLibrdkafkasOffsetQueries(software: String) throws {
         let before = try #require(leader(of: cluster.partition))
         let link = try cluster.connect(to: 1)
