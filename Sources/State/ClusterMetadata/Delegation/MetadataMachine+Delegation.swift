@@ -24,7 +24,7 @@ extension MetadataMachine {
     ) {
         var operation = makeOperation(decide, done: done)
         operation.clientDeadline = environment.clock.now + timeout
-        if acceptsProposals, delegation.isEmpty { carryOut(operation) } else { enqueue(operation) }
+        if acceptsProposals, delegation.isEmpty, yieldsUntil <= environment.clock.now { carryOut(operation) } else { enqueue(operation) }
     }
 
     private func makeOperation<Value>(
@@ -73,7 +73,7 @@ extension MetadataMachine {
             }
         }
         if acceptsProposals {
-            for operation in delegation.takeAll() { carryOut(operation) }
+            if yieldsUntil <= now { for operation in delegation.takeAll() { carryOut(operation) } }
         } else {
             let leader = replica.leader?.node
             if let leader { delegation.roundTrip = replica.roundTrip(to: leader) }
@@ -82,7 +82,21 @@ extension MetadataMachine {
             }
         }
         for (operation, result) in delegation.takeFinished() { operation.done(result) }
-        return delegation.due(at: now) ?? (unsettled.isEmpty ? nil : now + Delegation.patience)
+        let due: Instant? = delegation.due(at: now) ?? (unsettled.isEmpty ? nil : now + Delegation.patience)
+        return Instant.earliest(due, yieldsUntil > now ? yieldsUntil : nil)
+    }
+
+    /// Another node needs two round trips without a change to learn the latest version, and to propose with it. A busy controller would
+    /// never leave it that time. The operations that have waited go first afterwards.
+    private func noteProposal(isStale: Bool) {
+        let now = environment.clock.now
+        if !isStale {
+            yieldsUntil = .origin
+        } else if yieldsUntil <= now, delegation.isEmpty {
+            var roundTrip = Duration.zero
+            for member in replica.members { roundTrip = max(roundTrip, replica.roundTrip(to: member.id.node)) }
+            yieldsUntil = now + roundTrip * 3
+        }
     }
 
     /// Runs an operation while this node is the controller.
@@ -130,8 +144,9 @@ extension MetadataMachine {
             environment.log(.warning, "metadata: cannot decode a request from another node: \(error)")
             return respond(ControllerResponse(.unreadable))
         }
-        perform { image in
-            MetadataDecision(image.version == version ? commands : [], image.version)
+        perform { [unowned self] (image: MetadataImage) -> MetadataDecision<UInt64> in
+            if version != nil { self.noteProposal(isStale: image.version != version) }
+            return MetadataDecision(image.version == version ? commands : [], image.version)
         } done: { result in
             switch result {
             case .success(let version): respond(ControllerResponse(.stands, version: version))

@@ -22,6 +22,8 @@ package final class MetadataMachine: StateMachine {
     /// Operations that wait for the controller on another node.
     var delegation = Delegation()
     var unsettled = UnsettledProposals()
+    /// Until then, the controller's own operations wait for the proposal of another node.
+    var yieldsUntil = Instant.origin
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
     private var leadership: Leadership?

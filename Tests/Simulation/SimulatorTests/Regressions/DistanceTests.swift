@@ -133,6 +133,25 @@ import Testing
         try result.get()
     }
 
+    @Test func aBusyControllerLetsTheChangeOfADistantNodeThrough() throws {
+        let cluster = try cluster(roundTrip: .milliseconds(150))
+        let controller = try #require(cluster.nodeIDs.first { cluster.core($0)?.replication.isLed(.metadata) == true })
+        let follower = try #require(cluster.nodeIDs.first { $0 != controller })
+        var changes: [ScriptedCluster.Pending<Result<Void, MetadataError>>] = []
+        for number in 0..<40 {
+            let command = MetadataCommand.allocateProducerIDs(node: NodeID(1), next: Int64(number))
+            let change: ScriptedCluster.Pending<Result<Void, MetadataError>> = try cluster.begin(on: number == 5 ? follower : controller) {
+                core, done in
+                core.gateway.controller?.perform(within: .zero, { _ in MetadataDecision([command], ()) }, done: done)
+            }
+            changes.append(change)
+            try cluster.run(for: .milliseconds(50))
+        }
+        #expect(changes[5].result != nil, "it is done while the controller is still busy")
+        try cluster.run(for: .seconds(1))
+        for change in changes { try #require(change.result).get() }
+    }
+
     @Test func aLongerRouteIsMeasuredWithinThreeSeconds() throws {
         let cluster = try cluster(roundTrip: .milliseconds(2))
         cluster.world.network.shape(between: 0, and: 1, roundTrip: .milliseconds(80), bytesPerSecond: 1 << 30)
