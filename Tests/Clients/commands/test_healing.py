@@ -77,6 +77,8 @@ def test_a_node_with_a_wrong_address_leads_only_after_that_is_corrected(new_clus
     assert "advertised address" in run_cluster(cluster, "add-node", "4", "--timeout", "3", status=1).stderr
     refusal = run(first, "cluster", "transfer", "--to", "4", "--topic", "t").stderr
     assert "must not lead" in refusal and refusal.count("cannot read the state of node 4") == 1, refusal
+    change(first, "cluster", "configure", "--node", "4", "cordoned.log.dirs=*")
+    until("balancing no longer waits", lambda: run(first, "cluster", "balance", "--dry-run", "--timeout", "3").returncode == 0, pause=0.5)
     change(first, "cluster", "configure", "--node", "4", f"advertised.listeners=PLAINTEXT://{fourth.address}")
     until("node 4 leads", lambda: cluster.partitions("t")[0]["leader"] == 4, pause=0.5)
 

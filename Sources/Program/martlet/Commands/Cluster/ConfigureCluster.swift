@@ -56,9 +56,10 @@ struct ConfigureCluster: AsyncParsableCommand {
         }
         try Self.requireDynamic(changes.map(\.key))
         let whose = node.map { "node \($0)" } ?? "all nodes"
+        let isCordon = changes == [ConfigChange(key: BrokerConfigs.cordonedLogDirs.name, value: "*")]
         try await cluster.withClient { client in
-            if changes.contains(where: { $0.key == advertised }) {
-                // Neither the old address nor the new one may lead anywhere from here, so use only the bootstrap address.
+            if isCordon || changes.contains(where: { $0.key == advertised }) {
+                // Both are remedies for a node whose address leads nowhere from here, so use only the bootstrap address.
                 try await client.alterNodeConfigs(node, changes, at: .any)
                 return try show(changes, of: whose)
             }
