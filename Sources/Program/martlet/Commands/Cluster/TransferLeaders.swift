@@ -69,6 +69,9 @@ struct TransferLeaders: AsyncParsableCommand {
             let plan = LeaderTransfer(to: to, from: from, asked: asked, count: count, view, targets: targets)
             if !plan.moves.isEmpty {
                 try await client.preflight(note: Console.note) { [to] layout throws(CommandRefusal) in try Self.check(to, layout) }
+                if let copying = moving.first(where: { plan.moves[$0.place] != nil && $0.move?.adding.contains(to) == true }) {
+                    Console.note("\(copying.place) is still moving to node \(to), so it must wait: see `martlet topics reassignments`")
+                }
                 try await client.moveReplicas(plan.moves)
                 try await ProgressWait.wait("leadership transfers to node \(to)", client, timeout: cluster.timeout) { view in
                     var left: [Int32?: [TopicPartition]] = [:]
