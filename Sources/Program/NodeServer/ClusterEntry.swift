@@ -17,6 +17,8 @@ struct ClusterEntry {
 
     /// How often to check whether the other nodes have connected.
     private static let retry: Duration = .milliseconds(20)
+    /// How long the handshake with a node at the greatest supported distance takes.
+    private static let handshakeMax: Duration = .milliseconds(1500)
 
     /// Returns once this node belongs to a cluster and has stored that on disk. Waits for the other nodes without a timeout.
     /// - Parameter tls: nil if the nodes use plaintext.
@@ -95,9 +97,12 @@ struct ClusterEntry {
     private static func found(_ router: PeerEventRouter, number: UInt64?, after quiet: Duration, _ logger: Logger) async throws
         -> ClusterIdentity
     {
-        let earliest = ContinuousClock.now + quiet
+        let began = ContinuousClock.now
+        var earliest = began + quiet
         var waited = 0
         while true {
+            // A handshake takes several round trips. The time until the other founders have connected shows how long that is.
+            if !router.missing.isEmpty { earliest = min(ContinuousClock.now, began + handshakeMax) + quiet }
             if let cluster = router.outcome(number: ContinuousClock.now < earliest ? nil : number) { return cluster }
             try await Task.sleep(for: retry)
             waited += 1

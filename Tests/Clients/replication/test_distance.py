@@ -3,6 +3,8 @@
 import contextlib
 import pathlib
 import random
+import shutil
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -93,3 +95,17 @@ def test_a_recovery_does_not_spend_a_round_trip_on_each_transaction_coordinator(
     distant.nodes[2].start()
     # The command gets 10 s, and there are 48 coordinator shards.
     assert "events-0: restarted empty" in distant.nodes[0].martlet("cluster", "recover", "--execute", "--accept-loss", status=None)
+
+
+def test_empty_seed_nodes_wait_for_the_handshake_of_a_distant_node_that_has_the_data(distant: Cluster) -> None:
+    seeds = list(distant.nodes)
+    distant.add()
+    for node in seeds:
+        node.kill()
+        shutil.rmtree(node.directory / "data")
+    # Until the added node has reached its longest pause between two attempts to connect.
+    time.sleep(3)
+    for node in seeds:
+        node.launch()
+    for node in seeds:
+        assert node.says("this node joins the cluster")
