@@ -38,6 +38,22 @@ def cgroup_parent() -> pathlib.Path | None:
     return parent if os.access(parent, os.W_OK) and os.access("/dev/loop-control", os.W_OK) else None
 
 
+def format_image(image: pathlib.Path) -> None:
+    """Creates a sparse file that holds an ext4 file system."""
+    with image.open("wb") as file:
+        file.truncate(32 << 30)
+    subprocess.run(["mkfs.ext4", "-q", "-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1", image], check=True)
+
+
+def mount_image(image: pathlib.Path, place: pathlib.Path) -> None:
+    place.mkdir()
+    subprocess.run(["mount", "-o", "loop,noinit_itable", image, place], check=True)
+
+
+def device_of(place: pathlib.Path) -> str:
+    return f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
+
+
 @dataclasses.dataclass(frozen=True)
 class Writes:
     """What a device has written."""
@@ -57,13 +73,10 @@ class LoopDisk:
     def __init__(self, place: pathlib.Path, cgroup: pathlib.Path):
         self.place, self.cgroup = place, cgroup
         self.is_unified = cgroup.parent == CGROUPS
-        place.mkdir()
         image = place.with_suffix(".image")
-        with image.open("wb") as file:
-            file.truncate(32 << 30)
-        subprocess.run(["mkfs.ext4", "-q", "-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1", image], check=True)
-        subprocess.run(["mount", "-o", "loop,noinit_itable", image, place], check=True)
-        self.device = f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
+        format_image(image)
+        mount_image(image, place)
+        self.device = device_of(place)
 
     def limit(self, bytes_per_second: int, operations_per_second: int) -> None:
         if self.is_unified:

@@ -8,6 +8,8 @@ import struct
 import subprocess
 from collections.abc import Callable, Iterator
 
+from harness.limited_disks import device_of, format_image, mount_image
+
 BLKIO = pathlib.Path("/sys/fs/cgroup/blkio")
 
 
@@ -31,26 +33,19 @@ class Volume:
         return int(figures[4]) + int(figures[5])
 
 
-def device_of(place: pathlib.Path) -> str:
-    return f"{os.major(place.stat().st_dev)}:{os.minor(place.stat().st_dev)}"
-
-
 def run(*command: object) -> None:
     subprocess.run([str(word) for word in command], check=True)
 
 
-def format_image(folder: pathlib.Path) -> pathlib.Path:
+def new_image(folder: pathlib.Path) -> pathlib.Path:
     folder.mkdir()
-    image = folder / "image"
-    run("truncate", "--size=32G", image)
-    run("mkfs.ext4", "-q", "-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1", image)
-    return image
+    format_image(folder / "image")
+    return folder / "image"
 
 
 @contextlib.contextmanager
 def mounted(image: pathlib.Path, place: pathlib.Path) -> Iterator[pathlib.Path]:
-    place.mkdir()
-    run("mount", "-o", "loop,noinit_itable", image, place)
+    mount_image(image, place)
     try:
         yield place
     finally:
@@ -60,7 +55,7 @@ def mounted(image: pathlib.Path, place: pathlib.Path) -> Iterator[pathlib.Path]:
 @contextlib.contextmanager
 def sliced(folder: pathlib.Path) -> Iterator[Volume]:
     """The kernel allows a burst in each time slice, and counts every block of ext4's journal as an operation. Reads are free. Needs cgroup v1."""
-    with mounted(format_image(folder), folder / "disk") as place:
+    with mounted(new_image(folder), folder / "disk") as place:
         device = device_of(place)
 
         def limit(speed: Speed) -> None:
@@ -76,7 +71,7 @@ def sliced(folder: pathlib.Path) -> Iterator[Volume]:
 @contextlib.contextmanager
 def queued(folder: pathlib.Path) -> Iterator[Volume]:
     """Reads and writes wait in one queue, and no burst is allowed. Needs Debian's libfuse3-dev."""
-    image, limits, program, fuse = format_image(folder), folder / "limits", folder / "queued_volume", folder / "fuse"
+    image, limits, program, fuse = new_image(folder), folder / "limits", folder / "queued_volume", folder / "fuse"
     source = pathlib.Path(__file__).with_name("queued_volume.c")
     run("cc", "-O2", "-Wall", "-Werror", "-I/usr/include/fuse3", "-o", program, source, "-lfuse3")
     fuse.mkdir()
