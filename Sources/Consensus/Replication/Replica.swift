@@ -123,8 +123,8 @@ public final class Replica {
     /// An entry that is still in memory.
     public func entry(at index: LogIndex) -> LogEntry? { raft.entry(at: index) }
 
-    /// What to add to a wait for a response from that node.
-    public func roundTrip(to node: NodeID) -> Duration { core.nodes.roundTrips.allowance(for: [node]) }
+    /// What to add to a wait for responses from these nodes.
+    public func roundTrip(to nodes: [NodeID]) -> Duration { core.nodes.roundTrips.allowance(for: nodes) }
 
     /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
     /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.

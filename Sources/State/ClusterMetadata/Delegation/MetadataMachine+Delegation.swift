@@ -76,7 +76,7 @@ extension MetadataMachine {
             if yieldsUntil <= now { for operation in delegation.takeAll() { carryOut(operation) } }
         } else {
             let leader = replica.leader?.node
-            if let leader { delegation.roundTrip = replica.roundTrip(to: leader) }
+            if let leader { delegation.roundTrip = replica.roundTrip(to: [leader]) }
             if let message = delegation.proceed(image, leader: leader == replica.node ? nil : leader, canElect: canElect, at: now) {
                 sendRequest(message.to, message.number, message.request)
             }
@@ -93,9 +93,7 @@ extension MetadataMachine {
         if !isStale {
             yieldsUntil = .origin
         } else if yieldsUntil <= now, delegation.isEmpty {
-            var roundTrip = Duration.zero
-            for member in replica.members { roundTrip = max(roundTrip, replica.roundTrip(to: member.id.node)) }
-            yieldsUntil = now + roundTrip * 3
+            yieldsUntil = now + replica.roundTrip(to: replica.members.map(\.id.node)) * 3
         }
     }
 
