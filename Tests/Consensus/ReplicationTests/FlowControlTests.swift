@@ -44,6 +44,6 @@ import Testing
         var requests = SnapshotRequests(number: 1, at: .origin)
         let arrival = Instant.origin + .milliseconds(100)
         requests.notePiece(at: arrival)
-        #expect(requests.fill(roundTrip: .milliseconds(roundTrip), at: arrival) == pieces)
+        #expect(requests.piecesWanted(roundTrip: .milliseconds(roundTrip), at: arrival) == pieces)
     }
 }

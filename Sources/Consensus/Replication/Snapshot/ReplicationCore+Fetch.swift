@@ -170,17 +170,24 @@ extension ReplicationCore {
     }
 
     /// Keeps several pieces in flight, after one of them has arrived.
-    private func extend(_ requests: SnapshotRequests, of replica: Replica, at now: Instant) {
-        guard featureLevel >= .distantPeers, let source = replica.fetch?.source else { return }
-        var requests = requests
+    /// - Parameter request: returns the request for the piece that follows this many pieces in flight, or nil if it must not be sent.
+    private func extend(
+        _ requests: SnapshotRequests?, of replica: Replica, at now: Instant, request: (Int) -> SnapshotMessage.Request?
+    ) {
+        guard featureLevel >= .distantPeers, var requests else { return }
         requests.notePiece(at: now)
-        let roundTrip = nodes.roundTrips.allowance(for: [source.node])
-        if throttle.allowsRequestAhead(of: replica, roundTrip: roundTrip, at: now), hasSpace(for: limits.snapshots.pieceBytesMax) {
-            for _ in 0..<requests.fill(roundTrip: roundTrip, at: now) { send(.nextRecords, number: requests.number, for: replica, at: now) }
+        let wanted = requests.piecesWanted(roundTrip: roundTripToSource(of: replica), at: now)
+        while requests.pending < wanted, let next = request(requests.pending) {
+            requests.noteRequest()
+            send(next, number: requests.number, for: replica, at: now)
         }
         guard requests.pending > 0 else { return }
         replica.fetch?.asked = requests
         replica.fetch?.due = now + limits.snapshots.answerMax
+    }
+
+    private func roundTripToSource(of replica: Replica) -> Duration {
+        replica.fetch?.source.map { nodes.roundTrips.allowance(for: [$0.node]) } ?? .zero
     }
 
     private func takesPlace(_ replica: Replica) -> Bool {
@@ -207,15 +214,20 @@ extension ReplicationCore {
     private func receive(_ response: SnapshotMessage.Answer, number: UInt64, for replica: Replica, at now: Instant) {
         guard let fetch = replica.fetch, fetch.awaits(response, number: number) else { return }
         replica.fetch?.asked = nil
+        let requests = fetch.asked?.number == number ? fetch.asked : nil
         switch (response, fetch.phase) {
         case _ where number == fetch.asked?.echo:
             replica.fetch?.attempts += 1
             overdue(replica, at: now)
-        case (.head(let mark, let from, let total, let bytes), .head(let head)):
+        case (.head(let mark, let from, let total, let bytes), .head(let known)):
             replica.fetch?.headNumber = number
-            takeHead(mark, from: from, total: total, bytes, after: head, for: replica, at: now)
+            let head = known ?? SnapshotFetch.Head(mark: mark, total: total)
+            guard mark == head.mark, total == head.total, known != nil || (from == 0 && mark.index >= fetch.wanted) else {
+                return refuseHead(of: replica, at: now)
+            }
+            takePart(bytes, from: from, requests: requests, into: head, of: replica, at: now)
         case (.records(let from, let bytes), .records(let intake)):
-            takeRecords(bytes, from: from, requests: fetch.asked?.number == number ? fetch.asked : nil, into: intake, of: replica, at: now)
+            takeRecords(bytes, from: from, requests: requests, into: intake, of: replica, at: now)
         case (.gone, _):
             // The head's records were deleted. Require a newer head: the old one would fail again, and each request keeps it cached.
             if case .records(let intake) = fetch.phase {
@@ -243,29 +255,33 @@ extension ReplicationCore {
         again(replica, at: now)
     }
 
-    private func takeHead(
-        _ mark: SnapshotMark, from: Int, total: Int, _ bytes: ByteBuffer, after known: SnapshotFetch.Head?, for replica: Replica,
-        at now: Instant
+    private func refuseHead(of replica: Replica, at now: Instant) {
+        replica.fetch?.phase = .head(nil)
+        refuse("an unexpected or oversized part of the snapshot header", of: replica, at: now)
+    }
+
+    private func takePart(
+        _ bytes: ByteBuffer, from: Int, requests: SnapshotRequests?, into head: SnapshotFetch.Head, of replica: Replica, at now: Instant
     ) {
-        var head = known ?? SnapshotFetch.Head(mark: mark, total: total, bytes: ByteBuffer())
-        guard mark == head.mark, total == head.total, from == head.bytes.readableBytes, total <= limits.snapshots.headBytesMax,
-            bytes.readableBytes <= total - from, bytes.readableBytes > 0, known != nil || mark.index >= replica.fetch?.wanted ?? .zero
-        else {
-            replica.fetch?.phase = .head(nil)
-            return refuse("an unexpected or oversized part of the snapshot header", of: replica, at: now)
+        // An earlier part was lost, or this one is repeated.
+        guard from == head.bytes.readableBytes else { return proceed(replica, at: now) }
+        guard head.total <= limits.snapshots.headBytesMax, bytes.readableBytes > 0, bytes.readableBytes <= head.total - from else {
+            return refuseHead(of: replica, at: now)
         }
         head.bytes.writeImmutableBuffer(bytes)
         replica.fetch?.attempts = 0
-        if head.bytes.readableBytes < total {
+        if head.bytes.readableBytes < head.total {
             replica.fetch?.phase = .head(head)
-        } else if mark.index <= replica.raft.applied {
+            // All parts of a source but the last have the same size.
+            extend(requests, of: replica, at: now) { head.request(skipping: $0 * bytes.readableBytes) }
+        } else if head.mark.index <= replica.raft.applied {
             return endFetch(of: replica)
         } else if replica.fetch?.isSaving == true {
             // The records received earlier are still being saved, and the new intake continues from them. Retry later.
             replica.fetch?.phase = .head(nil)
             return again(replica, at: now)
         } else {
-            guard let intake = replica.machine.receiveSnapshot(mark, head.bytes, after: replica.fetch?.previous) else {
+            guard let intake = replica.machine.receiveSnapshot(head.mark, head.bytes, after: replica.fetch?.previous) else {
                 replica.fetch?.phase = .head(nil)
                 return again(replica, at: now)
             }
@@ -293,7 +309,10 @@ extension ReplicationCore {
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
         throttle.noteFetched(bytes.readableBytes, of: replica, at: now)
-        if let requests, intake.needs != nil { extend(requests, of: replica, at: now) }
+        if intake.needs != nil {
+            let isAllowed = throttle.allowsRequestAhead(of: replica, roundTrip: roundTripToSource(of: replica), at: now)
+            extend(requests, of: replica, at: now) { _ in isAllowed && hasSpace(for: limits.snapshots.pieceBytesMax) ? .nextRecords : nil }
+        }
         proceed(replica, at: now)
     }
 

@@ -15,11 +15,22 @@ struct SnapshotFetch {
         case clearing
     }
 
-    /// The part of a head that has arrived.
-    struct Head {
-        var mark: SnapshotMark
-        var total: Int
-        var bytes: ByteBuffer
+    /// The part of a head that has arrived. It is a class, so that appending does not copy the earlier bytes.
+    final class Head {
+        let mark: SnapshotMark
+        let total: Int
+        var bytes = ByteBuffer()
+
+        init(mark: SnapshotMark, total: Int) {
+            self.mark = mark
+            self.total = total
+        }
+
+        /// Requests the part that follows `skipped` bytes which are on their way. Nil if no part follows them.
+        func request(skipping skipped: Int) -> SnapshotMessage.Request? {
+            let from = bytes.readableBytes + skipped
+            return from < total ? .headPart(mark.position, from: from) : nil
+        }
     }
 
     /// Distinguishes this fetch from earlier and later ones of the same group.

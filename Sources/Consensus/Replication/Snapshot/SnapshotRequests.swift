@@ -27,13 +27,12 @@ struct SnapshotRequests {
         times = times.suffix(pending + 2) + [now]
     }
 
-    /// Adds the requests that keep the link busy: one for the piece in transfer, and one for each piece that arrives in one and a half
-    /// round trips. On a short link that is one at a time.
-    /// - Returns: their number.
-    mutating func fill(roundTrip: Duration, at now: Instant) -> Int {
+    mutating func noteRequest() { pending += 1 }
+
+    /// The pieces in flight that keep the link busy: the piece in transfer, and one for each piece that arrives in one and a half round
+    /// trips. On a short link that is one at a time.
+    func piecesWanted(roundTrip: Duration, at now: Instant) -> Int {
         let perRoundTrip = Double(times.count - 1) * (roundTrip / max(.milliseconds(1), now - times[0]))
-        let added = max(0, min(Self.piecesMax, 1 + Int(1.5 * perRoundTrip + 0.75)) - pending)
-        pending += added
-        return added
+        return min(Self.piecesMax, 1 + Int(1.5 * perRoundTrip + 0.75))
     }
 }

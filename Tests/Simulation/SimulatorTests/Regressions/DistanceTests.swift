@@ -43,6 +43,31 @@ import Testing
         try CatchUpDrill(distance, seed: seed + UInt64(roundTrip)).run()
     }
 
+    @Test(arguments: [0, 0.02])
+    func anImageOfManyPiecesTakesFewRoundTrips(loss: Double) throws {
+        let cluster = try ScriptedCluster(nodes: 3) { profile in
+            profile.limits.raft.appliedEntriesKept = 0
+            profile.limits.snapshots.pieceBytesMax = 50
+            profile.loss = loss
+        }
+        cluster.kill(3)
+        try cluster.run(for: .seconds(1))
+        for number in 0..<10 {
+            let setting = ConfigUpdate(name: "setting.\(number)", value: String(repeating: "x", count: 1000))
+            try cluster.commit(.setBrokerConfigs(node: NodeID(1), [setting]))
+        }
+        for other in [0, 1] { cluster.world.network.shape(between: other, and: 2, roundTrip: .milliseconds(200), bytesPerSecond: 1 << 30) }
+        cluster.start(3)
+        func arrivingImage() -> SnapshotFetch.Head? {
+            if case .head(let head) = cluster.core(3)?.replication.replica(.metadata)?.fetch?.phase { head } else { nil }
+        }
+        try cluster.run(until: "the first piece has arrived") { arrivingImage() != nil }
+        let (image, began) = (try #require(arrivingImage()), cluster.world.queue.now)
+        try #require(image.total > 200 * 50)
+        try cluster.run(until: "the image is complete") { image.bytes.readableBytes == image.total }
+        #expect((cluster.world.queue.now - began) / 200_000_000 < (loss == 0 ? 25 : 100))
+    }
+
     @Test func distantNodesServeTransactionsProducersQueuesAndAdmins() throws {
         let reports = try (0..<3).map { try Simulation(seed: Simulation.firstDistantSeed + $0).run() }
         for event in [Coverage.transformationCommitted, .producerIDGiven, .retryAwaited, .topicMade] {
