@@ -40,6 +40,10 @@ public enum Mutant: String, CaseIterable, Sendable {
     case installNotSynced
     /// Entries in the journal that conflict with the checkpoint's mark are kept when the group is opened.
     case staleSuffixKept
+    /// A leader has no send window, and each heartbeat repeats a probe with its entries.
+    case resentWithoutBackpressure
+    /// A replica requests each piece of a snapshot only when the previous one has arrived.
+    case oneSnapshotPieceInFlight
     /// A coordinator responds once its decision is appended to the log, before it is committed.
     case answerBeforeQuorum
     /// Commits, syncs and heartbeats of another generation are accepted.
