@@ -174,7 +174,7 @@ extension ReplicationCore {
     private func extend(
         _ requests: SnapshotRequests?, of replica: Replica, at now: Instant, request: (Int) -> SnapshotMessage.Request?
     ) {
-        guard featureLevel >= .distantPeers, var requests else { return }
+        guard var requests else { return }
         requests.notePiece(at: now)
         let wanted = requests.piecesWanted(roundTrip: roundTripToSource(of: replica), at: now)
         while requests.pending < wanted, let next = request(requests.pending) {
@@ -273,7 +273,7 @@ extension ReplicationCore {
         if head.bytes.readableBytes < head.total {
             replica.fetch?.phase = .head(head)
             // All parts of a source but the last have the same size.
-            extend(requests, of: replica, at: now) { head.request(skipping: $0 * bytes.readableBytes) }
+            extend(requests, of: replica, at: now) { head.request(after: $0, partBytes: bytes.readableBytes) }
         } else if head.mark.index <= replica.raft.applied {
             return endFetch(of: replica)
         } else if replica.fetch?.isSaving == true {
@@ -309,7 +309,7 @@ extension ReplicationCore {
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
         throttle.noteFetched(bytes.readableBytes, of: replica, at: now)
-        if intake.needs != nil {
+        if intake.needs != nil, featureLevel >= .distantPeers {
             let isAllowed = throttle.allowsRequestAhead(of: replica, roundTrip: roundTripToSource(of: replica), at: now)
             extend(requests, of: replica, at: now) { _ in isAllowed && hasSpace(for: limits.snapshots.pieceBytesMax) ? .nextRecords : nil }
         }

@@ -26,10 +26,10 @@ struct SnapshotFetch {
             self.total = total
         }
 
-        /// Requests the part that follows `skipped` bytes which are on their way. Nil if no part follows them.
-        func request(skipping skipped: Int) -> SnapshotMessage.Request? {
-            let from = bytes.readableBytes + skipped
-            return from < total ? .headPart(mark.position, from: from) : nil
+        /// Requests the part that follows `pending` parts in flight. Nil for the last part, after which the source may drop the head.
+        func request(after pending: Int, partBytes: Int) -> SnapshotMessage.Request? {
+            let from = bytes.readableBytes + pending * partBytes
+            return from + partBytes < total ? .headPart(mark.position, from: from) : nil
         }
     }
 
