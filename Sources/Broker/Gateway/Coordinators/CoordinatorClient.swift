@@ -78,10 +78,9 @@ package final class CoordinatorClient: CorePart {
     ) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
         let call = CoordinatorCall(shard: shard, bytes: bytes, onFullDisk: onFullDisk, operation: operation, again: again)
-        guard let request, request.context.relay != nil else { return ask(call, for: request, until: nil, done) }
-        ask(call, for: request, until: nil) { result in
-            if request.context.relay?.takesOver(request, of: shard, after: result) != true { done(result) }
-        }
+        guard let request, let relay = request.context.relay else { return ask(call, for: request, until: nil, done) }
+        let askHere: (@escaping Reply<Value>) -> Void = { [unowned self] reply in ask(call, for: request, until: nil, reply) }
+        relay.serve(request, of: group, in: shard, ask: askHere, done: done)
     }
 
     /// Lets a shard of the transaction coordinator decide on an operation for which no client waits.

@@ -1,53 +1,69 @@
 import Environment
 import KafkaProtocol
 
-/// The unanswered OffsetCommits of one connection, by group. A commit that is forwarded must not overtake one of the same group that this
-/// node's own handler serves, or be overtaken by it.
+/// Keeps the offset changes (OffsetCommit and OffsetDelete) of one librdkafka connection in order, for each group.
+///
+/// A change that has missed the coordinator waits until this node's coordinator has no other change of its group. Only then is it known
+/// whether a later one has succeeded here, and in which order to forward the rest.
 struct CommitOrder {
-    private struct Commits {
-        /// The latest one that was left to the handler.
-        var local: (slot: ResponseSlot, previous: ResponseSlot?, at: Instant)?
-        var forwarded: ResponseSlot?
+    struct Change {
+        let request: Request
+        let arrival: Instant
+        /// Responds with an error, if the change is not forwarded.
+        let fail: () -> Void
     }
 
-    private var groups: [String: Commits] = [:]
-    /// At this number of groups, those without an unanswered commit are forgotten.
+    private struct Changes {
+        /// How many this node's coordinator has.
+        var running = 0
+        /// In the order of their requests.
+        var waiting: [Change] = []
+        var lastServed: ResponseSlot?
+        var lastForwarded: ResponseSlot?
+    }
+
+    private var groups: [String: Changes] = [:]
+    /// At this number of groups, those without an unanswered change are forgotten.
     private var groupsMax = 16
-    private var latestForwarded: ResponseSlot?
 
-    private static func isPending(_ commit: ResponseSlot?, beside request: Request) -> Bool {
-        commit.map { $0 >= request.connection.oldestPendingSlot } ?? false
+    /// Whether a new change has to follow an earlier one that is waiting or forwarded.
+    func mustWait(_ request: Request, of group: String) -> Bool {
+        groups[group].map { !$0.waiting.isEmpty || request.isBeside($0.lastForwarded) } ?? false
     }
 
-    func hasLocalCommit(of group: String, beside request: Request) -> Bool { Self.isPending(groups[group]?.local?.slot, beside: request) }
-
-    /// Whether the request has to follow a forwarded commit: of its own group if it is a commit, and otherwise of any group.
-    func mustForward(_ request: Request, of group: String) -> Bool {
-        Self.isPending(request.apiKey == .offsetCommit ? groups[group]?.forwarded : latestForwarded, beside: request)
-    }
-
-    func isLatest(_ request: Request, of group: String) -> Bool { groups[group]?.local?.slot == request.slot }
-
-    /// When this commit was read; nil if its group has another one. A later one may succeed on this node, and an earlier one may yet fail.
-    func arrival(ofOnlyCommit request: Request, of group: String) -> Instant? {
-        guard let local = groups[group]?.local, local.slot == request.slot, !Self.isPending(local.previous, beside: request) else {
-            return nil
-        }
-        return local.at
-    }
-
-    mutating func noteLocal(_ request: Request, of group: String, at now: Instant) {
+    mutating func noteBegun(_ request: Request, of group: String) {
         if groups.count >= groupsMax {
-            groups = groups.filter { Self.isPending($1.local?.slot, beside: request) || Self.isPending($1.forwarded, beside: request) }
+            groups = groups.filter { $1.running > 0 || !$1.waiting.isEmpty || request.isBeside($1.lastForwarded) }
             groupsMax = max(16, 2 * groups.count)
         }
-        let previous = groups[group]?.local?.slot
-        groups[group, default: Commits()].local = (request.slot, previous, now)
+        groups[group, default: Changes()].running += 1
     }
 
-    mutating func noteForwarded(_ request: Request, of group: String) {
-        if isLatest(request, of: group) { groups[group]?.local = nil }
-        groups[group, default: Commits()].forwarded = request.slot
-        latestForwarded = max(latestForwarded ?? request.slot, request.slot)
+    mutating func noteEnded(_ request: Request, of group: String, isServed: Bool) {
+        groups[group]?.running -= 1
+        guard isServed else { return }
+        let last = groups[group]?.lastServed ?? request.slot
+        groups[group]?.lastServed = max(last, request.slot)
     }
+
+    mutating func noteForwarded(_ request: Request, of group: String) { groups[group, default: Changes()].lastForwarded = request.slot }
+
+    mutating func hold(_ change: Change, of group: String) {
+        let previous = groups[group]?.waiting.lastIndex { $0.request.slot < change.request.slot }
+        groups[group, default: Changes()].waiting.insert(change, at: previous.map { $0 + 1 } ?? 0)
+    }
+
+    /// Takes the group's oldest waiting change. It is overtaken if a later one has succeeded on this node.
+    /// - Returns: nil while this node's coordinator has a change of the group.
+    mutating func takeNext(of group: String) -> (change: Change, isOvertaken: Bool)? {
+        guard groups[group]?.running == 0, let change = groups[group]?.waiting.first else { return nil }
+        groups[group]?.waiting.removeFirst()
+        let lastServed = groups[group]?.lastServed ?? change.request.slot
+        return (change, lastServed > change.request.slot)
+    }
+}
+
+extension Request {
+    /// Whether the response to another request of the connection has yet to be sent.
+    func isBeside(_ other: ResponseSlot?) -> Bool { other.map { $0 >= connection.oldestPendingSlot } ?? false }
 }

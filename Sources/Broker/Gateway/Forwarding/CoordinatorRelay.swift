@@ -20,7 +20,11 @@ final class CoordinatorRelay {
     private var session: ForwardingSession?
     /// Whether this node has been the coordinator for the connection. A member that has merely asked the wrong node gets NOT_COORDINATOR.
     private var hasServed = false
-    private var commits = CommitOrder()
+    /// The latest OffsetCommit of classic members that was left to this node's own handler. No forwarded commit may overtake it.
+    private var localCommit: ResponseSlot?
+    /// The latest forwarded change of offsets. Later requests must not overtake it.
+    private var forwardedChange: ResponseSlot?
+    private var changes = CommitOrder()
     /// If a later commit were forwarded, librdkafka would overwrite it with its retry of the failed one.
     private var hasFailedCommit = false
 
@@ -63,40 +67,77 @@ final class CoordinatorRelay {
         }
     }
 
-    /// The name under which a commit keeps its order. All requests of classic members share one.
-    private func group(of request: Request) -> String {
-        guard client == .librdkafkaAdmin, request.apiKey == .offsetCommit else { return "" }
-        do throws(ProtocolError) {
-            return try WireReader.open(request.body) { reader throws(ProtocolError) in try reader.string(request.version >= 8) }
-        } catch {
-            // The handler meets the same error, and closes the connection.
-            return ""
-        }
-    }
+    private static func changesOffsets(_ request: Request) -> Bool { request.apiKey == .offsetCommit || request.apiKey == .offsetDelete }
 
     private func forward(_ request: Request) -> Bool {
-        let group = self.group(of: request)
-        let relaysAll = client == .classicMembers && forwarder.relaysMembers && !commits.hasLocalCommit(of: group, beside: request)
-        if let session, relaysAll || commits.mustForward(request, of: group), forwarder.forwardByRule(request, in: session) {
-            if request.apiKey == .offsetCommit { commits.noteForwarded(request, of: group) }
+        // These keep their order only within a group, whose name the handler decodes.
+        if client == .librdkafkaAdmin, Self.changesOffsets(request) { return false }
+        let relaysAll = client == .classicMembers && forwarder.relaysMembers && !request.isBeside(localCommit)
+        if let session, relaysAll || request.isBeside(forwardedChange), forwarder.forwardByRule(request, in: session) {
+            if request.apiKey == .offsetCommit { forwardedChange = request.slot }
             return true
         }
-        if request.apiKey == .offsetCommit { commits.noteLocal(request, of: group, at: forwarder.runtime.now) }
+        if request.apiKey == .offsetCommit { localCommit = request.slot }
         return false
     }
 
-    /// Call with the result that this node's coordinator has for a group of the request.
-    /// - Returns: true if the whole request is forwarded instead, and its handler must not respond.
-    func takesOver<Value>(_ request: Request, of shard: RaftGroupID, after result: Result<Value, CoordinatorError>) -> Bool {
-        guard case .failure(let error) = result else {
-            hasServed = true
-            return false
+    /// Serves one group of a request on this node, or forwards the whole request.
+    /// - Parameters:
+    ///   - ask: passes the operation to this node's coordinator.
+    ///   - done: is not called if the request is forwarded.
+    func serve<Value>(
+        _ request: Request, of group: String, in shard: RaftGroupID, ask: (@escaping Reply<Value>) -> Void, done: @escaping Reply<Value>
+    ) {
+        if client == .librdkafkaAdmin, Self.changesOffsets(request) { return change(request, of: group, in: shard, ask: ask, done: done) }
+        ask { [self] result in
+            // Another group of the request may have had it forwarded.
+            guard request.context.relay != nil else { return done(result) }
+            guard case .failure(let error) = result else {
+                hasServed = true
+                return done(result)
+            }
+            let mayRepeat = client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(in: shard, after: error)
+            if !mayRepeat || !takesOver(request) { done(result) }
         }
-        let mayRepeat =
-            client == .classicMembers ? memberMayRepeat(request, after: error) : adminMayRepeat(request, of: shard, after: error)
-        // The next commit may be on its way already.
-        if !mayRepeat, request.apiKey == .offsetCommit { hasFailedCommit = true }
-        return mayRepeat && takesOver(request)
+    }
+
+    private func change<Value>(
+        _ request: Request, of group: String, in shard: RaftGroupID, ask: (@escaping Reply<Value>) -> Void, done: @escaping Reply<Value>
+    ) {
+        let arrival = forwarder.runtime.now
+        if changes.mustWait(request, of: group) {
+            let fail: () -> Void = { done(.failure(.notCoordinator(leader: nil))) }
+            changes.hold(CommitOrder.Change(request: request, arrival: arrival, fail: fail), of: group)
+            return releaseChanges(of: group)
+        }
+        changes.noteBegun(request, of: group)
+        ask { [self] result in
+            switch result {
+            case .success:
+                changes.noteEnded(request, of: group, isServed: true)
+                done(result)
+            case .failure(let error):
+                changes.noteEnded(request, of: group, isServed: false)
+                let missed = CommitOrder.Change(request: request, arrival: arrival, fail: { done(result) })
+                if adminMayRepeat(in: shard, after: error) { changes.hold(missed, of: group) } else { reject(missed) }
+            }
+            releaseChanges(of: group)
+        }
+    }
+
+    private func releaseChanges(of group: String) {
+        while let next = changes.takeNext(of: group) {
+            if !next.isOvertaken, mayForward(next.change), takesOver(next.change.request) {
+                changes.noteForwarded(next.change.request, of: group)
+            } else {
+                reject(next.change)
+            }
+        }
+    }
+
+    private func reject(_ change: CommitOrder.Change) {
+        if change.request.apiKey == .offsetCommit { hasFailedCommit = true }
+        change.fail()
     }
 
     /// Call when a request that may be repeated has missed a leader.
@@ -110,7 +151,8 @@ final class CoordinatorRelay {
         // Other groups of the request may miss their coordinators too.
         request.context.relay = nil
         guard forwarder.takeOver(request, in: session) else { return false }
-        if request.apiKey == .offsetCommit { commits.noteForwarded(request, of: group(of: request)) }
+        if localCommit == request.slot { localCommit = nil }
+        if Self.changesOffsets(request) { forwardedChange = max(forwardedChange ?? request.slot, request.slot) }
         return true
     }
 
@@ -124,26 +166,31 @@ final class CoordinatorRelay {
         }
         return switch request.apiKey {
         case .joinGroup, .syncGroup, .heartbeat: true
-        case .offsetCommit: commits.isLatest(request, of: group(of: request))
+        case .offsetCommit: request.slot == localCommit
         // Later versions have a result for each of several groups.
         case .offsetFetch: request.version < 8
         default: false
         }
     }
 
-    private func adminMayRepeat(_ request: Request, of shard: RaftGroupID, after error: CoordinatorError) -> Bool {
+    /// A deletion is repeated after an unknown outcome too, as Java's admin client repeats it. A node that wakes from a pause proposes
+    /// changes until it learns of the election.
+    private func adminMayRepeat(in shard: RaftGroupID, after error: CoordinatorError) -> Bool {
         switch error {
-        case .notCoordinator(let leader): if leader == nil, forwarder.server(of: .shard(shard)) == nil { return false }
-        case .outcomeUnknown, .stopping: if request.apiKey == .deleteGroups || request.apiKey == .offsetDelete { return false }
-        case .overloaded: return false
+        case .notCoordinator(let leader): leader != nil || forwarder.server(of: .shard(shard)) != nil
+        case .outcomeUnknown, .stopping: true
+        case .overloaded: false
         }
+    }
+
+    private func mayForward(_ change: CommitOrder.Change) -> Bool {
+        let request = change.request
         guard request.apiKey == .offsetCommit else { return true }
-        guard let arrival = commits.arrival(ofOnlyCommit: request, of: group(of: request)) else { return false }
         // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
         guard !hasFailedCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
         // The commit may have waited unread through a pause, and the hang-up may arrive only after it.
         let now = forwarder.runtime.environment.clock.now
-        return now - arrival < PauseWatch.longPause
+        return now - change.arrival < PauseWatch.longPause
             && !forwarder.pauses.wasPausedLong(since: request.connection.establishedAt, at: now)
     }
 

@@ -67,8 +67,8 @@ import Testing
         #expect(groups.map(\.errorCode.isNone) == [true, true] && groups.map(\.topics.count) == [1, 0])
     }
 
-    @Test(arguments: [(4, [true]), (4, [false, false]), (12, [false])] as [(Int64, [Bool])])
-    func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyOverlapOrAreOld(seconds: Int64, expected: [Bool]) throws {
+    @Test(arguments: [(4, [true]), (4, [true, true]), (12, [false]), (12, [false, false])] as [(Int64, [Bool])])
+    func aPausedCoordinatorRelaysLibrdkafkasCommitsUnlessTheyAreOld(seconds: Int64, expected: [Bool]) throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))
         let link = try cluster.connect(to: coordinator)
         link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
@@ -94,6 +94,36 @@ import Testing
         }
         try cluster.run(until: "the node responds") { succeeded.count == expected.count }
         #expect(succeeded.compactMap(\.self) == expected)
+    }
+
+    @Test func aPausedCoordinatorRelaysOverlappingChangesOfOneGroupInOrder() throws {
+        let coordinator = try leadingNode(of: RaftGroupID(1))
+        let topic = cluster.world.topics[0].name
+        let link = try cluster.connect(to: coordinator)
+        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        var commit = OffsetCommitRequest.with { $0.groupId = "g" }
+        commit.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.committedOffset = 0 }]) }]
+        var deletion = OffsetDeleteRequest.with { $0.groupId = "g" }
+        deletion.topics = [.with { ($0.name, $0.partitions) = (topic, [.with { $0.partitionIndex = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        cluster.isolate(coordinator)
+        var succeeded: [Bool?] = []
+        for offset: Int64 in [1, 2, 3] {
+            link.ask(deletion, 0...0, cluster.world) { response, _ in succeeded.append(response?.errorCode.isNone) }
+            commit.topics[0].partitions[0].committedOffset = offset
+            link.ask(commit, 8...8, cluster.world) { response, _ in succeeded.append(response?.topics[0].partitions[0].errorCode.isNone) }
+        }
+        link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(50))
+        pause(coordinator, seconds: 4)
+        try cluster.run(for: .seconds(3))
+        let successor = try #require(leader(of: RaftGroupID(1), on: coordinator % 3 + 1))
+        try #require(Int(successor.node.rawValue) != coordinator && succeeded.isEmpty)
+        cluster.healNetwork()
+        try cluster.run(until: "the node responds") { succeeded.count == 6 }
+        #expect(succeeded.allSatisfy { $0 == true })
+        let fetch = OffsetFetchRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = ("g", nil) }] }
+        #expect(try send(fetch, version: 8, on: link).groups.first?.topics.first?.partitions.first?.committedOffset == 3)
     }
 
     @Test func aPausedCoordinatorRelaysOverlappingCommitsOfDifferentGroups() throws {
