@@ -25,6 +25,12 @@ struct TaskAssignorTests {
         #expect(TaskAssignor.assign(input([4, 4], processes: [1, 1, 1], targets: targets))[2].active == [3, 6])
     }
 
+    @Test(arguments: [[2], [1, 1]]) func aMemberKeepsItsLowestPartitions(processes: [Int]) {
+        var input = input([4], processes: processes, targets: [Tasks(active: [0, 1, 2, 3])])
+        input.members[0].running = [0, 1, 2, 3]
+        #expect(TaskAssignor.assign(input).map(\.active) == [[0, 1], [2, 3]])
+    }
+
     @Test func aTaskWithoutOwnerGoesToItsStandby() {
         let targets = [Tasks(active: [0], standby: [3]), Tasks(active: [1], standby: [2])]
         #expect(TaskAssignor.assign(input([4], processes: [1, 1], targets: targets, standbys: 1)).map(\.active) == [[0, 3], [1, 2]])

@@ -108,8 +108,10 @@ package struct TaskAssignor {
 
         let warm = members.map { $0.running + $0.target.standby }
         for member in members.indices { for task in warm[member] { offer(task, to: member..<member + 1) } }
-        for member in members.indices {
-            for task in warm[member] + members[member].target.active { offer(task, to: processes[processOf[member]]) }
+        for (index, member) in members.enumerated() {
+            // As in Kafka, a thread keeps its lowest partitions.
+            let tasks: [Int] = member.target.active + member.target.standby + member.running
+            for task in tasks.reversed() { offer(task, to: processes[processOf[index]]) }
         }
         for (process, tasks) in input.stored { for task in tasks { offer(task, to: processes[process]) } }
         // Members give up their highest partitions, and begin with different subtopologies, so that a newcomer gets tasks of several.
