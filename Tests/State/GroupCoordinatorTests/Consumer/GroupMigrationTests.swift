@@ -156,6 +156,13 @@ struct GroupMigrationTests {
         #expect(member.join().value?.errorCode == .inconsistentGroupProtocol)
     }
 
+    @Test func aClassicMemberGetsItsIDBeforeItsSubscriptionIsRead() {
+        _ = coordinator.stableConsumers("a")
+        let member = TestMember(coordinator)
+        member.protocols = [("range", [])]
+        #expect(member.join().value?.errorCode == .inconsistentGroupProtocol && !member.id.isEmpty)
+    }
+
     // KAFKA-19546
     @Test(arguments: [false, true]) func theGroupRebalancesAsAClassicGroupWhenTheLastConsumerLeaves(changesLeader: Bool) {
         let (a, classic) = mixed()

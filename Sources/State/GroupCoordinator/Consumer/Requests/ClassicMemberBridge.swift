@@ -31,9 +31,7 @@ struct ClassicMemberBridge {
                 id: request.memberId, instanceID: request.groupInstanceId ?? former.flatMap { group.logged($0).info.instanceID },
                 clientID: client.clientID, clientHost: client.host, sessionTimeoutMilliseconds: request.sessionTimeoutMs,
                 rebalanceTimeoutMilliseconds: request.rebalanceTimeoutMs, protocols: protocols)
-            guard isCompatible(request, former: former, with: group), let (info, owned) = GroupMigration.parse(joiner) else {
-                return .failed(.inconsistentGroupProtocol, member: "")
-            }
+            guard isCompatible(request, former: former, with: group) else { return .failed(.inconsistentGroupProtocol, member: "") }
             let isNewID = request.memberId.isEmpty
             let id = isNewID ? classic.makeMemberID(request.groupInstanceId ?? client.clientID) : request.memberId
             if isNewID, request.groupInstanceId == nil, version >= 4 {
@@ -41,6 +39,7 @@ struct ClassicMemberBridge {
                 group.issuedIDs.insert(Name(id).hashValue)
                 return .failed(.memberIdRequired, member: id)
             }
+            guard let (info, owned) = GroupMigration.parse(joiner) else { return .failed(.inconsistentGroupProtocol, member: "") }
             // A member that was removed must learn that its partitions are lost. Otherwise it would commit their old offsets.
             if !isNewID, former == nil, group.issuedIDs.remove(Name(id).hashValue) == nil, !owned.isEmpty {
                 return .failed(.unknownMemberId, member: "")
