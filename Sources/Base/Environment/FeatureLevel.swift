@@ -134,4 +134,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let replicaHomes = FeatureLevel(18)
     /// Members send their addresses to a node that joins.
     public static let memberAddresses = FeatureLevel(18)
+    /// A fixed voter of each transaction shard lists it for Java, whoever leads it.
+    public static let shardHomes = FeatureLevel(18)
 }

@@ -23,7 +23,7 @@ package protocol ShardListCall: PeerCall where Response == [Entry]? {
 ///
 /// The nodes respond at different moments, so a shard that moves could be missing from all responses. To prevent that, a node waits for
 /// elections, and also lists the shards that it has just lost, through their new leaders. An error would not do: Java repeats the request
-/// only to the node that failed.
+/// only to the node that failed. A client that keeps the resulting duplicates is served by ``ShardHomes`` instead.
 struct ShardLister {
     let runtime: CoreRuntime
     let localNode: LocalNode
@@ -31,23 +31,26 @@ struct ShardLister {
     let peerClient: any PeerClient
     let leaderWaits: LeaderWaits
     let coordinatorClient: CoordinatorClient
+    let cluster: ClusterState
 
     /// How far apart a client's requests may reach the nodes. A pause does not count, because a node learns of its losses only afterwards.
     private static let overlap: Duration = .seconds(1)
     private static let retry: Duration = .milliseconds(100)
 
+    /// - Parameter listener: set if the shards' homes are to list them for a client of this listener.
     func list<Call: ShardListCall>(
-        _ placement: ShardPlacement?, with call: @escaping (RaftGroupID) -> Call,
+        _ placement: ShardPlacement?, byHomesOn listener: ListenerName? = nil, with call: @escaping (RaftGroupID) -> Call,
         done: @escaping (_ entries: [Call.Entry], _ error: ErrorCode) -> Void
     ) {
         guard let placement else { return done([], .none) }
         let began = runtime.now
         let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
         let available = placement.groups.filter { !unavailable.contains($0) }
+        let duty = divide(available, byHomesOn: listener)
         leaderWaits.whenLed(available, within: LeaderTable.electionMax) {
             let deadline = began + LeaderTable.electionMax
             let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
-            let shards = liveCluster.shards(available, ledHereSince: began + (.zero - Self.overlap))
+            let shards = duty.always + liveCluster.shards(duty.ifLed, ledHereSince: began + (.zero - Self.overlap))
             let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
                 // Java retries ListTransactions only after COORDINATOR_LOAD_IN_PROGRESS.
                 let error: ErrorCode = parts.allSatisfy { $0 != nil } ? .none : .coordinatorLoadInProgress
@@ -55,6 +58,25 @@ struct ShardLister {
             }
             for (position, shard) in shards.enumerated() { send(call(shard), until: deadline) { parts.set(position, $0) } }
         }
+    }
+
+    /// The shards that this node lists as their home, and those that it lists if it leads them.
+    private func divide(_ shards: [RaftGroupID], byHomesOn listener: ListenerName?) -> (always: [RaftGroupID], ifLed: [RaftGroupID]) {
+        guard let listener else { return ([], shards) }
+        let image = cluster.metadata
+        liveCluster.observeShardHomes(in: image, at: runtime.now)
+        var always: [RaftGroupID] = []
+        var ifLed: [RaftGroupID] = []
+        for shard in shards {
+            let listers = liveCluster.shardHomes.listers(of: shard)
+            let reachable = listers.compactMap { $0 }.filter { image.nodes[$0]?.endpoint(listener: listener.rawValue) != nil }
+            if reachable.contains(localNode.id) {
+                always.append(shard)
+            } else if reachable.count < listers.count {
+                ifLed.append(shard)
+            }
+        }
+        return (always, ifLed)
     }
 
     /// Repeats the call until the shard's leader responds.
@@ -67,7 +89,8 @@ struct ShardLister {
         guard leader != localNode.id else { return call.run(on: coordinatorClient, done: finish) }
         runtime.ask(for: LeaderTable.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
             if case .some(.some(let entries)) = outcome { return finish(entries) }
-            guard case .some = outcome, !liveCluster.isLost(leader) else { return finish(nil) }
+            let mayLackCall = cluster.metadata.featureLevel < FeatureLevel.shardHomes
+            guard case .some = outcome, mayLackCall, !liveCluster.isLost(leader) else { return finish(nil) }
             // The leader runs a release without the call, and lists the shard in its own response.
             done([])
         }

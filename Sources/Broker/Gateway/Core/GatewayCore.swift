@@ -92,7 +92,7 @@ package final class GatewayCore {
             groupShards: coordinators, transactionShards: transactions)
         shardLister = ShardLister(
             runtime: runtime, localNode: shared.localNode, liveCluster: shared.liveCluster, peerClient: shared.peerClient,
-            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient)
+            leaderWaits: leaderWaits, coordinatorClient: coordinatorClient, cluster: cluster)
         topicCreator = TopicCreator(
             localNode: shared.localNode, autoCreationLog: shared.autoCreationLog, cluster: cluster, controllerClient: controllerClient,
             leaderWaits: leaderWaits, quotas: quotas)

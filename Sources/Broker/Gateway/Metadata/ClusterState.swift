@@ -108,8 +108,8 @@ package final class ClusterState {
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }
 
     /// The same for one client. See ``BrokerListing``.
-    func nodes(unlistedFor request: Request) -> Set<NodeID> {
-        let isEarly = BrokerListing.omitsSilentNodesEarly(on: request.connection)
+    func nodes(unlistedFor request: Request, keepsSilent: Bool = false) -> Set<NodeID> {
+        let isEarly = !keepsSilent && BrokerListing.omitsSilentNodesEarly(on: request.connection)
         let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
         return BrokerListing.omitsStoppedNodesAtOnce(for: request) ? absent.union(presence.gone) : absent
     }
@@ -149,8 +149,10 @@ package final class ClusterState {
     }
 
     /// The nodes that have the request's listener, in order of id.
-    /// - Parameter withAbsent: whether to include nodes that would not respond, as administrators need.
-    package func nodes(listedFor request: Request, withAbsent: Bool = false) -> [ListedNode] {
+    /// - Parameters:
+    ///   - withAbsent: whether to include nodes that would not respond, as administrators need.
+    ///   - keepsSilent: whether to include an unresponsive node for as long as Kafka does, whatever the client.
+    package func nodes(listedFor request: Request, withAbsent: Bool = false, keepsSilent: Bool = false) -> [ListedNode] {
         if let broker = singleBroker(for: request) {
             guard listsSpareBrokers(for: request) else { return [broker] }
             return BrokerListing.singleAddressIDs.map { id in
@@ -159,7 +161,7 @@ package final class ClusterState {
                 return listed
             }
         }
-        let absent = nodes(unlistedFor: request)
+        let absent = nodes(unlistedFor: request, keepsSilent: keepsSilent)
         let listener = request.context.listener.rawValue
         return metadata.nodesInOrder.compactMap { node in
             let isAbsent = absent.contains(node.id)

@@ -13,6 +13,7 @@ package final class LiveCluster: Sendable {
     private let peerTable: PeerTable
     private let peerVoters: PeerVoters
     package let conditionTable = ConditionTable()
+    let shardHomes = ShardHomes()
 
     /// How far further elections and recoveries may take the term of a recovery ahead of the clock.
     private static let termLeadMax: UInt64 = 200
@@ -85,6 +86,16 @@ package final class LiveCluster: Sendable {
     /// On a busy machine, this looks further back.
     func shards(_ shards: [RaftGroupID], ledHereSince time: Instant) -> [RaftGroupID] {
         leaderTable.shards(shards, ledBy: own, since: time + (.zero - peerTable.extraPatience(at: time)))
+    }
+
+    /// Updates ``shardHomes``. A node stops counting on a silent peer well before any node stops advertising it.
+    package func observeShardHomes(in image: MetadataImage, at now: Instant) {
+        let presence = presence
+        let unlisted = image.nodesServingNoClient.union(longAbsent)
+        let pauseStart = now + (.zero - LeaderTable.electionMax)
+        shardHomes.observe(image, at: now) { node in
+            !unlisted.contains(node) && (presence.isServing(node) || peerTable.becameSilent(node, since: pauseStart))
+        }
     }
 
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.

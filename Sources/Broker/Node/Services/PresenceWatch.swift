@@ -33,6 +33,7 @@ final class PresenceWatch: CoreService {
         let gateway = context.gateway
         let presence = nodes.presence(seenBy: context.nodeID)
         noteAbsentNodes(presence, at: now)
+        context.liveCluster.observeShardHomes(in: gateway.metadata, at: now)
         // A controller that is cut off from the majority does not notice that for a while.
         if leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
             health.noteMetadata(heardAt: now)

@@ -81,6 +81,11 @@ public final class PeerTable: Sendable {
         }
     }
 
+    /// Whether the node is among ``silent()``, and was last heard from at `time` or later.
+    public func becameSilent(_ node: NodeID, since time: Instant) -> Bool {
+        nodes.withLock { if case .lost(let heard?) = $0[node] { heard >= time } else { false } }
+    }
+
     /// Whether a node became unresponsive after `time`, or is about to count as such because it was not heard from since `late`. The second
     /// case matters because a group can elect a new leader just before the node is marked as lost.
     public func hasSilent(since time: Instant, unheardSince late: Instant) -> Bool {

@@ -50,6 +50,63 @@ import Testing
         #expect(response.errorCode == .none && response.groups.map(\.groupId) == ["g"])
     }
 
+    /// Lists as Java does: it asks one node for the brokers, sends the request to each of them, and joins the responses.
+    /// The listings begin before the election, after it, when other clients no longer see the node, and after the pause.
+    @Test(arguments: [0, 1500, 3000, 4100]) func javaListsATransactionOnceThroughAPause(startMs: Int) throws {
+        let shard = try #require(cluster.metadata(on: 1)?.transactionShards).first
+        let coordinator = try leadingNode(of: shard)
+        let other = coordinator % 3 + 1
+        let links = try connectJavaWithTransaction(on: coordinator)
+        pause(coordinator, seconds: 4)
+        try cluster.run(for: .milliseconds(startMs))
+        let isStillLeader = leader(of: shard, on: other)?.node == NodeID(Int32(coordinator))
+        try #require(startMs > 4000 || isStillLeader == (startMs == 0))
+        #expect(try listTransactionsAsJava(on: links, from: other) == ["t"])
+    }
+
+    @Test(arguments: [false, true]) func javaListsATransactionOnceAfterItsCoordinatorHasLeft(isKilled: Bool) throws {
+        let shard = try #require(cluster.metadata(on: 1)?.transactionShards).first
+        let coordinator = try leadingNode(of: shard)
+        let former = NodeID(Int32(coordinator))
+        let other = coordinator % 3 + 1
+        let links = try connectJavaWithTransaction(on: coordinator)
+        if isKilled {
+            cluster.kill(coordinator)
+            try cluster.run(until: "the kill is noticed") { cluster.node(other)?.gateway.liveCluster.presence.gone == [former] }
+        } else {
+            try cluster.commit(.setBrokerConfigs(node: former, [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+        }
+        try cluster.run(until: "the shard has moved") { (leader(of: shard, on: other)?.node ?? former) != former }
+        #expect(try listTransactionsAsJava(on: links, from: other) == ["t"])
+    }
+
+    /// Connects to each node, and creates the transactional id `t`.
+    private func connectJavaWithTransaction(on coordinator: Int) throws -> [ClientLink] {
+        let links = try cluster.nodeIDs.map { try cluster.connect(to: $0) }
+        for link in links {
+            link.introduce(as: "apache-kafka-java", version: "4.3.0", cluster.world)
+            link.flush(cluster.world)
+        }
+        let request = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = ("t", 60_000) }
+        try #require(try send(request, version: 2, on: links[coordinator - 1]).errorCode.isNone)
+        // The homes of the shards have settled by then.
+        try cluster.run(for: LeaderTable.electionMax)
+        return links
+    }
+
+    private func listTransactionsAsJava(on links: [ClientLink], from node: Int) throws -> [String] {
+        let brokers = try send(MetadataRequest.with { $0.topics = [] }, version: 9, on: links[node - 1]).brokers
+        var responses: [ListTransactionsResponse?] = []
+        for broker in brokers {
+            let link = links[Int(broker.nodeId) - 1]
+            link.ask(ListTransactionsRequest(), 0...0, cluster.world) { response, _ in responses.append(response) }
+            link.flush(cluster.world)
+        }
+        try cluster.run(until: "the nodes respond") { responses.count == brokers.count }
+        #expect(responses.allSatisfy { $0?.errorCode.isNone == true })
+        return responses.compactMap { $0 }.flatMap { $0.transactionStates }.map { $0.transactionalId }
+    }
+
     /// The pause is long enough to end all other forwarding on the connection.
     @Test func aPausedCoordinatorRelaysLibrdkafkasAdminCalls() throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))

@@ -212,10 +212,12 @@ struct MetadataHandler: RequestHandler, Unaudited {
     }
 
     private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
-        .with {
+        // Java's admin client requests no topics before it lists transactions, and must then ask a paused node too (`ShardHomes`).
+        let keepsSilent = message.topics?.isEmpty == true && BrokerListing.isJava(request.connection)
+        return .with {
             $0.clusterId = "\(cluster.metadata.clusterID)"
             $0.controllerId = cluster.controller(listedFor: request)
-            $0.brokers = cluster.nodes(listedFor: request).map { node in
+            $0.brokers = cluster.nodes(listedFor: request, keepsSilent: keepsSilent).map { node in
                 .with {
                     $0.nodeId = node.record.id.rawValue
                     $0.host = node.endpoint.host

@@ -4,7 +4,7 @@ import KafkaProtocol
 import PeerCalls
 import TransactionCoordinator
 
-/// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, sorted.
+/// ListTransactions, v0-v2 (KIP-664): the transactional ids that this node coordinates, sorted. For Java, see ``ShardHomes``.
 ///
 /// - v1: a filter by transaction duration (KIP-994).
 /// - v2: a filter by a pattern of ids (KIP-1152).
@@ -29,7 +29,9 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
         let known = TransactionImage.Phase.allCases.map(\.kafkaName)
         let states = message.stateFilters.isEmpty ? known : known.filter(message.stateFilters.contains)
         let producers = Set(message.producerIdFilters)
-        shardLister.list(cluster.metadata.transactionShards) {
+        // The entry node of a single-address listener removes duplicates itself.
+        let keepsDuplicates = BrokerListing.isJava(request.connection) && !request.connection.isForwarded
+        shardLister.list(cluster.metadata.transactionShards, byHomesOn: keepsDuplicates ? request.context.listener : nil) {
             ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
         } done: { transactions, error in
             var response = ListTransactionsResponse()
