@@ -60,6 +60,15 @@ struct ClusterPlanTests {
         #expect(RecoverGroups.orphans(among: partitions).isEmpty != lacksMajority)
     }
 
+    @Test(arguments: [1, 3] as [Int32]) func aRecoveryBelievesAnInSyncReplicaThatKnowsNoLeader(node: Int32) {
+        var view = Self.view(1...3, [[1, 2]])
+        view.topics[0].partitions[0].inSync = [1, 2]
+        var partitions = RecoverGroups.partitions(in: view, voters: [:])
+        view.topics[0].partitions[0].leader = -1
+        RecoverGroups.clearLeaders(in: &partitions, unknownTo: node, whoseViewIs: view)
+        #expect(RecoverGroups.orphans(among: partitions).count == (node == 1 ? 1 : 0))
+    }
+
     @Test(arguments: [[1, 2, 3], [1, 2, 4, 3], [1, 2, 4]] as [[Int32]])
     func aMoveDoesNotChangeTheReplicationFactor(listed: [Int32]) {
         var move = ListPartitionReassignmentsResponse.OngoingPartitionReassignment()

@@ -4,7 +4,7 @@ package import Raft
 package import Replication
 import Synchronization
 
-/// Which nodes are alive, lead and lag, as this node sees it. It only reads: replication and the node write the tables. Any thread.
+/// Which nodes are alive, lead and lag, as this node sees it. Replication and the node keep the tables up to date. Any thread.
 package final class LiveCluster: Sendable {
     private let own: NodeID
     private let metadata: MetadataCell
@@ -32,6 +32,8 @@ package final class LiveCluster: Sendable {
     package func leader(of group: RaftGroupID) -> LeaderTable.Leader? { leaderTable.leader(of: group) }
 
     package func leaders(of groups: some Sequence<RaftGroupID>) -> [LeaderTable.Leader?] { leaderTable.leaders(of: groups) }
+
+    package func forgetLeader(_ node: NodeID, of group: RaftGroupID) { leaderTable.resign(group, from: node) }
 
     var servesAnyGroup: Bool { leaderTable.servesAnyGroup(own: own) }
 

@@ -97,6 +97,27 @@ import Testing
         #expect(response.replicaElectionResults.flatMap(\.partitionResult).map(\.errorCode) == [expected])
     }
 
+    /// The request goes to node 1, which has no replica.
+    @Test func anUncleanElectionSucceedsOnANodeThatStillBelievesInTheFormerLeader() throws {
+        let cluster = try ClusterFixture(nodes: 3)
+        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
+        topic.assignments = [.with { $0.brokerIds = [2, 3] }]
+        let creation = CreateTopicsRequest.with { ($0.topics, $0.timeoutMs) = ([topic], 10_000) }
+        let created: CreateTopicsResponse = try cluster.send(creation, version: 5)
+        try #require(created.topics.map(\.errorCode) == [ErrorCode.none])
+        try cluster.advance(by: .seconds(3))
+        try cluster.stop(3)
+        try cluster.startEmpty(3)
+        try cluster.advance(by: .seconds(8))
+        let gateway = try #require(cluster.members[1]).node.gateway
+        let group = try #require(gateway.metadata.current.partition("t", 0)).group
+        try #require(gateway.leaders.leader(of: group)?.node == NodeID(2))
+        var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 20_000) }
+        request.topicPartitions = [.with { ($0.topic, $0.partitions) = ("t", [0]) }]
+        let response: ElectLeadersResponse = try cluster.send(request, version: 2)
+        #expect(response.replicaElectionResults.flatMap(\.partitionResult).map(\.errorCode) == [ErrorCode.none])
+    }
+
     @Test func aPartitionWithoutAReplicaRestartsEmptyOnlyWithConsent() throws {
         let cluster = try ClusterFixture(nodes: 3)
         var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }

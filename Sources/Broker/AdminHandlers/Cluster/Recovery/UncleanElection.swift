@@ -172,6 +172,7 @@ final class UncleanElection {
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
                 lastTerm: lostTermMax(of: group, in: topic, reports[group] ?? []), running: running)
+            if lost.hasLostMajority { forgetDeposedLeader(of: group, lost.reports) }
             let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
             if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
@@ -203,6 +204,14 @@ final class UncleanElection {
             mayCommitInPart = !areAborted
             finish(waits, before: started)
         }.abort(in: recovered, image)
+    }
+
+    /// A leader that steps down announces nothing, so other nodes believe in it until it has a successor.
+    private func forgetDeposedLeader(of group: RaftGroupID, _ reports: [MemberReport]) {
+        guard let node = liveCluster.leader(of: group)?.node, reports.contains(where: { $0.member.node == node && !$0.isLed }) else {
+            return
+        }
+        liveCluster.forgetLeader(node, of: group)
     }
 
     /// The topic `__consumer_offsets` loses nothing, because it is written again.

@@ -5,6 +5,7 @@ import DisplayText
 import Environment
 import Foundation
 import KafkaClient
+import KafkaMessages
 import KafkaProtocol
 
 struct RecoverGroups: AsyncParsableCommand {
@@ -132,11 +133,11 @@ struct RecoverGroups: AsyncParsableCommand {
     }
 
     private func leaderless(_ client: KafkaClient) async throws -> [Place] {
-        var orphans = Self.orphans(among: try await selection(client))
+        var orphans = try await findOrphans(client)
         if !orphans.isEmpty {
             // An election, or replicas that have just caught up, must not look like a loss.
             try await Task.sleep(for: .milliseconds(1500))
-            orphans = Self.orphans(among: try await selection(client)).filter(Set(orphans).contains)
+            orphans = try await findOrphans(client).filter(Set(orphans).contains)
         }
         let partitions = orphans.map { Place(name: Self.name(ofPartition: $0), isRecovered: false) }
         guard topic.isEmpty else { return partitions }
@@ -144,6 +145,34 @@ struct RecoverGroups: AsyncParsableCommand {
         guard account.shardsWithoutLeader > 0 else { return partitions }
         let problem = "no leader in \(account.shardsWithoutLeader.counting("shard"))"
         return [Place(name: "coordinators", isRecovered: false, problem: problem)] + partitions
+    }
+
+    /// A node may still name a leader that has stepped down or lost its disk, so the partitions' in-sync replicas are asked too.
+    private func findOrphans(_ client: KafkaClient) async throws -> [TopicPartition] {
+        var partitions = try await selection(client)
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
+        let replicas = Set(partitions.values.flatMap(\.inSync))
+        let nodes = view.brokers.map(\.id).filter { replicas.contains($0) }
+        let request = MetadataRequest.with { $0.topics = nil }
+        for (node, result) in await MergedListing(client).send(request, to: nodes) {
+            switch result {
+            case .success(let response): Self.clearLeaders(in: &partitions, unknownTo: node, whoseViewIs: ClusterView(response))
+            case .failure(let error): Console.note("the list may be incomplete, because node \(node) did not respond: \(error)")
+            }
+        }
+        return Self.orphans(among: partitions)
+    }
+
+    /// Only an in-sync replica counts. Any other node may merely be cut off from the leader.
+    static func clearLeaders(
+        in partitions: inout [TopicPartition: ClusterView.Partition], unknownTo node: Int32, whoseViewIs view: ClusterView
+    ) {
+        for topic in view.topics {
+            for partition in topic.partitions where partition.leader < 0 {
+                let place = TopicPartition(topic.name, partition.index)
+                if partitions[place]?.inSync.contains(node) == true { partitions[place]?.leader = -1 }
+            }
+        }
     }
 
     /// - Throws: if `--topic` names a topic or partition that does not exist.
