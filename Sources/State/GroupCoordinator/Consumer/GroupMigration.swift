@@ -131,7 +131,7 @@ struct GroupMigration {
         state.log(.consumer(.ended(at: decision.wallTime)), of: name, in: &decision)
     }
 
-    /// Makes the group classic if it has only classic members, and all have their targets.
+    /// Makes the group classic if it has only classic members, and all have reached the epoch of the target assignment.
     ///
     /// Kafka does not wait for that. A member that is still at an older epoch would get ILLEGAL_GENERATION for its last commit.
     ///
@@ -160,9 +160,11 @@ struct GroupMigration {
     /// The generation that the group would have as a classic group; nil if it cannot become one yet.
     private func classicGeneration(of group: LiveConsumerGroup) -> GroupRecord.Generation? {
         let logged = group.logged
-        guard logged.index.classicMembers == logged.members.count, logged.isStable, state.catalog.settings.allowsDowngrade else {
-            return nil
-        }
+        // No member knows a later group epoch, and the classic group needs no target for it.
+        let epoch = logged.assignmentEpoch
+        guard logged.index.classicMembers == logged.members.count, state.catalog.settings.allowsDowngrade,
+            logged.members.unordered.allSatisfy({ $0.progress.epoch == epoch && $0.progress.revoking.isEmpty })
+        else { return nil }
         // A classic group would reject the members beyond `group.max.size` when they rejoin, which is fatal to their clients.
         guard logged.members.count <= Int(state.settings.membersMax) else { return nil }
         let members = logged.members.inOrder.map { id, member in
@@ -179,10 +181,10 @@ struct GroupMigration {
             guard member.protocols.first?.name == name else { return nil }
         }
         let fact = RebalanceFact(
-            generation: logged.epoch, begunAt: WallTime(milliseconds: 0), causes: [], joinMilliseconds: 0, lastToJoin: nil,
+            generation: epoch, begunAt: WallTime(milliseconds: 0), causes: [], joinMilliseconds: 0, lastToJoin: nil,
             members: Int32(clamping: members.count))
         return GroupRecord.Generation(
-            number: logged.epoch, protocolType: ConsumerProtocolBytes.protocolType, protocolName: name, leader: leader.id, members: members,
+            number: epoch, protocolType: ConsumerProtocolBytes.protocolType, protocolName: name, leader: leader.id, members: members,
             fact: fact)
     }
 }

@@ -188,6 +188,23 @@ struct GroupMigrationTests {
         #expect(coordinator.state("g") == "PreparingRebalance" && classic.beat() == .rebalanceInProgress)
     }
 
+    @Test func aDowngradeDoesNotWaitForClassicMembersToGetTheirPartitions() {
+        let (a, classic) = (coordinator.stableConsumers("a")[0], TestMember(coordinator))
+        #expect(classic.rejoin() == [])
+        a.leave()
+        #expect(coordinator.state("g") == "PreparingRebalance" && classic.beat() == .rebalanceInProgress)
+        #expect(classic.join().value?.leader == classic.id)
+    }
+
+    @Test func aDowngradeDoesNotWaitForTheNextTarget() {
+        coordinator.metadata.change { $0.timing.assignmentInterval = .seconds(10) }
+        let (a, classic) = (coordinator.stableConsumers("a")[0], TestMember(coordinator))
+        #expect(classic.rejoin() == [] && coordinator.consumerGroup?.hasCurrentTarget == false)
+        a.leave()
+        #expect(coordinator.state("g") == "PreparingRebalance" && classic.beat() == .rebalanceInProgress)
+        #expect(coordinator.commit([0], member: classic.id, epoch: classic.generation, version: 7) == ErrorCode.none)
+    }
+
     @Test(arguments: [["t"], ["t", "u"]]) func aClassicSuccessorOfTheLastStaticConsumerBecomesTheGroupLeader(topics: [String]) {
         coordinator.stableConsumers("a", isStatic: true)[0].send { $0.serverAssignor = "uniform" }
         let successor = TestMember(coordinator, instance: "i-a")
