@@ -10,6 +10,8 @@ package struct GroupClient: Sendable {
     package var isProven: Bool
     /// Whether the client software is Sarama, or cannot be told from it.
     package var mayBeSarama = false
+    /// Whether the client has named its software in ApiVersions, as the libraries of the consumer and streams protocols do.
+    package var isNamed = true
     /// Whether another node forwards the client's requests.
     package var isForwarded = false
     /// The user that is charged for the memory of the client's groups; nil if unknown.

@@ -102,6 +102,16 @@ struct ConsumerMembershipTests {
         #expect(a.partitions == [0, 1])
     }
 
+    @Test(arguments: [false, true]) func onlyANamedLibraryMustAcknowledgeBeforeItsStepOnANewConnection(isNamed: Bool) {
+        let a = TestConsumer(coordinator, "a")
+        a.client.isNamed = isNamed
+        a.join()
+        TestConsumer(coordinator, "b").join()
+        a.reconnect()
+        a.send()
+        #expect(a.partitions.count == (isNamed ? 4 : 2))
+    }
+
     @Test func aRepeatedAcknowledgementGetsTheGainThatWasLost() {
         let (a, b) = (coordinator.stableConsumers("a")[0], TestConsumer(coordinator, "b"))
         b.join()

@@ -95,6 +95,16 @@ struct StreamsGroupTests {
         #expect(a.told.count == 4 && a.beat() == .none && a.told.count == 2)
     }
 
+    @Test(arguments: [false, true])
+    func onlyANamedLibraryMustNameItsTasksBeforeItsStepOnANewConnection(isNamed: Bool) {
+        let a = coordinator.stableStreamsMembers("a")[0]
+        TestStreamsMember(coordinator, "b").beat()
+        a.client.isNamed = isNamed
+        a.reconnect()
+        a.beat { ($0.activeTasks, $0.standbyTasks, $0.warmupTasks) = (nil, nil, nil) }
+        #expect(a.told.count == (isNamed ? 4 : 2))
+    }
+
     @Test func aMemberThatDoesNotRevokeIsRemoved() {
         let a = coordinator.stableStreamsMembers("a")[0]
         let b = TestStreamsMember(coordinator, "b")

@@ -42,6 +42,7 @@ package final class GroupSession {
             connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote),
             isProven: ProvenClients.contain(software, clientID: clientID))
         client.holding = ProvenClients.holding(of: software)
+        client.isNamed = software != nil
         client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
         client.connectedAt = connection.openedAt
         client.isForwarded = connection.isForwarded
@@ -59,6 +60,7 @@ package final class GroupSession {
         self.software = software
         client.isProven = ProvenClients.contain(software, clientID: clientID)
         client.holding = ProvenClients.holding(of: software)
+        client.isNamed = software != nil
         client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
     }
 

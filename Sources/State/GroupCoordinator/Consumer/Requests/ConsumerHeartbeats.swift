@@ -182,7 +182,8 @@ package final class ConsumerHeartbeats {
         let isOnOtherConnection = former?.id != client.connection
         // Such a request may have been overtaken by a later one, so what it says about the member's partitions may be outdated.
         let isFromOlderConnection = isOnOtherConnection && former.map { client.connectedAt < $0.openedAt } ?? false
-        let mayLackAssignment = isOnOtherConnection && !member.isAcknowledged
+        // A client without a name may use a new connection for each heartbeat, and must still move on.
+        let mayLackAssignment = isOnOtherConnection && !member.isAcknowledged && client.isNamed
         // librdkafka repeats a request that timed out as it was, often without its partitions. It never acknowledges a missed step.
         let hasMissedResponse = epoch != 0 && (epoch != group.logged(member).progress.epoch || (mayLackAssignment && owned == nil))
         let isRepeat = hasMissedResponse || (isFromOlderConnection && !group.logged(member).isAway)

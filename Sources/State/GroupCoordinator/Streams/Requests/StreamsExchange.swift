@@ -24,6 +24,8 @@ struct StreamsExchange {
         case current
         /// The member may have missed its tasks, so the response repeats them.
         case mayHaveMissedTasks
+        /// A client without a name may use a new connection for each heartbeat. It takes its step, and the response has its tasks.
+        case reconnected
         /// It is from an earlier epoch or connection, so the member takes no step.
         case outdated
     }
@@ -34,11 +36,11 @@ struct StreamsExchange {
         let before = group.logged(member).progress
         let report = noteReport(owned: owned, of: before)
         table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: decision.now)
-        if report == .current { advance(owned: owned, &decision) }
+        if report == .current || report == .reconnected { advance(owned: owned, &decision) }
 
         let logged = group.logged(member)
         var response = StreamsGroupHeartbeatResponse.bare(member: member.id, epoch: logged.progress.epoch)
-        if isJoin || report == .mayHaveMissedTasks || !logged.progress.hasSameAssignment(as: before) {
+        if isJoin || report == .mayHaveMissedTasks || report == .reconnected || !logged.progress.hasSameAssignment(as: before) {
             response.activeTasks = taskIDs(logged.assigned.filter { !$0.isStandby })
             response.standbyTasks = taskIDs(logged.assigned.filter(\.isStandby))
             response.warmupTasks = []
@@ -73,7 +75,7 @@ struct StreamsExchange {
         if isJoin { return .current }
         if request.memberEpoch != progress.epoch { return namesAssignment ? .outdated : .mayHaveMissedTasks }
         if namesAssignment { return .current }
-        if isOnOtherConnection { return .mayHaveMissedTasks }
+        if isOnOtherConnection { return client.isNamed ? .mayHaveMissedTasks : .reconnected }
         guard let owned else { return .current }
         // Kafka Streams names its tasks only after a change or an error. It would never acknowledge a step that it has missed, nor one
         // that undoes such a step.
