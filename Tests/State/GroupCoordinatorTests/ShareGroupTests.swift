@@ -122,6 +122,15 @@ struct ShareGroupTests {
         #expect(try heartbeat("b", epoch: 3).errorCode == .unknownMemberId)
     }
 
+    @Test func aNewEpochBringsNoUnchangedAssignmentUnlessTheCoordinatorIsNew() throws {
+        try start("a")
+        try heartbeat("b")
+        let response = try heartbeat("a", epoch: 3)
+        #expect(response.memberEpoch == 4 && response.assignment == nil)
+        host.changeLeader()
+        #expect(try heartbeat("a", epoch: 3).assignment != nil)
+    }
+
     @Test func noPartitionDependsOnOneMember() throws {
         try start("a", "b", "c")
         #expect(try ["a", "b", "c"].flatMap { try partitions(of: $0) ?? [] }.sorted() == [0, 0, 1, 1, 2, 2])

@@ -34,6 +34,8 @@ struct ShareAssignments {
         guard hasNewEpoch || !plan.changes.isEmpty else { return }
         if !hasNewEpoch { group.raiseEpoch(&decision) }
         group.log(.assignment(plan.changes), &decision)
+        let epoch = group.logged.assignmentEpoch
+        for change in plan.changes { group.members[change.member]?.assignedIn = epoch }
     }
 
     /// Nil if there is no memory for the assignment, which shows in the node's health.

@@ -21,6 +21,8 @@ final class LiveShareMember: TrackedMember {
     let id: String
     /// The epoch in the member's last response.
     var epoch: Int32
+    /// The member's partitions have not changed since this epoch.
+    var assignedIn: Int32
     var connection: ConnectionID?
     var lastSeen: Instant
     /// When the member counts as unresponsive, so that others get its partitions too; nil if it already does.
@@ -33,6 +35,7 @@ final class LiveShareMember: TrackedMember {
     init(_ id: String, epoch: Int32, at now: Instant) {
         self.id = id
         self.epoch = epoch
+        assignedIn = epoch
         lastSeen = now
         unresponsiveAt = now
         sessionDeadline = now

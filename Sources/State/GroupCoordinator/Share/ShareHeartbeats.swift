@@ -23,7 +23,8 @@ package struct ShareHeartbeats {
             var response = request.memberEpoch < 0 ? try leave(request, &decision) : try serve(request, from: client, &decision)
             response.errorMessage = nil
             // A response that changes nothing does no harm when it comes from a deposed coordinator.
-            if response.assignment == nil { decision.answerUnconfirmed(reply, response) } else { decision.respond(reply, response) }
+            let isHarmless = response.assignment == nil && response.memberEpoch == request.memberEpoch
+            if isHarmless { decision.answerUnconfirmed(reply, response) } else { decision.respond(reply, response) }
         } catch {
             decision.respond(
                 reply,
@@ -97,7 +98,7 @@ package struct ShareHeartbeats {
         response.memberEpoch = member.epoch
         response.heartbeatIntervalMs = member.pace.advertise()
         // This also repeats an assignment whose response was lost.
-        if member.epoch != request.memberEpoch || request.subscribedTopicNames != nil {
+        if request.memberEpoch < member.assignedIn || request.subscribedTopicNames != nil {
             var assignment = ShareGroupHeartbeatResponse.Assignment()
             assignment.topicPartitions = (group.logged.members[member.id]?.partitions ?? []).byTopic.map { run in
                 .with {

@@ -9,7 +9,7 @@ import KafkaProtocol
 /// ShareGroupHeartbeat, v1 (KIP-932). Clients that are known to tolerate it (``ProvenClients``) get a short interval.
 struct ShareGroupHeartbeatHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...1
-    /// A retry is safe, because the coordinator repeats the assignment for any older epoch.
+    /// A retry is safe, because the coordinator repeats an assignment that is newer than the request's epoch.
     static let forwarding = ForwardingRule(carriesMembers: true) { planner in
         planner.start { (message: ShareGroupHeartbeatRequest) -> CoordinatorPlans.Whole<ShareGroupHeartbeatRequest>? in
             var plan = CoordinatorPlans.Whole<ShareGroupHeartbeatRequest>.whole(
