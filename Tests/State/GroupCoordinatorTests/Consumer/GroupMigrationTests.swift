@@ -210,7 +210,7 @@ struct GroupMigrationTests {
         let successor = TestMember(coordinator, instance: "i-a")
         successor.subscribe(to: topics)
         successor.enter(successor.join())
-        #expect(successor.sync().value?.errorCode == ErrorCode.none)
+        #expect(coordinator.state("g") == "PreparingRebalance" && successor.sync().value?.errorCode == .rebalanceInProgress)
         #expect(successor.beat() == .rebalanceInProgress)
         #expect(successor.join().value?.leader == successor.id)
     }

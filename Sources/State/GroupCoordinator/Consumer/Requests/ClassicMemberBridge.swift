@@ -57,6 +57,8 @@ struct ClassicMemberBridge {
             response.memberId = id
             response.protocolType = request.protocolType
             response.protocolName = protocols.first?.name
+            // It may have replaced the last member of the consumer protocol.
+            if isNewID, former != nil { _ = roster.migration.downgradeIfReady(group, &decision) }
             return response
         } catch {
             return .failed(error.code, member: "")
