@@ -41,7 +41,7 @@ def test_a_moving_partition_is_described_by_its_real_members(new_cluster: NewClu
     first.martlet("topics", "reassign", "t", "--replicas", "3,2", "--allow-lower-fault-tolerance", "--no-wait")
     until("only node 3 is still copying", lambda: members() == (1, [3, 2, 1], [2, 1]))
     assert report(first)["nodesThatMayStop"] == []
-    assert "t-0 is still moving to node 3" in run_cluster(cluster, "transfer", "--to", "3", "--topic", "t", "--timeout", "5", status=1).stderr
+    assert "t-0 is still moving to node 3" in run_cluster(cluster, "transfer", "--to", "3", "--topic", "t", "--timeout", "5", status=64).stderr
     assert [topic["replicationFactor"] for topic in json.loads(first.martlet("topics", "list", "--output", "json"))] == [1]
     change(first, "cluster", "configure", "--node", "3", "--delete", "limits.snapshots.bytes-per-second")
     until("the move has ended", lambda: members()[1:] == ([3, 2], [3, 2]))

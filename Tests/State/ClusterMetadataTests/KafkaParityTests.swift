@@ -133,4 +133,11 @@ struct KafkaParityTests {
         let move = PartitionMove(topic: "a", partition: 0, replicas: [node, NodeID(2)])
         #expect(image.movePartitions([move], changesFactor: false).value[0]?.message == "The replication factor is changed from 1 to 2")
     }
+
+    @Test mutating func aMovingPartitionHasTheReplicationFactorOfItsTarget() {
+        image.replay(.moveReplicas(topic: KafkaUUID(high: 1, low: 2), [ReplicaMove(partition: 0, replicas: [node, NodeID(2)])]))
+        let moves = [[NodeID(2), node], [node]].map { PartitionMove(topic: "a", partition: 0, replicas: $0) }
+        let messages = image.movePartitions(moves, changesFactor: false).value.map { $0?.message }
+        #expect(messages == [nil, "The replication factor is changed from 2 to 1"])
+    }
 }

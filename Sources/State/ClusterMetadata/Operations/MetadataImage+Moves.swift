@@ -51,7 +51,8 @@ extension MetadataImage {
         let replicas: [NodeID]
         if let wanted = move.replicas {
             try placer.check(wanted, count: wanted.count, current: partition.replicas)
-            let factor = (moves[partition.group] ?? partition.replicas).count
+            // As in Kafka, the factor of a moving partition is that of its target.
+            let factor = partition.replicas.count
             guard changesFactor || wanted.count == factor else {
                 throw OperationError(.invalidReplicationFactor, "The replication factor is changed from \(factor) to \(wanted.count)")
             }
