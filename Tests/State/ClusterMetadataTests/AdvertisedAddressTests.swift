@@ -16,6 +16,7 @@ struct AdvertisedAddressTests {
         let alteration = ConfigAlteration(resource: .node(record.id), operations: [operation], replacesAll: false)
         let decision = image.alterConfigs([alteration], node: record.id, staticConfigs: [:], limits: MetadataLimits())
         for command in decision.commands { image.replay(command) }
+        if let error = decision.value[0] { #expect(error.kind == .invalidRequest) }
         return decision.value[0]?.message
     }
 

@@ -232,7 +232,7 @@ struct ConfigTests {
         #expect(alter(&image, of: .node(NodeID(1)), set("node.id", "7")) == .invalidRequest)
         #expect(
             alter(&image, of: .clusterDefaults, set("group.min.session.timeout.ms", "9"), set("group.max.session.timeout.ms", "8"))
-                == .invalidConfig)
+                == .invalidRequest)
         #expect(alter(&image, of: .clusterDefaults, set("node.state", "drained")) == .invalidRequest)
         #expect(alter(&image, set("min.compaction.lag.ms", "9"), set("max.compaction.lag.ms", "8")) == .invalidConfig)
         #expect(

@@ -102,6 +102,14 @@ struct KafkaParityTests {
         #expect(errors[2]?.message == "Null value not supported for : retention.bytes")
     }
 
+    @Test(arguments: [("num.partitions", "many"), ("max.connections.per.ip", "0")])
+    func anInvalidValueOfABrokerSettingIsAnInvalidRequest(name: String, value: String) {
+        let operation = ConfigOperation(name: name, verb: .set, value: value)
+        let alteration = ConfigAlteration(resource: .node(node), operations: [operation], replacesAll: false)
+        let errors = image.alterConfigs([alteration], node: node, staticConfigs: [:], limits: MetadataLimits()).value
+        #expect(errors[0]?.kind == .invalidRequest)
+    }
+
     private func failure<Value>(_ results: [Result<Value, OperationError>]) -> OperationError? {
         guard case .failure(let error) = results[0] else { return nil }
         return error

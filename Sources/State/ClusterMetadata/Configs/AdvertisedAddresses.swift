@@ -24,7 +24,7 @@ enum AdvertisedAddresses {
             guard let found = endpoint(entry, among: listeners), seen.insert(found.listener).inserted else {
                 let allowed = "NAME://HOST:PORT that clients can connect to, at most once for each listener of node \(id)"
                 let problem = ConfigProblem(key, value, allowed: "\(allowed) (\(listeners.joined(separator: ", ")))")
-                throw OperationError(.invalidConfig, problem.answer)
+                throw OperationError(.invalidRequest, problem.answer)
             }
         }
     }

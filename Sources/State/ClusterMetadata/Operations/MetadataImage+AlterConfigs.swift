@@ -38,7 +38,7 @@ extension MetadataImage {
             configs[operation.name] = try table.value(after: operation, limits)
         }
         ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
-        if let problem = table.problemTogether(configs) { throw OperationError(.invalidConfig, problem.answer) }
+        if let problem = table.problemTogether(configs) { throw table.refusal(problem) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
         try AdvertisedAddresses.check(configs, of: alteration.resource, in: self)
@@ -112,6 +112,11 @@ private struct ConfigTable {
     let problemTogether: ([String: String]) -> ConfigProblem?
     let command: ([ConfigUpdate]) -> MetadataCommand
 
+    /// Kafka reports an invalid value of a broker setting as an invalid request (KAFKA-13609).
+    func refusal(_ problem: ConfigProblem) -> OperationError {
+        OperationError(kind == "broker" ? .invalidRequest : .invalidConfig, problem.answer)
+    }
+
     /// Why a setting cannot change here, and what to do instead; nil if it can.
     private func fixed(_ definition: ConfigDefinition) -> String? {
         switch Self.narrowed[definition.name] ?? definition.update {
@@ -153,6 +158,10 @@ private struct ConfigTable {
 
     private func normalized(_ definition: ConfigDefinition, _ value: String) throws(OperationError) -> String {
         if let bound = GroupConfigs.crossedBound(of: definition, by: value) { throw OperationError(.invalidConfig, bound) }
-        return try MetadataImage.valid { () throws(ConfigProblem) in try definition.normalized(value) }
+        do throws(ConfigProblem) {
+            return try definition.normalized(value)
+        } catch {
+            throw refusal(error)
+        }
     }
 }
