@@ -73,11 +73,17 @@ struct KafkaParityTests {
         #expect(message == "\(name) must be \(bound)")
     }
 
-    @Test mutating func aHeartbeatIntervalIsComparedOnlyWithTheGroupsOwnSessionTimeout() {
-        set("streams.heartbeat.interval.ms", "50000", of: .group("g"), statics: ["group.streams.max.heartbeat.interval.ms": "55000"])
-        #expect(image.groupConfigs["g"] == ["streams.heartbeat.interval.ms": "50000"])
-        let message = set("streams.session.timeout.ms", "50000", of: .group("g"))
-        #expect(message == "streams.session.timeout.ms must be greater than streams.heartbeat.interval.ms")
+    @Test(arguments: ["consumer", "share", "streams"])
+    mutating func aNewHeartbeatIntervalMustBeBelowTheDefaultSessionTimeout(kind: String) {
+        let name = "\(kind).heartbeat.interval.ms"
+        let message = set(name, "50000", of: .group("g"), statics: ["group.\(kind).max.heartbeat.interval.ms": "55000"])
+        #expect(message == "\(kind).session.timeout.ms must be greater than \(name)")
+    }
+
+    @Test mutating func aStoredHeartbeatIntervalBlocksNoOtherChange() {
+        image.replay(.setGroupConfigs(group: "g", [ConfigUpdate(name: "streams.heartbeat.interval.ms", value: "50000")]))
+        let message = set("streams.num.standby.replicas", "1", of: .group("g"))
+        #expect(message == nil)
     }
 
     @Test(arguments: [

@@ -34,14 +34,18 @@ package enum GroupConfigs {
 
     /// Checks the constraints between a group's settings. Returns nil if they hold.
     ///
-    /// Unlike Kafka, it ignores the broker's defaults. Stored settings that exceed those must still be changed, mirrored and restored.
-    static func problem(together configs: [String: String]) -> ConfigProblem? {
+    /// A heartbeat interval and a session timeout are compared only if one of them changes. Release 0.6.0 stored intervals above the
+    /// default session timeout, and those must not block other changes.
+    static func problem(together configs: [String: String], after old: [String: String], _ broker: BrokerSettings) -> ConfigProblem? {
         for kind in ["consumer", "share", "streams"] {
             let name = "\(kind).session.timeout.ms"
-            guard let session = configs[name].flatMap({ Int64($0) }),
-                let heartbeat = configs["\(kind).heartbeat.interval.ms"].flatMap({ Int64($0) }), heartbeat >= session
+            let interval = "\(kind).heartbeat.interval.ms"
+            guard configs[name] != old[name] || configs[interval] != old[interval] else { continue }
+            let timeout: String? = configs[name] ?? broker.text("group.\(name)")
+            guard let session = timeout.flatMap({ Int64($0) }), let heartbeat = configs[interval].flatMap({ Int64($0) }),
+                heartbeat >= session
             else { continue }
-            return ConfigProblem("\(name) must be greater than \(kind).heartbeat.interval.ms")
+            return ConfigProblem("\(name) must be greater than \(interval)")
         }
         return ShareDeliveryConfigs.problem(in: configs)
     }

@@ -81,7 +81,11 @@ extension MetadataImage {
                 kind: "group", current: groupConfigs[group] ?? [:],
                 definition: { name in GroupConfigs.definition(name, in: self, node: node, staticConfigs: staticConfigs) },
                 fallback: { _ in nil },
-                problemTogether: GroupConfigs.problem(together:), command: { .setGroupConfigs(group: group, $0) })
+                problemTogether: { configs in
+                    GroupConfigs.problem(
+                        together: configs, after: groupConfigs[group] ?? [:],
+                        BrokerSettings(of: node, in: self, staticConfigs: staticConfigs))
+                }, command: { .setGroupConfigs(group: group, $0) })
         }
     }
 
