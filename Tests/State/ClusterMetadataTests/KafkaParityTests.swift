@@ -116,6 +116,11 @@ struct KafkaParityTests {
         #expect(errors[0]?.kind == .invalidRequest)
     }
 
+    @Test mutating func aStaticBrokerSettingIsRejectedInKafkasWords() {
+        let message = set("security.inter.broker.protocol", "PLAINTEXT", of: .node(node))
+        #expect(message?.hasPrefix("Cannot update these configs dynamically: [security.inter.broker.protocol]") == true)
+    }
+
     private func failure<Value>(_ results: [Result<Value, OperationError>]) -> OperationError? {
         guard case .failure(let error) = results[0] else { return nil }
         return error

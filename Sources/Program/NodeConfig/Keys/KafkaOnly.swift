@@ -84,7 +84,7 @@ enum KafkaOnly {
         offsets.commit.required.acks offsets.commit.timeout.ms offsets.load.buffer.size offsets.topic.compression.codec
         offsets.topic.segment.bytes producer.id.expiration.check.interval.ms
         producer.purgatory.purge.interval.requests queued.max.request.bytes queued.max.requests request.timeout.ms reserved.broker.max.id
-        security.inter.broker.protocol server.max.startup.time.ms socket.connection.setup.timeout.max.ms
+        server.max.startup.time.ms socket.connection.setup.timeout.max.ms
         socket.connection.setup.timeout.ms socket.listen.backlog.size ssl.allow.dn.changes ssl.allow.san.changes
         ssl.endpoint.identification.algorithm ssl.protocol
         ssl.secure.random.implementation telemetry.max.bytes

@@ -26,6 +26,7 @@ extension BrokerConfigs {
             "replica.alter.log.dirs.io.max.bytes.per.second", .long, "\(Int64.max)", .atLeast(0), isListedOnlyWhenSet: true,
             "In Kafka, the rate at which replicas move between the directories of a broker. A Martlet node has one directory."),
         start("process.roles", .list, "broker,controller", .any, "Every Martlet node is both broker and controller."),
+        start("security.inter.broker.protocol", .string, nil, .any, "In Kafka, the protocol between brokers."),
         start(
             "broker.session.timeout.ms", .int, "9000", .any,
             "In Kafka, how long a broker may miss heartbeats before it is fenced. Martlet uses limits.metadata.absence-max-ms instead."),

@@ -128,7 +128,8 @@ private struct ConfigTable {
         case .ofNode: isForAll ? "\(definition.name) is a per-node setting: specify the node" : nil
         case .ofCluster: isForAll ? nil : "\(definition.name) is a setting of the whole cluster: do not specify a node"
         case .atStart:
-            "Cannot update these configs dynamically: \(definition.name). Set it in the configuration of each node, and do a rolling restart"
+            "Cannot update these configs dynamically: [\(definition.name)]. "
+                + "Set it in the configuration of each node, and do a rolling restart"
                 + (definition.name.hasSuffix("store.location") ? "; the file's content is reloaded as soon as it changes" : "")
         }
     }

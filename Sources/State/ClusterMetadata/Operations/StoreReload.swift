@@ -17,7 +17,7 @@ enum StoreReload {
         guard let current, operation.value == current else {
             throw OperationError(
                 .invalidRequest,
-                "Cannot update these configs dynamically: \(operation.name). Replace the file at its current path, and the node reloads it")
+                "Cannot update these configs dynamically: [\(operation.name)]. Replace the file at its path, and the node reloads it")
         }
         return true
     }
