@@ -58,7 +58,7 @@ extension Route {
                 runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,
                 cluster: $0.cluster, leaderWaits: $0.leaderWaits)
         },
-        Route { ListPartitionReassignmentsHandler(cluster: $0.cluster) },
+        Route { ListPartitionReassignmentsHandler(liveCluster: $0.shared.liveCluster, cluster: $0.cluster) },
         Route {
             UnregisterBrokerHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, peerClient: $0.shared.peerClient,

@@ -3,12 +3,14 @@ import Environment
 import Gateway
 import KafkaMessages
 import KafkaProtocol
+import Replication
 
 /// ListPartitionReassignments, v0 (KIP-455): the reassignments in progress.
 struct ListPartitionReassignmentsHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule.never
 
+    let liveCluster: LiveCluster
     let cluster: ClusterState
 
     static func admit(_ message: inout ListPartitionReassignmentsRequest, for access: Access) -> Admission<
@@ -33,10 +35,11 @@ struct ListPartitionReassignmentsHandler: RequestHandler, Unaudited {
         }
         let asked: [(name: String, indexes: [Int32]?)] =
             message.topics.map { topics in topics.map { ($0.name, $0.partitionIndexes) } } ?? image.topicNamesInOrder.map { ($0, nil) }
+        let sync = liveCluster.sync
         response.topics = asked.compactMap { name, indexes in
             guard let topic = image.topics[name] else { return nil }
             let moving = (indexes ?? topic.partitions.indices.map { Int32($0) }).compactMap { index in
-                topic.partitions.indices.contains(Int(index)) ? Self.describe(index, topic.partitions[Int(index)], image) : nil
+                topic.partitions.indices.contains(Int(index)) ? describe(index, topic.partitions[Int(index)], image, sync) : nil
             }
             return moving.isEmpty
                 ? nil
@@ -48,10 +51,11 @@ struct ListPartitionReassignmentsHandler: RequestHandler, Unaudited {
         request.respond(response)
     }
 
-    private static func describe(
-        _ index: Int32, _ partition: PartitionRecord, _ image: MetadataImage
+    private func describe(
+        _ index: Int32, _ partition: PartitionRecord, _ image: MetadataImage, _ sync: SyncTable.View
     ) -> ListPartitionReassignmentsResponse.OngoingPartitionReassignment? {
         guard let before = image.moves[partition.group] else { return nil }
+        guard partition.isBeingReassigned(ledBy: liveCluster.leader(of: partition.group)?.node, in: image, sync) else { return nil }
         return .with {
             $0.partitionIndex = index
             // As in Kafka, the union of the new and the old replicas.

@@ -36,4 +36,10 @@ package struct ReplicaSet: Equatable, Sendable {
 extension PartitionRecord {
     /// The nodes that must elect a leader if there is none. The old replicas of a reassignment vote until its last step.
     package func electorate(in image: MetadataImage) -> [NodeID] { image.moves[group] ?? replicas }
+
+    /// Whether clients see a reassignment in progress. As in Kafka, a cancelled one is over at once, unless the voters have changed.
+    package func isBeingReassigned(ledBy leader: NodeID?, in image: MetadataImage, _ sync: SyncTable.View) -> Bool {
+        guard let former = image.moves[group] else { return false }
+        return former != replicas || ReplicaSet(group, target: replicas, ledBy: leader, in: image, sync).voters != replicas
+    }
 }

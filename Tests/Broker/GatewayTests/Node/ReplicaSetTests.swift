@@ -19,6 +19,22 @@ struct ReplicaSetTests {
         #expect(members.voters == before.replicas && members.replicas == [NodeID(3)] + before.replicas)
     }
 
+    @Test func aCancelledReassignmentIsOverUnlessTheVotersHaveChanged() throws {
+        var image = MetadataImage()
+        let id = KafkaUUID(high: 1, low: 1)
+        let before = PartitionRecord(group: .firstPartition, replicas: [NodeID(2), NodeID(1)])
+        image.replay(.createTopic(TopicRecord(name: "t", id: id, partitions: [before], configs: [:])))
+        image.replay(.moveReplicas(topic: id, [ReplicaMove(partition: 0, replicas: [NodeID(2), NodeID(3)])]))
+        let sync = SyncTable()
+        let moving = try #require(image.partition("t", 0))
+        #expect(moving.isBeingReassigned(ledBy: NodeID(2), in: image, sync.view))
+        image.replay(.moveReplicas(topic: id, [ReplicaMove(partition: 0, replicas: before.replicas)]))
+        #expect(!before.isBeingReassigned(ledBy: NodeID(2), in: image, sync.view))
+        let changed = ChangingMembers(group: before.group, voters: moving.replicas, caughtUp: [])
+        sync.note([:], changing: [before.group: changed], from: NodeID(2), core: 0)
+        #expect(before.isBeingReassigned(ledBy: NodeID(2), in: image, sync.view))
+    }
+
     @Test func theOldReplicasElectTheLeaderUntilAReassignmentEnds() throws {
         var image = MetadataImage()
         let id = KafkaUUID(high: 1, low: 1)
