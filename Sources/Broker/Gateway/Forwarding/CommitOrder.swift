@@ -1,7 +1,7 @@
 import Environment
 import KafkaProtocol
 
-/// Keeps the offset changes (OffsetCommit and OffsetDelete) of one librdkafka connection in order, for each group.
+/// Keeps the offset changes (OffsetCommit, OffsetDelete and DeleteGroups) of one librdkafka connection in order, for each group.
 ///
 /// A change that has missed the coordinator waits until this node's coordinator has no other change of its group. Only then is it known
 /// whether a later one has succeeded here, and in which order to forward the rest.

@@ -67,7 +67,9 @@ final class CoordinatorRelay {
         }
     }
 
-    private static func changesOffsets(_ request: Request) -> Bool { request.apiKey == .offsetCommit || request.apiKey == .offsetDelete }
+    private static func changesOffsets(_ request: Request) -> Bool {
+        request.apiKey == .offsetCommit || request.apiKey == .offsetDelete || request.apiKey == .deleteGroups
+    }
 
     private func forward(_ request: Request) -> Bool {
         // These keep their order only within a group, whose name the handler decodes.
@@ -185,7 +187,8 @@ final class CoordinatorRelay {
 
     private func mayForward(_ change: CommitOrder.Change) -> Bool {
         let request = change.request
-        guard request.apiKey == .offsetCommit else { return true }
+        // Another group of a DeleteGroups request may have had it forwarded.
+        guard request.apiKey == .offsetCommit else { return request.context.relay != nil }
         // A consumer hangs up before it turns to another coordinator. A member shows itself only with its first request.
         guard !hasFailedCommit, request.connection.isAwaited, request.groupSession.members.isEmpty else { return false }
         // The commit may have waited unread through a pause, and the hang-up may arrive only after it.

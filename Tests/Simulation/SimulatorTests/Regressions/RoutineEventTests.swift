@@ -183,6 +183,32 @@ import Testing
         #expect(try send(fetch, version: 8, on: link).groups.first?.topics.first?.partitions.first?.committedOffset == 3)
     }
 
+    @Test func aCommitDoesNotOvertakeTheDeletionOfItsGroupBesideAForwardedCommit() throws {
+        let shards = try #require(cluster.metadata(on: 1)?.shards)
+        let names: [String] = (0..<100).map { "g\($0)" }
+        let own = try #require(names.first { leader(of: shards.group(for: $0))?.node == NodeID(1) })
+        let remote = try #require(names.first { leader(of: shards.group(for: $0))?.node == NodeID(2) })
+        let link = try cluster.connect(to: 1)
+        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        var commit = OffsetCommitRequest.with { $0.groupId = own }
+        commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        _ = try send(commit, version: 8, on: link)
+        var responses = 0
+        pause(2, seconds: 1)
+        commit.groupId = remote
+        link.ask(commit, 8...8, cluster.world) { _, _ in responses += 1 }
+        link.flush(cluster.world)
+        try cluster.run(for: .milliseconds(50))
+        try #require(responses == 0, "the commit is forwarded")
+        link.ask(DeleteGroupsRequest.with { $0.groupsNames = [own] }, 2...2, cluster.world) { _, _ in responses += 1 }
+        commit.groupId = own
+        link.ask(commit, 8...8, cluster.world) { _, _ in responses += 1 }
+        link.flush(cluster.world)
+        try cluster.run(until: "the node responds") { responses == 3 }
+        let fetch = OffsetFetchRequest.with { $0.groups = [.with { ($0.groupId, $0.topics) = (own, nil) }] }
+        #expect(try send(fetch, version: 8, on: link).groups.first?.topics.count == 1)
+    }
+
     @Test func aPausedCoordinatorRelaysOverlappingCommitsOfDifferentGroups() throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))
         let shards = try #require(cluster.metadata(on: coordinator)?.shards)
