@@ -26,6 +26,21 @@ import Testing
             """)
     }
 
+    /// Like `issue`, but without the key identifiers that tell issuers of one name apart. Without an issuer, it is self-signed.
+    private func issue(_ name: String, subject: String, by issuer: String? = nil, isAuthority: Bool = false, days: Int = 1) throws {
+        let signer = issuer.map { "-CA \($0).pem -CAkey \($0).key" } ?? "-signkey \(name).key"
+        try folder.shell(
+            """
+            echo basicConstraints=CA:\(isAuthority ? "TRUE" : "FALSE") > extensions
+            echo subjectKeyIdentifier=none >> extensions
+            echo authorityKeyIdentifier=none >> extensions
+            test -f \(name).key || openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out \(name).key
+            openssl req -new -key \(name).key -subj /CN=\(subject) -out request
+            openssl x509 -req -in request \(signer) -days \(days) -extfile extensions -out \(name).pem
+            cat \(name).pem \(issuer.map { $0 + ".pem" } ?? "") > \(name).chain
+            """)
+    }
+
     /// BoringSSL's reason; nil if the handshake succeeds.
     private func failure(client: NIOSSLContext, server: NIOSSLContext) -> String? {
         do {
@@ -71,6 +86,38 @@ import Testing
         // The same name with another key.
         try issue("alice", by: "issuing")
         for name in ["alice", "bob", "admin"] { #expect(try failures(of: name, trusting: "pinned") == [Self.untrusted], "\(name)") }
+    }
+
+    @Test func eachPinnedCertificateOfOneSubjectIsAccepted() throws {
+        for name in ["first", "second", "unknown"] { try issue(name, subject: "client") }
+        try issue("expired", subject: "client", days: -1)
+        try issue("issuing", subject: "issuing", isAuthority: true)
+        try issue("namesake", subject: "issuing", isAuthority: true)
+        for name in ["third", "fourth", "sibling"] { try issue(name, subject: "client", by: "issuing") }
+        try folder.shell("cat expired.pem first.pem second.pem third.pem fourth.pem namesake.pem > all.pem")
+        for name in ["first", "second", "third", "fourth"] { #expect(try failures(of: name, trusting: "all") == [nil], "\(name)") }
+        for name in ["unknown", "expired", "sibling"] { #expect(try !failures(of: name, trusting: "all").contains(nil), "\(name)") }
+    }
+
+    @Test(arguments: [nil, "ca/ca"] as [String?])
+    func eachTrustedCAOfOneSubjectAdmitsItsCertificates(root: String?) throws {
+        for name in ["old", "new", "unknown"] {
+            try issue(name, subject: "issuing", by: root, isAuthority: true)
+            try issue("of-\(name)", subject: "client", by: name)
+        }
+        try folder.shell("cat old.pem new.pem > all.pem")
+        for name in ["of-old", "of-new"] { #expect(try failures(of: name, trusting: "all") == [nil], "\(name)") }
+        #expect(try !failures(of: "of-unknown", trusting: "all").contains(nil))
+    }
+
+    @Test func aRenewedCAIsPreferredToItsExpiredCertificate() throws {
+        try issue("root", subject: "root", isAuthority: true, days: -1)
+        try folder.shell("cp root.pem expired.pem")
+        try issue("root", subject: "root", isAuthority: true)
+        try issue("alice", subject: "alice", by: "root")
+        try folder.shell("cat expired.pem root.pem > before.pem; cat root.pem expired.pem > after.pem")
+        for store in ["before", "after"] { #expect(try failures(of: "alice", trusting: store) == [nil], "\(store)") }
+        #expect(try failures(of: "alice", trusting: "expired") == [Self.untrusted])
     }
 
     @Test func aTrustedIssuerStillLimitsATrustedIntermediate() throws {

@@ -73,6 +73,13 @@ enum JavaTLSRules {
     /// - Parameter verification: an `X509_STORE_CTX`.
     private static func verifyChain(_ verification: OpaquePointer, isStrict: Bool) -> Bool {
         setVerificationFlags(verification, BoringSSLConstant.partialChain)
+        guard let anchors = newStack() else { return false }
+        defer { freeStack(anchors) }
+        for anchor in AnchorSearch(verification: verification).anchors() {
+            guard pushElement(anchors, anchor) > 0 else { return false }
+        }
+        // Without an anchor, BoringSSL searches the store and reports why the chain is not trusted.
+        if stackCount(anchors) > 0 { setTrustedStack(verification, anchors) }
         guard verifyCertificate(verification) == 1, let chain = verifiedChain(verification) else { return false }
         if !isStrict, extensionFlags(stackElement(chain, stackCount(chain) - 1)) & BoringSSLConstant.selfSigned != 0 { return true }
         // BoringSSL does not check the key usage of a pinned certificate. Java and 0.6.0 accept a self-signed one in either role.
@@ -96,6 +103,58 @@ enum JavaTLSRules {
             }
         }
         return true
+    }
+}
+
+/// Selects among trusted certificates that have one subject, as pinned certificates or the two CAs of a rotation often do. Unless a key
+/// identifier tells them apart, BoringSSL tries only the first. Java tries all.
+private struct AnchorSearch {
+    /// Limits the signature checks that a peer can cause. A longer chain is left to BoringSSL's own search.
+    private static let presentedMax = 16
+
+    /// An `X509_STORE_CTX`.
+    let verification: OpaquePointer
+
+    /// The peer's own certificate if it is pinned, then the trusted certificates that signed its chain, and their trusted issuers.
+    func anchors() -> [OpaquePointer] {
+        var chain = elements(of: presentedChain(verification))
+        guard let own = chain.first, chain.count <= Self.presentedMax else { return [] }
+        // A failed signature check leaves an error, which would be reported as the cause of a failed handshake.
+        defer { clearErrors() }
+        var anchors = trusted(named: subjectName(own)).filter { compareCertificates($0, own) == 0 }
+        while !chain.isEmpty {
+            let certificate = chain.removeFirst()
+            guard extensionFlags(certificate) & BoringSSLConstant.selfSigned == 0 else { continue }
+            let candidates = trusted(named: issuerName(certificate))
+            let signers = candidates.filter { issuer in
+                // Only the first candidate may be no CA: 0.6.0 accepts it, and `verifyChain` decides whether that still applies.
+                guard issuer == candidates.first || isAuthority(issuer) == 1 else { return false }
+                guard !anchors.contains(issuer), let key = publicKey(issuer) else { return false }
+                return verifySignature(certificate, key) == 1
+            }
+            // A CA that was renewed with its old key has several certificates.
+            anchors += signers.filter { isCurrent($0) } + signers.filter { !isCurrent($0) }
+            chain += signers
+        }
+        return anchors
+    }
+
+    /// The store keeps these certificates alive.
+    private func trusted(named name: OpaquePointer) -> [OpaquePointer] {
+        guard let stack = trustedCertificates(verification, name) else { return [] }
+        let certificates = elements(of: stack)
+        for certificate in certificates { releaseCertificate(certificate) }
+        freeStack(stack)
+        return certificates
+    }
+
+    private func elements(of stack: OpaquePointer?) -> [OpaquePointer] {
+        guard let stack else { return [] }
+        return (0..<stackCount(stack)).map { stackElement(stack, $0) }
+    }
+
+    private func isCurrent(_ certificate: OpaquePointer) -> Bool {
+        compareWithNow(validityStart(certificate)) < 0 && compareWithNow(validityEnd(certificate)) > 0
     }
 }
 
@@ -174,3 +233,48 @@ private func attachment(_ verification: OpaquePointer, _ index: Int32) -> Opaque
 
 @_weakLinked @_silgen_name("CNIOBoringSSL_SSL_is_server")
 private func isServer(_ connection: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get0_untrusted")
+private func presentedChain(_ verification: OpaquePointer) -> OpaquePointer?
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_get1_certs")
+private func trustedCertificates(_ verification: OpaquePointer, _ subject: OpaquePointer) -> OpaquePointer?
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_STORE_CTX_set0_trusted_stack")
+private func setTrustedStack(_ verification: OpaquePointer, _ stack: OpaquePointer)
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_OPENSSL_sk_new_null")
+private func newStack() -> OpaquePointer?
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_OPENSSL_sk_push")
+private func pushElement(_ stack: OpaquePointer, _ element: OpaquePointer) -> Int
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_OPENSSL_sk_free")
+private func freeStack(_ stack: OpaquePointer)
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_free")
+private func releaseCertificate(_ certificate: OpaquePointer)
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_cmp")
+private func compareCertificates(_ first: OpaquePointer, _ second: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_verify")
+private func verifySignature(_ certificate: OpaquePointer, _ key: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get_subject_name")
+private func subjectName(_ certificate: OpaquePointer) -> OpaquePointer
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get_issuer_name")
+private func issuerName(_ certificate: OpaquePointer) -> OpaquePointer
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get0_notBefore")
+private func validityStart(_ certificate: OpaquePointer) -> OpaquePointer
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_get0_notAfter")
+private func validityEnd(_ certificate: OpaquePointer) -> OpaquePointer
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_cmp_current_time")
+private func compareWithNow(_ time: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_ERR_clear_error")
+private func clearErrors()
