@@ -30,6 +30,15 @@ struct SecuritySettingsTests {
         #expect(error.description.contains("\(prefix)\(key) is not supported: com.example.Guard"))
     }
 
+    @Test func aDefaultKeyStoreNeedsToExistOnlyIfItIsUsed() throws {
+        func files(_ lines: [String]) throws -> [String] {
+            let common = ["listeners=SSL://:1", "ssl.keystore.location=/default", "listener.name.ssl.ssl.keystore.location=/own"]
+            return try ServeOptions(places: [(common + lines).map(setting)]).files.map(\.value).sorted()
+        }
+        #expect(try files([]) == ["/own"])
+        #expect(try files(["admin-listen=SSL://127.0.0.1:2"]) == ["/default", "/own"])
+    }
+
     @Test(arguments: [
         ("sasl.oauthbearer.expected.isuer", "did you mean sasl.oauthbearer.expected.issuer"),
         ("listener.name.clients.sasl.oauthbearer.expected.isuer", "did you mean sasl.oauthbearer.expected.issuer"),

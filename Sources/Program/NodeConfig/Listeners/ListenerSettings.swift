@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import TransportSecurity
 
 /// Builds the listeners from `listen`, `advertised`, `listener.security.protocol.map` and the TLS settings. A listener can override the TLS
 /// settings, as in `listener.name.NAME.ssl.client.auth`.
@@ -25,9 +26,12 @@ package struct ListenerSettings {
     let settings: [String: Setting]
     var warnings: [String] = []
     /// The settings that name files, including per-listener settings.
-    var files: [Setting] {
+    /// - Parameter used: the options of all ports with TLS. As in Kafka, a default that all of them override need not exist.
+    func files(used: [TLSOptions]) -> [Setting] {
         let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA].map(\.rawValue)
+        let paths = used.flatMap { options -> [String?] in [options.files.certificate, options.files.key, options.files.authorities] }
         return settings.sorted { $0.key < $1.key }.filter { key, setting in
+            if keys.contains(key), !used.isEmpty, !paths.contains(setting.value) { return false }
             let name = Self.split(key)?.key ?? key
             return keys.contains(name) || (name == Self.bearerTokenFile && !setting.value.isEmpty)
         }.map(\.value)

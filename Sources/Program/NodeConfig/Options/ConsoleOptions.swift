@@ -62,7 +62,7 @@ package struct ConsoleOptions {
 }
 
 extension ListenerOptions {
-    fileprivate var tls: TLSOptions? { if case .tls(let options) = security { options } else { nil } }
+    var tls: TLSOptions? { if case .tls(let options) = security { options } else { nil } }
 
     fileprivate var requiresCertificate: Bool { tls?.policy.peerCertificate == .required }
 }

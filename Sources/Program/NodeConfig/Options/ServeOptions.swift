@@ -97,7 +97,7 @@ package struct ServeOptions {
         admin = try settings.admin()
         console = try ConsoleOptions(effective, listeners, admin: admin.listen, peerHosts: peers.peers.map(\.address.host))
         warnings += settings.warnings
-        files = settings.files
+        files = settings.files(used: listeners.compactMap(\.tls) + [peerTLS, admin.tls].compactMap(\.self))
         let idle = (node.settings.keys.filter { BrokerConfigs.definition($0)?.effect == .stored } + kafkaOnly).sorted()
         if !idle.isEmpty { warnings.append("without effect in Martlet: \(idle.joined(separator: ", "))") }
     }
