@@ -47,6 +47,17 @@ struct UserOperationTests {
         #expect(made.commands.count == 1)
     }
 
+    @Test func anInvalidCredentialChangeIsReportedBeforeItsRepetition() {
+        let credential = NewCredential(salt: [1], saltedPassword: [2], iterations: 4096, keys: nil)
+        let changes = [
+            CredentialChange(user: "", mechanism: 1), CredentialChange(user: "alice", mechanism: 0),
+            CredentialChange(user: "bob", mechanism: 1, credential: credential),
+        ]
+        let decision = Self.image().alterCredentials(changes + changes)
+        #expect(decision.value.map { $0.refusal?.kind } == [.unacceptableCredential, .unknownMechanism, .repeatedUser])
+        #expect(decision.commands.isEmpty)
+    }
+
     @Test func quotasAreSetAndTakenBack() {
         var image = Self.image()
         let alice = QuotaEntity(user: .named(Name("alice")))
@@ -92,6 +103,15 @@ struct UserOperationTests {
         for command in image.createToken(Self.token("b", issued: 2000)).commands { image.replay(command) }
         #expect(image.tokens.names == ["b"])
         #expect(change("User:root", at: 2001, to: nil, "b") == .success(2001))
+        #expect(image.tokens.isEmpty)
+    }
+
+    @Test func anExpiredTokenCanBeDeleted() {
+        var image = Self.image()
+        for command in image.createToken(Self.token("a")).commands { image.replay(command) }
+        let late = WallTime(milliseconds: 5000)
+        #expect(image.changeToken(Array("a".utf8), by: Name("User:carol"), at: late, to: nil).commands.isEmpty)
+        for command in image.changeToken(Array("a".utf8), by: Name("User:bob"), at: late, to: nil).commands { image.replay(command) }
         #expect(image.tokens.isEmpty)
     }
 

@@ -92,8 +92,8 @@ extension MetadataImage {
             return MetadataDecision([], .failure(OperationError(.unknownToken)))
         }
         guard token.concerns(principal) else { return MetadataDecision([], .failure(OperationError(.foreignToken))) }
-        guard token.expires >= now else { return MetadataDecision([], .failure(OperationError(.expiredToken))) }
         guard let end else { return MetadataDecision([.setToken(id: token.id, nil)], .success(now)) }
+        guard token.expires >= now else { return MetadataDecision([], .failure(OperationError(.expiredToken))) }
         token.expires = min(end, token.expiresAtLatest)
         return MetadataDecision([.setToken(id: token.id, token)], .success(token.expires))
     }

@@ -58,10 +58,12 @@ extension MetadataImage {
             return counts[change.user].map { (change, $0) }
         }
         let decision = decide(first) { (image, item) throws(OperationError) in
+            // As in Kafka, an invalid first change is reported before a repetition.
+            let command = try image.command(for: item.change)
             guard item.count == 1 else {
                 throw OperationError(.repeatedUser, "A user credential cannot be altered twice in the same request")
             }
-            return try image.command(for: item.change)
+            return command
         }
         return MetadataDecision(decision.commands, zip(first, decision.value).map { ($0.change.user, $1) })
     }
