@@ -25,7 +25,9 @@ package final class QuotaEnforcer {
         guard let quotas = quotas(of: request) else { return }
         request.context.quotas = quotas
         if request.apiKey == .produce, let limit = quotas[.producedBytes] {
-            throttle(request, for: meter.charge(Double(request.body.readableBytes), to: limit, at: runtime.now))
+            // As in Kafka, the header counts: it can be a quarter of a small request.
+            let bytes = Self.fixedHeaderBytes + (request.clientID?.utf8.count ?? 0) + request.body.readableBytes
+            throttle(request, for: meter.charge(Double(bytes), to: limit, at: runtime.now))
         }
         // This request's time is not known yet, so the client is throttled for its earlier requests.
         if let limit = quotas[.requestTime] {
@@ -82,6 +84,9 @@ package final class QuotaEnforcer {
         pause(connection, for: meter.owed(to: limit, at: runtime.now))
         return true
     }
+
+    /// A request header's API key, version, correlation id, and the length of its client id.
+    private static let fixedHeaderBytes = 10
 
     /// The longest throttle time for the request time quota, as in Kafka.
     private static let requestTimeThrottleMax = Duration.seconds(1)

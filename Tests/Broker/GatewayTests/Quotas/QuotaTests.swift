@@ -47,6 +47,13 @@ import Testing
         #expect(try fixture.answers(client.output, version: 4, as: HeartbeatResponse.self).map(\.throttleTimeMs) == [0])
     }
 
+    @Test func theRequestHeaderCountsTowardsTheProduceQuota() throws {
+        // The burst is 110 bytes. The body has about 100, and the header 16.
+        let fixture = Self.fixture([.producedBytes: 11])
+        let response = try #require(try fixture.ask(Self.produce(bytes: 76), version: 9, on: fixture.connect(), as: ProduceResponse.self))
+        #expect(response.throttleTimeMs > 0)
+    }
+
     @Test func aConsumerOverItsQuotaGetsNothingWhileThrottled() throws {
         let fixture = Self.fixture([.fetchedBytes: 20])
         let client = fixture.connect()
