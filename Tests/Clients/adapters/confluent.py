@@ -30,12 +30,6 @@ from harness.waiting import DEADLINE
 
 ACKS = {"all": -1, 1: 1, 0: 0}
 
-LEADER_CHANGES = {
-    *(KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE, KafkaError.FENCED_LEADER_EPOCH),
-    *(KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN),
-}
-"""What ListOffsets may fail with while a partition changes its leader."""
-
 
 def raised(error: KafkaError) -> ClientError:
     return ClientError(error.str(), error.code())
@@ -156,16 +150,10 @@ class Confluent(Client):
 
     def watermarks(self, topic, partition):
         consumer = self.consumer()
-        end = time.monotonic() + DEADLINE
         try:
-            while True:
-                try:
-                    return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
-                except KafkaException as e:
-                    # The library does not ask again by itself when a leader has moved or died.
-                    if e.args[0].code() not in LEADER_CHANGES or time.monotonic() > end:
-                        raise raised(e.args[0]) from None
-                    time.sleep(0.05)
+            return consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
+        except KafkaException as e:
+            raise raised(e.args[0]) from None
         finally:
             consumer.close()
 

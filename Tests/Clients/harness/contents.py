@@ -8,13 +8,18 @@ from typing import Any
 from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, Message, TopicCollection, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ConfigSource, OffsetSpec
 
-from adapters.confluent import LEADER_CHANGES
 from harness.waiting import DEADLINE
 
 Partition = tuple[str, int]
 
 READER = "contents-reader"
 """librdkafka's consumer needs a group id. This group never joins and never commits."""
+
+LEADER_CHANGES = {
+    *(KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE, KafkaError.FENCED_LEADER_EPOCH),
+    *(KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN),
+}
+"""What ListOffsets may fail with while a partition changes its leader."""
 
 
 def read_to_end(address: str, partitions: Iterable[Partition], isolation: str, settings: dict[str, str] | None = None) -> dict[Partition, list[Message]]:
@@ -48,7 +53,7 @@ def summary(records: list[Message]) -> dict[str, Any]:
 
 
 def offsets(admin: AdminClient, partitions: list[Partition], which: OffsetSpec) -> dict[Partition, int]:
-    """librdkafka does not retry this call when a leader has moved, as leaders do after a start."""
+    """librdkafka does not retry this call when a leader has moved, as leaders do after a start. Nodes up to 0.6.0 do not forward it."""
     end = time.monotonic() + DEADLINE
     while True:
         futures = admin.list_offsets({TopicPartition(*partition): which for partition in partitions}, request_timeout=DEADLINE)
