@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import json
+import math
 import os
 import pathlib
 import subprocess
@@ -18,23 +19,28 @@ from adapters.java import Java
 from harness import health, jvm
 from harness.admin import ask
 from harness.cluster import Cluster
+from harness.processors import starved
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
 
 SECONDS = float(os.environ.get("MARTLET_ROUTINE_SECONDS", 0))
 
-pytestmark = [pytest.mark.measures(seconds=45), pytest.mark.timeout(600 + SECONDS)]
+pytestmark = [pytest.mark.measures(seconds=55), pytest.mark.timeout(600 + SECONDS)]
 
 PARTITIONS = range(3)
 IDLE_GROUPS = {f"idle-{number}" for number in range(6)}
 JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineApplication.java"
-JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "lists", "lag"]
+JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "groups", "transactional ids", "lag"]
+JAVA_CLIENTS += ["scratch producer", "scratch classic", "scratch consumer"]
 OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
 
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
 """librdkafka does not repeat a query of watermarks or an admin call when the broker restarts."""
 NO_COORDINATOR = {KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE}
 """A Kafka broker that restarts gives up its groups too."""
+DUPLICATES_SECONDS = 6
+"""For this long after a node has started, two nodes may list a transactional id. Kafka's brokers also hand over their coordinators
+one by one in a restart (BrokerMetadataPublisher.updateCoordinator), and Java joins their lists."""
 
 
 class Applications(contextlib.ExitStack):
@@ -48,12 +54,22 @@ class Applications(contextlib.ExitStack):
         self.errors: list[str] = []
         self.event = "the first start"
         self.ending = threading.Event()
+        self.has_topics = threading.Event()
+        self.subscriptions: list[Callable[[], None]] = []
+        self.idle_groups: frozenset[str] = frozenset()
+        self.node_started_at = math.inf
+        """The time of day of the latest start of a node. Infinite while one is under way."""
 
-    def repeat(self, name: str, step: Callable[[], object], in_restarts: Collection[int] = ()) -> None:
-        """A step returns False if it has made no progress. It may get the errors `in_restarts` while a node restarts."""
+    def repeat(self, name: str, step: Callable[[], object], in_restarts: Collection[int] = (), needs_topics: bool = False) -> None:
+        """A step returns False if it has made no progress. It may get the errors `in_restarts` while a node restarts.
+
+        A step that `needs_topics` could fail on Kafka too before they exist, so it waits for them.
+        """
 
         def run() -> None:
             while not self.ending.wait(0.5):
+                if needs_topics and not self.has_topics.is_set():
+                    continue
                 try:
                     self.steps[name] += step() is not False
                 except Exception as error:
@@ -87,18 +103,25 @@ class Applications(contextlib.ExitStack):
             for line in map(str.strip, process.stdout):
                 if line in JAVA_CLIENTS:
                     self.steps[f"Java {line}"] += 1
-                else:
+                elif line == "started":
+                    started.set()
+                elif "has duplicates" not in line or int(line.split()[-1]) / 1000 > self.node_started_at + DUPLICATES_SECONDS:
                     self.errors.append(f"Java {line}")
 
+        started = threading.Event()
         threading.Thread(target=read, daemon=True).start()
+        assert started.wait(DEADLINE), "the Java program starts"
 
     def start_librdkafka(self) -> None:
-        producer, admin = Producer(self.settings), AdminClient(self.settings)
+        producer = Producer(self.settings)
+        admin = self.admin = AdminClient(self.settings)
         transactional = Producer({**self.settings, "transactional.id": "librdkafka"})
-        transactional.init_transactions(DEADLINE)
         reader = self.enter_context(Consumer({**self.settings, "group.id": "lag"}))
 
         def transact() -> None:
+            if not self.steps["transactions"]:
+                transactional.init_transactions(DEADLINE)
+                self.has_topics.wait(DEADLINE)
             transactional.begin_transaction()
             transactional.produce("orders", b"order")
             transactional.commit_transaction()
@@ -109,47 +132,68 @@ class Applications(contextlib.ExitStack):
             admin.delete_topics([name])[name].result()
 
         def list_groups() -> None:
+            expected = self.idle_groups
             listed = admin.list_consumer_groups().result()
             if listed.errors:
                 raise KafkaException(listed.errors[0])
-            assert IDLE_GROUPS <= {group.group_id for group in listed.valid}
+            assert expected <= {group.group_id for group in listed.valid}
+
+        def reset_offsets() -> None:
+            set_offsets(admin, "reset", [self.steps["resets"], self.steps["resets"] + 1])
 
         def read_lag() -> None:
             assert all(partition.leader > 0 for partition in reader.list_topics(timeout=DEADLINE).topics["orders"].partitions.values())
             for partition in PARTITIONS:
                 reader.get_watermark_offsets(TopicPartition("orders", partition), timeout=10)
 
-        self.repeat("producer", lambda: write(producer, "orders"))
+        self.repeat("producer", lambda: write(producer, "orders"), needs_topics=True)
         self.repeat("transactions", transact)
         self.repeat("admin", administer, in_restarts=DISCONNECTED)
         self.repeat("lists", list_groups, in_restarts=DISCONNECTED)
-        self.repeat("resets", lambda: set_offset(admin, "reset", self.steps["resets"]), in_restarts=DISCONNECTED | NO_COORDINATOR)
-        self.repeat("lag", read_lag, in_restarts=DISCONNECTED)
+        self.repeat("resets", reset_offsets, in_restarts=DISCONNECTED | NO_COORDINATOR, needs_topics=True)
+        self.repeat("lag", read_lag, in_restarts=DISCONNECTED, needs_topics=True)
         for protocol in ("classic", "consumer"):
             self.start_member(protocol)
         self.start_worker()
 
     def start_member(self, protocol: str) -> None:
         consumer = self.enter_context(Consumer({**self.settings, "group.id": protocol, "group.protocol": protocol}))
-        consumer.subscribe(["orders"], on_lost=lambda *_: self.errors.append(f"{protocol}: lost its partitions"))
+        self.subscriptions.append(lambda: consumer.subscribe(["orders"], on_lost=lambda *_: self.errors.append(f"{protocol}: lost its partitions")))
 
         def consume() -> bool:
             records = consumer.consume(1000, 0.1)
             assert not [record.error() for record in records if record.error()]
             return bool(records)
 
-        self.repeat(protocol, consume)
+        self.repeat(protocol, consume, needs_topics=True)
 
     def start_worker(self) -> None:
         worker = self.enter_context(ShareConsumer({**self.settings, "group.id": "queue"}))
-        worker.subscribe(["orders"])
+        self.subscriptions.append(lambda: worker.subscribe(["orders"]))
 
         def work() -> bool:
             records = list(worker.poll(0.1))
             assert not [record.error() for record in records if record.error()]
             return bool(records)
 
-        self.repeat("queue", work)
+        self.repeat("queue", work, needs_topics=True)
+
+    def create_topics_and_groups(self) -> None:
+        admin = AdminClient(self.settings)
+        for creation in admin.create_topics([NewTopic(name, len(PARTITIONS)) for name in ("orders", "scratch")]).values():
+            creation.result()
+        self.node_started_at = time.time()
+        for subscribe in self.subscriptions:
+            subscribe()
+        self.has_topics.set()
+        for group in IDLE_GROUPS:
+            with Consumer({**self.settings, "group.id": group}) as consumer:
+                consumer.commit(offsets=[TopicPartition("orders", partition, 0) for partition in PARTITIONS], asynchronous=False)
+
+    def expect_idle_groups(self) -> None:
+        """librdkafka lists only the brokers of its last Metadata response. With Kafka too, that lacks one which has registered since."""
+        self.admin.list_topics(timeout=DEADLINE)
+        self.idle_groups = frozenset(IDLE_GROUPS)
 
     def start_operator(self) -> None:
         def check_health() -> None:
@@ -179,11 +223,12 @@ def write(producer: Producer, topic: str) -> None:
     assert producer.flush(DEADLINE) == 0 and not any(errors), errors
 
 
-def set_offset(admin: AdminClient, group: str, offset: int) -> None:
-    request = ConsumerGroupTopicPartitions(group, [TopicPartition("orders", 0, offset)])
-    error = admin.alter_consumer_group_offsets([request])[group].result().topic_partitions[0].error
-    if error:
-        raise KafkaException(error)
+def set_offsets(admin: AdminClient, group: str, offsets: list[int]) -> None:
+    """The changes overlap."""
+    requests = [ConsumerGroupTopicPartitions(group, [TopicPartition("orders", 0, offset)]) for offset in offsets]
+    for change in [admin.alter_consumer_group_offsets([request])[group] for request in requests]:
+        if error := change.result().topic_partitions[0].error:
+            raise KafkaException(error)
 
 
 def run_events(cluster: Cluster, applications: Applications, producer: Producer, turn: int) -> None:
@@ -203,29 +248,29 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
     with applications.during("a move"):
         for replicas in (str(chosen), "1,2,3"):
             health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas, "--allow-lower-fault-tolerance")
-    with applications.during("a busy machine"):
-        # Pauses stand for a lack of processor time, which would slow other tests too.
-        for node in cluster.nodes * 2:
-            cluster.pause(node)
-            time.sleep(0.4)
-            cluster.resume(node)
+    with applications.during("a busy machine"), starved(cluster.nodes):
+        time.sleep(5)
     for number, node in enumerate(cluster.nodes, 1):
         with applications.during(f"a restart of node {number}"):
+            applications.node_started_at = math.inf
             assert node.stop() == 0
             node.start()
+            applications.node_started_at = time.time()
             until("another node may stop", lambda: ask(node, "/ready?in-sync")[0] == 200)
 
 
 def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(config={"limits.groups.shards": len(IDLE_GROUPS), "auto.create.topics.enable": False})
+    cluster = new_cluster(config={"limits.groups.shards": len(IDLE_GROUPS), "auto.create.topics.enable": False}, start=False)
     with Applications(cluster) as applications:
         with applications.during("the first start"):
-            cluster.nodes[0].martlet("topics", "create", "orders", "scratch", "--partitions", str(len(PARTITIONS)))
-            for group in IDLE_GROUPS:
-                with Consumer({**applications.settings, "group.id": group}) as consumer:
-                    consumer.commit(offsets=[TopicPartition("orders", partition, 0) for partition in PARTITIONS], asynchronous=False)
             applications.start_java()
             applications.start_librdkafka()
+            time.sleep(0.6)  # Each client has begun its first step.
+            for node in cluster.nodes:
+                node.launch()
+            applications.create_topics_and_groups()
+            cluster.start()
+            applications.expect_idle_groups()
             applications.start_operator()
         producer, end, turn = Producer(applications.settings), time.monotonic() + SECONDS, 0
         while turn == 0 or time.monotonic() < end:
@@ -243,7 +288,7 @@ def test_librdkafka_administers_a_group_through_its_former_coordinator(new_clust
     health.change(cluster.nodes[0], "cluster", "drain", str(former))
     until("the coordinator moves", lambda: cluster.coordinator("idle") is not cluster.nodes[former - 1])
     assert admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id == former, "librdkafka keeps its coordinator"
-    set_offset(admin, "idle", 8)
+    set_offsets(admin, "idle", [8])
     assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 8
     admin.delete_consumer_groups(["idle"])["idle"].result()
     assert not admin.list_consumer_groups().result().valid

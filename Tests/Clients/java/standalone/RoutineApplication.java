@@ -3,6 +3,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -16,7 +18,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Clients with default settings and no retries of their own: BOOTSTRAP IDLE_GROUPS. Each prints its name after a step that made progress, and
- * "NAME: ERROR" after one that failed.
+ * "NAME: ERROR" after one that failed. The program prints "started" when all clients exist, which needs no running node.
  */
 public class RoutineApplication {
     static String bootstrap;
@@ -27,9 +29,25 @@ public class RoutineApplication {
         var producer = new KafkaProducer<String, String>(settings(Map.of()));
         repeat("producer", () -> producer.send(record).get().hasOffset());
 
+        // Kafka gives these clients no error when their topic is deleted and created again.
+        var scratchProducer = new KafkaProducer<String, String>(settings(Map.of()));
+        repeat("scratch producer", () -> {
+            for (int partition = 0; partition < 3; partition++) {
+                scratchProducer.send(new ProducerRecord<>("scratch", partition, null, "note")).get();
+            }
+            return true;
+        });
+        for (String protocol : List.of("classic", "consumer")) {
+            var consumer = new KafkaConsumer<String, String>(settings(Map.of("group.id", "scratch-" + protocol, "group.protocol", protocol)));
+            consumer.subscribe(List.of("scratch"));
+            repeat("scratch " + protocol, () -> !consumer.poll(Duration.ofSeconds(1)).isEmpty());
+        }
+
         var transactional = new KafkaProducer<String, String>(settings(Map.of("transactional.id", "java")));
-        transactional.initTransactions();
+        var hasTransactionalId = new AtomicBoolean();
         repeat("transactions", () -> {
+            if (!hasTransactionalId.get()) transactional.initTransactions();
+            hasTransactionalId.set(true);
             transactional.beginTransaction();
             transactional.send(record);
             transactional.commitTransaction();
@@ -57,12 +75,19 @@ public class RoutineApplication {
             admin.deleteTopics(List.of(name)).all().get();
             return true;
         });
-        repeat("lists", () -> {
+        var idleGroups = new AtomicLong();
+        repeat("groups", () -> {
             long groups = admin.listGroups().all().get().stream().filter(group -> group.groupId().startsWith("idle-")).count();
-            if (groups != Integer.parseInt(arguments[1])) throw new IllegalStateException(groups + " idle groups are listed");
+            if (groups < idleGroups.getAndSet(groups)) throw new IllegalStateException(groups + " idle groups are listed");
+            return groups == Integer.parseInt(arguments[1]);
+        });
+        repeat("transactional ids", () -> {
+            boolean isExpected = hasTransactionalId.get();
+            long began = System.currentTimeMillis();
             var ids = admin.listTransactions().all().get().stream().map(listing -> listing.transactionalId()).toList();
-            if (!ids.contains("java")) throw new IllegalStateException("the listed transactional ids are " + ids);
-            return true;
+            if (isExpected && !ids.contains("java")) throw new IllegalStateException("the list is incomplete: " + ids);
+            if (ids.stream().distinct().count() < ids.size()) throw new IllegalStateException(ids + " has duplicates, at " + began);
+            return isExpected;
         });
         repeat("lag", () -> {
             Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
@@ -71,6 +96,7 @@ public class RoutineApplication {
             }
             return !admin.listOffsets(ends).all().get().isEmpty();
         });
+        System.out.println("started");
     }
 
     static Map<String, Object> settings(Map<String, Object> own) {
@@ -85,9 +111,9 @@ public class RoutineApplication {
 
     static void repeat(String name, Callable<Boolean> step) {
         new Thread(() -> {
-            while (true) {
+            for (long pause = 0; true; pause = 500) {
                 try {
-                    Thread.sleep(500);
+                    Thread.sleep(pause);
                     if (step.call()) System.out.println(name);
                 } catch (Exception error) {
                     System.out.println(name + ": " + error);
