@@ -13,7 +13,7 @@ import Testing
 
 /// An election is not an outage, and a pause is not a failure.
 @Suite struct RoutineEventTests {
-    private let cluster: ScriptedCluster
+    private var cluster: ScriptedCluster
 
     init() throws {
         cluster = try ScriptedCluster(nodes: 3)
@@ -183,7 +183,10 @@ import Testing
         #expect(try send(fetch, version: 8, on: link).groups.first?.topics.first?.partitions.first?.committedOffset == 3)
     }
 
-    @Test func aCommitDoesNotOvertakeTheDeletionOfItsGroupBesideAForwardedCommit() throws {
+    @Test mutating func aCommitDoesNotOvertakeTheDeletionOfItsGroupBesideAForwardedCommit() throws {
+        cluster = try ScriptedCluster(nodes: 3) { $0.limits.groups.shards = 3 }
+        try cluster.createPartition(on: [1, 2, 3])
+        try cluster.run(for: .seconds(6))
         let shards = try #require(cluster.metadata(on: 1)?.shards)
         let names: [String] = (0..<100).map { "g\($0)" }
         let own = try #require(names.first { leader(of: shards.group(for: $0))?.node == NodeID(1) })
