@@ -110,6 +110,19 @@ import Testing
         #expect(try !failures(of: "of-unknown", trusting: "all").contains(nil))
     }
 
+    @Test func aSecondRootOfOneSubjectNeitherBreaksNorWeakensAChain() throws {
+        for name in ["old", "new"] { try issue(name, subject: "root", isAuthority: true) }
+        try issue("issuing", subject: "issuing", by: "old", isAuthority: true)
+        try folder.shell("cp issuing.key reissued.key")
+        try issue("reissued", subject: "issuing", by: "new", isAuthority: true)
+        try issue("alice", subject: "alice", by: "reissued")
+        try issue("pinned", subject: "pinned", by: "new")
+        try issue("bob", subject: "bob", by: "pinned")
+        try folder.shell("cat old.pem new.pem issuing.pem pinned.pem > all.pem")
+        #expect(try failures(of: "alice", trusting: "all") == [nil])
+        #expect(try !failures(of: "bob", trusting: "all").contains(nil))
+    }
+
     @Test func aRenewedCAIsPreferredToItsExpiredCertificate() throws {
         try issue("root", subject: "root", isAuthority: true, days: -1)
         try folder.shell("cp root.pem expired.pem")

@@ -75,13 +75,15 @@ enum JavaTLSRules {
         setVerificationFlags(verification, BoringSSLConstant.partialChain)
         guard let anchors = newStack() else { return false }
         defer { freeStack(anchors) }
-        for anchor in AnchorSearch(verification: verification).anchors() {
+        let found = AnchorSearch(verification: verification).run()
+        for anchor in found.anchors {
             guard pushElement(anchors, anchor) > 0 else { return false }
         }
         // Without an anchor, BoringSSL searches the store and reports why the chain is not trusted.
         if stackCount(anchors) > 0 { setTrustedStack(verification, anchors) }
         guard verifyCertificate(verification) == 1, let chain = verifiedChain(verification) else { return false }
-        if !isStrict, extensionFlags(stackElement(chain, stackCount(chain) - 1)) & BoringSSLConstant.selfSigned != 0 { return true }
+        let endsInRoot = extensionFlags(stackElement(chain, stackCount(chain) - 1)) & BoringSSLConstant.selfSigned != 0
+        if !isStrict, endsInRoot, !found.needsLaterCandidate { return true }
         // BoringSSL does not check the key usage of a pinned certificate. Java and 0.6.0 accept a self-signed one in either role.
         let own = stackElement(chain, 0)
         let isSelfSigned = extensionFlags(own) & BoringSSLConstant.selfSigned != 0
@@ -109,34 +111,47 @@ enum JavaTLSRules {
 /// Selects among trusted certificates that have one subject, as pinned certificates or the two CAs of a rotation often do. Unless a key
 /// identifier tells them apart, BoringSSL tries only the first. Java tries all.
 private struct AnchorSearch {
-    /// Limits the signature checks that a peer can cause. A longer chain is left to BoringSSL's own search.
+    struct Found {
+        var anchors: [OpaquePointer] = []
+        /// Whether an issuer is not the first of its subject. 0.6.0 rejects such a chain.
+        var needsLaterCandidate = false
+    }
+
+    /// These limit the work that a peer can cause. A chain that needs more is left to BoringSSL's own search.
     private static let presentedMax = 16
+    private static let signatureChecksMax = 64
 
     /// An `X509_STORE_CTX`.
     let verification: OpaquePointer
 
     /// The peer's own certificate if it is pinned, then the trusted certificates that signed its chain, and their trusted issuers.
-    func anchors() -> [OpaquePointer] {
+    func run() -> Found {
         var chain = elements(of: presentedChain(verification))
-        guard let own = chain.first, chain.count <= Self.presentedMax else { return [] }
+        guard let own = chain.first, chain.count <= Self.presentedMax else { return Found() }
         // A failed signature check leaves an error, which would be reported as the cause of a failed handshake.
         defer { clearErrors() }
-        var anchors = trusted(named: subjectName(own)).filter { compareCertificates($0, own) == 0 }
+        var found = Found(anchors: trusted(named: subjectName(own)).filter { compareCertificates($0, own) == 0 })
+        var checks = 0
         while !chain.isEmpty {
             let certificate = chain.removeFirst()
             guard extensionFlags(certificate) & BoringSSLConstant.selfSigned == 0 else { continue }
-            let candidates = trusted(named: issuerName(certificate))
+            let candidates = trusted(named: issuerName(certificate)).filter { issuerProblem($0, certificate) == 0 }
+            checks += candidates.count
+            guard checks <= Self.signatureChecksMax else { return Found() }
             let signers = candidates.filter { issuer in
                 // Only the first candidate may be no CA: 0.6.0 accepts it, and `verifyChain` decides whether that still applies.
                 guard issuer == candidates.first || isAuthority(issuer) == 1 else { return false }
-                guard !anchors.contains(issuer), let key = publicKey(issuer) else { return false }
+                guard !found.anchors.contains(issuer), let key = publicKey(issuer) else { return false }
                 return verifySignature(certificate, key) == 1
             }
             // A CA that was renewed with its old key has several certificates.
-            anchors += signers.filter { isCurrent($0) } + signers.filter { !isCurrent($0) }
-            chain += signers
+            let preferred = signers.filter { isCurrent($0) } + signers.filter { !isCurrent($0) }
+            if let best = preferred.first, best != candidates.first { found.needsLaterCandidate = true }
+            found.anchors += preferred
+            // BoringSSL takes the first match and never goes back, so the issuers of trusted certificates must precede those of others.
+            chain.insert(contentsOf: preferred, at: 0)
         }
-        return anchors
+        return found
     }
 
     /// The store keeps these certificates alive.
@@ -257,6 +272,9 @@ private func releaseCertificate(_ certificate: OpaquePointer)
 
 @_weakLinked @_silgen_name("CNIOBoringSSL_X509_cmp")
 private func compareCertificates(_ first: OpaquePointer, _ second: OpaquePointer) -> Int32
+
+@_weakLinked @_silgen_name("CNIOBoringSSL_X509_check_issued")
+private func issuerProblem(_ issuer: OpaquePointer, _ certificate: OpaquePointer) -> Int32
 
 @_weakLinked @_silgen_name("CNIOBoringSSL_X509_verify")
 private func verifySignature(_ certificate: OpaquePointer, _ key: OpaquePointer) -> Int32
