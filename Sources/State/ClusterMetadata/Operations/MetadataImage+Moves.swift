@@ -52,9 +52,9 @@ extension MetadataImage {
         if let wanted = move.replicas {
             try placer.check(wanted, count: wanted.count, current: partition.replicas)
             // As in Kafka, the factor of a moving partition is that of its target.
-            let factor = partition.replicas.count
-            guard changesFactor || wanted.count == factor else {
-                throw OperationError(.invalidReplicationFactor, "The replication factor is changed from \(factor) to \(wanted.count)")
+            guard changesFactor || wanted.count == partition.replicas.count else {
+                throw OperationError(
+                    .invalidReplicationFactor, "The replication factor is changed from \(partition.replicas.count) to \(wanted.count)")
             }
             replicas = wanted
         } else {
