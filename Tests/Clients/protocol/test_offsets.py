@@ -1,5 +1,7 @@
 """Offsets: acknowledged, sought, found by time, and bounded by the watermarks."""
 
+import contextlib
+
 import pytest
 
 from adapters import ALL, ClientError, offsets
@@ -9,6 +11,7 @@ from harness.batches import stored
 from harness.records import BASE, Record, fresh
 from harness.select import each
 from harness.wire import Wire
+from replay.connection import Connection
 
 pytestmark = pytest.mark.computes(seconds=50)
 
@@ -133,3 +136,17 @@ def test_an_idempotent_producer_writes_once_and_in_order(martlet, kind):
     kept = stored(martlet, topic)
     assert all(b["producer"] >= 0 for b in kept)
     assert [b["sequence"] for b in kept] == [b["base"] for b in kept]
+
+
+@pytest.mark.parametrize("software, code", [("apache-kafka-java", 3), ("librdkafka", 100)])
+def test_a_commit_for_a_deleted_topic_gives_java_an_error_that_ends_its_retries(martlet, software: str, code: int) -> None:
+    """Before a rebalance, Java repeats a commit after UNKNOWN_TOPIC_ID (100), but not after UNKNOWN_TOPIC_OR_PARTITION (3)."""
+    topic = fresh("deleted")
+    martlet.martlet("topics", "create", topic, "--partitions", "1")
+    with contextlib.closing(Connection(martlet.address, "client")) as connection:
+        connection.call("ApiVersions", 3, {"ClientSoftwareName": software, "ClientSoftwareVersion": "4.3.0"})
+        topic_id = connection.call("Metadata", 12, {"Topics": [{"Name": topic}]})["Topics"][0]["TopicId"]
+        martlet.martlet("topics", "delete", topic)
+        topics = [{"TopicId": topic_id, "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}]
+        response = connection.call("OffsetCommit", 10, {"GroupId": fresh("group"), "Topics": topics})
+    assert response["Topics"][0]["Partitions"][0]["ErrorCode"] == code

@@ -48,7 +48,10 @@ struct OffsetCommitHandler: RequestHandler {
         var message = message
         var refused: [Topic] = []
         if version >= 10 || !message.topics.allSatisfy({ Self.isKnown($0, metadata) }) {
-            refused = Self.divide(&message, metadata, byID: version >= 10)
+            // Java's consumer can learn of a topic's deletion from its heartbeat, before it has new metadata. After UNKNOWN_TOPIC_ID, it
+            // would repeat its last commit with the old id, and consume nothing, until the rebalance timeout.
+            let code: ErrorCode = version >= 10 && !BrokerListing.isJava(request.connection) ? .unknownTopicId : .unknownTopicOrPartition
+            refused = Self.divide(&message, metadata, byID: version >= 10, unknownTopic: code)
         }
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }
         let restore = PendingRestore(in: metadata)
@@ -86,12 +89,14 @@ struct OffsetCommitHandler: RequestHandler {
 
     /// Removes unknown partitions from the request, and fills in the names of the remaining topics.
     /// - Returns: the errors for the removed partitions.
-    private static func divide(_ message: inout OffsetCommitRequest, _ metadata: MetadataImage, byID: Bool) -> [Topic] {
+    private static func divide(
+        _ message: inout OffsetCommitRequest, _ metadata: MetadataImage, byID: Bool, unknownTopic: ErrorCode
+    ) -> [Topic] {
         var refused: [Topic] = []
         var kept: [OffsetCommitRequest.OffsetCommitRequestTopic] = []
         for var topic in message.topics {
             let record = byID ? metadata.topic(id: topic.topicId) : metadata.topics[topic.name]
-            let code: ErrorCode = byID && record == nil ? .unknownTopicId : .unknownTopicOrPartition
+            let code: ErrorCode = record == nil ? unknownTopic : .unknownTopicOrPartition
             let count = record?.partitions.count ?? 0
             let unknown = topic.partitions.filter { $0.partitionIndex < 0 || Int($0.partitionIndex) >= count }
             if !unknown.isEmpty {
