@@ -33,6 +33,8 @@ final class ShardHomes: Sendable {
         }
     }
 
+    func contains(_ node: NodeID) -> Bool { state.withLock { $0.current.contains(node) } }
+
     /// The shard's present and recent homes. Nil stands for its leader.
     func listers(of shard: RaftGroupID) -> [NodeID?] {
         let all: [Homes] = state.withLock { state in state.former.map { $0.homes } + [state.current] }

@@ -44,11 +44,37 @@ struct ShardLister {
     ) {
         guard let placement else { return done([], .none) }
         let began = runtime.now
+        let homes = listener == nil ? [] : placement.replicas.filter { $0 != localNode.id }
+        let confirmations = Collector<Void>(count: homes.count) { _ in
+            gather(placement, byHomesOn: listener, since: began, with: call, done: done)
+        }
+        for (position, home) in homes.enumerated() {
+            confirm(home, until: began + LeaderTable.electionMax) { confirmations.set(position, ()) }
+        }
+    }
+
+    /// Waits until a node has responded, or is no longer a home. The node that gave the client its list of brokers may have noticed a kill
+    /// before this one, and the client then does not ask that home.
+    private func confirm(_ home: NodeID, until deadline: Instant, done: @escaping () -> Void) {
+        liveCluster.observeShardHomes(in: cluster.metadata, at: runtime.now)
+        guard liveCluster.shardHomes.contains(home), !liveCluster.presence.apart.contains(home), runtime.now < deadline else {
+            return done()
+        }
+        let timeout = Self.overlap + liveCluster.roundTrips.allowance(for: [home])
+        runtime.ask(for: timeout, { peerClient.send(EndpointsCall(), to: home, done: $0) }) { (outcome: EndpointsCall.Response??) in
+            if case .some(.some) = outcome { done() } else { confirm(home, until: deadline, done: done) }
+        }
+    }
+
+    private func gather<Call: ShardListCall>(
+        _ placement: ShardPlacement, byHomesOn listener: ListenerName?, since began: Instant, with call: @escaping (RaftGroupID) -> Call,
+        done: @escaping ([Call.Entry], ErrorCode) -> Void
+    ) {
+        let deadline = runtime.now + LeaderTable.electionMax
         let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
         let available = placement.groups.filter { !unavailable.contains($0) }
         let duty = divide(available, byHomesOn: listener)
         leaderWaits.whenLed(available, within: LeaderTable.electionMax) {
-            let deadline = began + LeaderTable.electionMax
             let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
             let shards = duty.always + liveCluster.shards(duty.ifLed, ledHereSince: began + (.zero - Self.overlap))
             let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
@@ -94,14 +120,6 @@ struct ShardLister {
             // The leader runs a release without the call, and lists the shard in its own response.
             done([])
         }
-    }
-}
-
-extension ShardListCall {
-    /// Serves another node. A list that would crowd the link between the nodes is withheld, and that node's client gets an error.
-    package func serve(on client: CoordinatorClient, respond: @escaping ([Entry]?) -> Void) {
-        let bytesMax = 1 << 20
-        run(on: client) { respond(Self.encodeResponse($0).readableBytes <= bytesMax ? $0 : nil) }
     }
 }
 

@@ -19,8 +19,6 @@ package enum BrokerListing {
         connection.fetches.hasFetched || connection.clientSoftware.map { otherLibraries.contains($0.name) } ?? true
     }
 
-    static func isJava(_ connection: Connection) -> Bool { connection.clientSoftware?.name == "apache-kafka-java" }
-
     /// Whether a node that has stopped is omitted at once, as after Kafka's controlled shutdown. A Sarama consumer with nothing to commit
     /// retries its coordinator for as long as that is listed. Older versions send no name, but `sarama` is also the default client id.
     /// Kafka's Java tools send requests to every listed node, and retry them until their timeout.

@@ -62,7 +62,12 @@ extension Node {
     }
 
     private func handleRequest(_ bytes: ByteBuffer, number: UInt64, from peer: NodeID) {
-        let respond: @Sendable (ByteBuffer) -> Void = { [peers] in peers.send(PeerFrame(notes: [.answer(number: number, $0)]), to: peer) }
+        let controlBytesMax = configuration.limits.peers.partBytes
+        let respond: @Sendable (ByteBuffer) -> Void = { [peers] response in
+            // Votes and heartbeats must not wait behind a large response.
+            let lane: PeerFrame.Lane = response.readableBytes > controlBytesMax ? .bulk : .control
+            peers.send(PeerFrame(lane, notes: [.answer(number: number, response)]), to: peer)
+        }
         if peerHandlers.handle(bytes, from: peer, respond: respond) { return }
         // The controller also responds to the unknown calls of a newer release, so that their callers need not wait for a timeout.
         let request = Result { () throws(EntryCodingError) in try ControllerRequest.decodeValue(bytes) }

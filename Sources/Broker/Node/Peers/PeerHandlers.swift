@@ -182,7 +182,7 @@ struct PeerHandlers: Sendable {
     }
 
     private func list<Call: ShardListCall>(_ call: Call, respond: @escaping Respond<Call>) {
-        cores[owner(of: call.shard)].post { call.serve(on: $0.gateway.coordinatorClient, respond: respond) }
+        cores[owner(of: call.shard)].post { call.run(on: $0.gateway.coordinatorClient, done: respond) }
     }
 
     private func traceClients(_ call: ClientTracesCall, respond: @escaping Respond<ClientTracesCall>) {

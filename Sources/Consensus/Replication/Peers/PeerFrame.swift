@@ -18,7 +18,7 @@ public struct PeerFrame: Sendable {
     public enum Lane: UInt8, Sendable, CaseIterable {
         /// Votes, heartbeats, responses, entries of metadata and coordinators, and requests between nodes.
         case control
-        /// Entries of partitions, snapshots.
+        /// Entries of partitions, snapshots, and large responses to requests between nodes.
         case bulk
         /// Client requests that one node forwards to another, and their responses. It exists from ``FeatureLevel/forwarding`` on.
         case forwarding
@@ -29,7 +29,7 @@ public struct PeerFrame: Sendable {
     public var messages: [Message]
     /// Snapshot requests and responses, and echoes.
     public var snapshots: [SnapshotMessage]
-    /// Node-level messages. Control only, except for ``PeerNote/forwarded(_:)``.
+    /// Node-level messages. Control only, except for ``PeerNote/forwarded(_:)`` and large responses.
     public var notes: [PeerNote]
 
     public init(_ lane: Lane = .control, messages: [Message] = [], snapshots: [SnapshotMessage] = [], notes: [PeerNote] = []) {

@@ -50,7 +50,8 @@ struct OffsetCommitHandler: RequestHandler {
         if version >= 10 || !message.topics.allSatisfy({ Self.isKnown($0, metadata) }) {
             // Java's consumer can learn of a topic's deletion from its heartbeat, before it has new metadata. After UNKNOWN_TOPIC_ID, it
             // would repeat its last commit with the old id, and consume nothing, until the rebalance timeout.
-            let code: ErrorCode = version >= 10 && !BrokerListing.isJava(request.connection) ? .unknownTopicId : .unknownTopicOrPartition
+            let isJava = ProvenClients.isJava(request.connection.clientSoftware)
+            let code: ErrorCode = version >= 10 && !isJava ? .unknownTopicId : .unknownTopicOrPartition
             refused = Self.divide(&message, metadata, byID: version >= 10, unknownTopic: code)
         }
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }

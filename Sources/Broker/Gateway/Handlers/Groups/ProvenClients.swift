@@ -41,6 +41,8 @@ enum ProvenClients {
         return name == "librdkafka" || name.hasPrefix("confluent-kafka-") ? .timesOut : .untested
     }
 
+    static func isJava(_ software: ClientSoftware?) -> Bool { software?.name == java }
+
     /// Also its wrappers for other languages, whether tested or not.
     static func isLibrdkafka(_ software: ClientSoftware?) -> Bool {
         software.map { $0.name.hasSuffix("rdkafka") || $0.name.hasPrefix("confluent-kafka-") } ?? false
@@ -61,7 +63,7 @@ enum ProvenClients {
     }
 
     /// Whether this library's static members, which close without leaving, await the heartbeat response when they close.
-    static func staticMembersAwaitHeartbeats(_ software: ClientSoftware?) -> Bool { software?.name == java }
+    static func staticMembersAwaitHeartbeats(_ software: ClientSoftware?) -> Bool { isJava(software) }
 
     /// Whether the client id belongs to a library that opens new connections all the time. Its clients on one machine share an id, so a new
     /// connection does not prove that a given one is alive. It also never reuses a member id after losing its connections.

@@ -213,7 +213,7 @@ struct MetadataHandler: RequestHandler, Unaudited {
 
     private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
         // Java's admin client requests no topics before it lists transactions, and must then ask a paused node too (`ShardHomes`).
-        let keepsSilent = message.topics?.isEmpty == true && BrokerListing.isJava(request.connection)
+        let keepsSilent = message.topics?.isEmpty == true && ProvenClients.isJava(request.connection.clientSoftware)
         return .with {
             $0.clusterId = "\(cluster.metadata.clusterID)"
             $0.controllerId = cluster.controller(listedFor: request)

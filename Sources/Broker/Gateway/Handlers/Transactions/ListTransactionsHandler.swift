@@ -30,7 +30,7 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
         let states = message.stateFilters.isEmpty ? known : known.filter(message.stateFilters.contains)
         let producers = Set(message.producerIdFilters)
         // The entry node of a single-address listener removes duplicates itself.
-        let keepsDuplicates = BrokerListing.isJava(request.connection) && !request.connection.isForwarded
+        let keepsDuplicates = ProvenClients.isJava(request.connection.clientSoftware) && !request.connection.isForwarded
         shardLister.list(cluster.metadata.transactionShards, byHomesOn: keepsDuplicates ? request.context.listener : nil) {
             ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
         } done: { transactions, error in
