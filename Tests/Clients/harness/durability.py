@@ -2,39 +2,24 @@
 
 import time
 
-from adapters.base import ClientError
-from adapters.confluent import Confluent
 from harness.cluster import Cluster
-from harness.contents import LEADER_CHANGES
+from harness.contents import read_to_end
 from harness.load import Load, number
 from harness.node import Node
 from harness.waiting import DEADLINE
 from harness.wire import Wire
 
 
-def watermarks_after_faults(reader: Confluent, topic: str, partition: int) -> tuple[int, int]:
-    """The leader may just have been killed. librdkafka does not repeat the query then, and would fail on Kafka too."""
-    end = time.monotonic() + DEADLINE
-    while True:
-        try:
-            return reader.watermarks(topic, partition)
-        except ClientError as error:
-            if error.code not in LEADER_CHANGES or time.monotonic() > end:
-                raise
-        time.sleep(0.05)
-
-
 def contents(node: Node, load: Load) -> dict[tuple[int, int], int]:
     """All records of a load's topic: (partition, offset) -> n. Checks that offsets have no gaps and that values are whole."""
-    reader, found = Confluent(node.address), {}
-    for p in range(load.partitions):
-        low, high = watermarks_after_faults(reader, load.topic, p)
-        assert low == 0
-        for expected, r in enumerate(reader.consume(load.topic, p, 0, high, timeout=DEADLINE)):
-            assert r.offset == expected, f"{load.name}/{p}: offset {r.offset} where {expected} was due"
-            n = number(r.value)
-            assert r.value == load.value(n), f"{load.name}/{p}@{r.offset}: other bytes than were sent as record {n}"
-            found[p, r.offset] = n
+    found = {}
+    for (_, p), records in read_to_end(node.address, [(load.topic, p) for p in range(load.partitions)], "read_committed").items():
+        for expected, record in enumerate(records):
+            offset, value = record.offset(), record.value()
+            assert offset == expected, f"{load.name}/{p}: offset {offset} where {expected} was due"
+            n = number(value)
+            assert value == load.value(n), f"{load.name}/{p}@{offset}: other bytes than were sent as record {n}"
+            found[p, offset] = n
     return found
 
 

@@ -74,21 +74,57 @@ import Testing
             cluster.kill(coordinator)
             try cluster.run(until: "the kill is noticed") { cluster.node(other)?.gateway.liveCluster.presence.gone == [former] }
         } else {
-            try cluster.commit(.setBrokerConfigs(node: former, [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+            try drain(coordinator)
         }
         try cluster.run(until: "the shard has moved") { (leader(of: shard, on: other)?.node ?? former) != former }
         #expect(try listTransactionsAsJava(on: links, from: other) == ["t"])
     }
 
-    /// Connects to each node, and creates the transactional id `t`.
-    private func connectJavaWithTransaction(on coordinator: Int) throws -> [ClientLink] {
+    @Test func javaListsATransactionWhoseLeaderHasNotNoticedThatItsHomeWasKilled() throws {
+        let (links, home, leader) = try connectJavaAndDrainHome(transactionalIDs: ["t"])
+        let other = try #require(cluster.nodeIDs.first { $0 != home && $0 != leader })
+        cluster.world.network.cut(from: home - 1, to: leader - 1)
+        cluster.kill(home)
+        try cluster.run(until: "the kill is noticed") { cluster.node(other)?.gateway.liveCluster.presence.gone.isEmpty == false }
+        try #require(cluster.node(leader)?.gateway.liveCluster.presence.gone.isEmpty == true)
+        #expect(try listTransactionsAsJava(on: links, from: other) == ["t"])
+    }
+
+    @Test func javaListsTwoMegabytesOfTransactionalIDsDuringADrain() throws {
+        let ids = (100..<170).map { "\($0)" + String(repeating: "t", count: 30_000) }
+        let (links, _, leader) = try connectJavaAndDrainHome(transactionalIDs: ids)
+        let listed = try listTransactionsAsJava(on: links, from: leader)
+        #expect(listed.map { $0.prefix(3) } == ids.map { $0.prefix(3) })
+    }
+
+    private func drain(_ id: Int) throws {
+        try cluster.commit(.setBrokerConfigs(node: NodeID(Int32(id)), [ConfigUpdate(name: NodeState.setting, value: "drained")]))
+    }
+
+    /// Afterwards, another node than its home leads the transaction shard.
+    private func connectJavaAndDrainHome(transactionalIDs: [String]) throws -> (links: [ClientLink], home: Int, leader: Int) {
+        let placement = try #require(cluster.metadata(on: 1)?.transactionShards)
+        let shard = placement.first
+        let home = Int(placement.replicas[Int(shard.rawValue % UInt64(placement.replicas.count))].rawValue)
+        let links = try connectJavaWithTransaction(on: try leadingNode(of: shard), ids: transactionalIDs)
+        try drain(home)
+        try cluster.run(for: .seconds(2))
+        let leader = try leadingNode(of: shard)
+        try #require(leader != home)
+        return (links, home, leader)
+    }
+
+    /// Connects to each node, and creates the transactional ids.
+    private func connectJavaWithTransaction(on coordinator: Int, ids: [String] = ["t"]) throws -> [ClientLink] {
         let links = try cluster.nodeIDs.map { try cluster.connect(to: $0) }
         for link in links {
             link.introduce(as: "apache-kafka-java", version: "4.3.0", cluster.world)
             link.flush(cluster.world)
         }
-        let request = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = ("t", 60_000) }
-        try #require(try send(request, version: 2, on: links[coordinator - 1]).errorCode.isNone)
+        for id in ids {
+            let request = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = (id, 60_000) }
+            try #require(try send(request, version: 2, on: links[coordinator - 1]).errorCode.isNone)
+        }
         // The homes of the shards have settled by then.
         try cluster.run(for: LeaderTable.electionMax)
         return links
