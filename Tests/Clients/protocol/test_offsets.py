@@ -15,6 +15,8 @@ from replay.connection import Connection
 
 pytestmark = pytest.mark.computes(seconds=50)
 
+UNKNOWN_TOPIC_ID = 100
+
 
 @pytest.fixture
 def ladder(martlet):
@@ -138,9 +140,9 @@ def test_an_idempotent_producer_writes_once_and_in_order(martlet, kind):
     assert [b["sequence"] for b in kept] == [b["base"] for b in kept]
 
 
-@pytest.mark.parametrize("software, code", [("apache-kafka-java", 3), ("librdkafka", 100)])
-def test_a_commit_for_a_deleted_topic_gives_java_an_error_that_ends_its_retries(martlet, software: str, code: int) -> None:
-    """Before a rebalance, Java repeats a commit after UNKNOWN_TOPIC_ID (100), but not after UNKNOWN_TOPIC_OR_PARTITION (3)."""
+@pytest.mark.parametrize("software, is_closed", [("apache-kafka-java", True), ("librdkafka", False)])
+def test_a_commit_for_a_deleted_topic_makes_java_refresh_its_metadata(martlet, software: str, is_closed: bool) -> None:
+    """Java repeats the commit after UNKNOWN_TOPIC_ID, and looks up the topic's id again only when it loses a connection."""
     topic = fresh("deleted")
     martlet.martlet("topics", "create", topic, "--partitions", "1")
     with contextlib.closing(Connection(martlet.address, "client")) as connection:
@@ -149,4 +151,5 @@ def test_a_commit_for_a_deleted_topic_gives_java_an_error_that_ends_its_retries(
         martlet.martlet("topics", "delete", topic)
         topics = [{"TopicId": topic_id, "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}]
         response = connection.call("OffsetCommit", 10, {"GroupId": fresh("group"), "Topics": topics})
-    assert response["Topics"][0]["Partitions"][0]["ErrorCode"] == code
+        assert response["Topics"][0]["Partitions"][0]["ErrorCode"] == UNKNOWN_TOPIC_ID
+        assert ("closed" in connection.call("Metadata", 12, {"Topics": []})) == is_closed

@@ -99,6 +99,7 @@ package struct CoordinatorPlans {
     // MARK: - Offsets
 
     func offsetCommit(_ message: OffsetCommitRequest) -> Whole<OffsetCommitRequest>? {
+        OffsetCommitHandler.refreshStaleMetadata(of: request, message, metadata)
         // On a direct listener, a commit takes effect at most once. But librdkafka would repeat it by itself, after later ones.
         let isRepeated = request.connection.forwarding != nil || ProvenClients.isLibrdkafka(request.connection.clientSoftware)
         let retry: RetryRule = isRepeated ? .inOrder : .ifRejected

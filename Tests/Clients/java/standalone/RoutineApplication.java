@@ -1,4 +1,5 @@
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,6 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -42,6 +44,9 @@ public class RoutineApplication {
             consumer.subscribe(List.of("scratch"));
             repeat("scratch " + protocol, () -> !consumer.poll(Duration.ofSeconds(1)).isEmpty());
         }
+        var committer = new KafkaConsumer<String, String>(settings(Map.of("group.id", "scratch-committer", "group.protocol", "consumer")));
+        committer.subscribe(List.of("scratch"), new CommitBeforeRevocation(committer));
+        repeat("scratch committer", () -> !committer.poll(Duration.ofSeconds(1)).isEmpty());
 
         var transactional = new KafkaProducer<String, String>(settings(Map.of("transactional.id", "java")));
         var hasTransactionalId = new AtomicBoolean();
@@ -97,6 +102,16 @@ public class RoutineApplication {
             return !admin.listOffsets(ends).all().get().isEmpty();
         });
         System.out.println("started");
+    }
+
+    record CommitBeforeRevocation(KafkaConsumer<String, String> consumer) implements ConsumerRebalanceListener {
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+            consumer.commitSync();
+        }
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
     }
 
     static Map<String, Object> settings(Map<String, Object> own) {

@@ -48,11 +48,8 @@ struct OffsetCommitHandler: RequestHandler {
         var message = message
         var refused: [Topic] = []
         if version >= 10 || !message.topics.allSatisfy({ Self.isKnown($0, metadata) }) {
-            // Java's consumer can learn of a topic's deletion from its heartbeat, before it has new metadata. After UNKNOWN_TOPIC_ID, it
-            // would repeat its last commit with the old id, and consume nothing, until the rebalance timeout.
-            let isJava = ProvenClients.isJava(request.connection.clientSoftware)
-            let code: ErrorCode = version >= 10 && !isJava ? .unknownTopicId : .unknownTopicOrPartition
-            refused = Self.divide(&message, metadata, byID: version >= 10, unknownTopic: code)
+            Self.refreshStaleMetadata(of: request, message, metadata)
+            refused = Self.divide(&message, metadata, byID: version >= 10)
         }
         guard !message.topics.isEmpty else { return request.respond(OffsetCommitResponse.with { $0.topics = refused }) }
         let restore = PendingRestore(in: metadata)
@@ -83,6 +80,16 @@ struct OffsetCommitHandler: RequestHandler {
         }
     }
 
+    /// Java's consumer learns of a topic's deletion from its heartbeat at once, often before it has new metadata. It would then repeat a
+    /// commit with the old topic id for minutes, and consume nothing. Only a closed connection makes it ask for metadata.
+    static func refreshStaleMetadata(of request: Request, _ message: OffsetCommitRequest, _ metadata: MetadataImage) {
+        let connection = request.connection
+        guard request.version >= 10, !connection.isForwarded, ProvenClients.isJava(connection.clientSoftware),
+            message.topics.contains(where: { metadata.topicNames[$0.topicId] == nil })
+        else { return }
+        connection.finish(.server("the client commits offsets for an unknown topic id, and will refresh its metadata when it reconnects"))
+    }
+
     private static func isKnown(_ topic: OffsetCommitRequest.OffsetCommitRequestTopic, _ metadata: MetadataImage) -> Bool {
         guard let count = metadata.topics[topic.name]?.partitions.count, !topic.partitions.isEmpty else { return false }
         return topic.partitions.allSatisfy { $0.partitionIndex >= 0 && Int($0.partitionIndex) < count }
@@ -90,14 +97,12 @@ struct OffsetCommitHandler: RequestHandler {
 
     /// Removes unknown partitions from the request, and fills in the names of the remaining topics.
     /// - Returns: the errors for the removed partitions.
-    private static func divide(
-        _ message: inout OffsetCommitRequest, _ metadata: MetadataImage, byID: Bool, unknownTopic: ErrorCode
-    ) -> [Topic] {
+    private static func divide(_ message: inout OffsetCommitRequest, _ metadata: MetadataImage, byID: Bool) -> [Topic] {
         var refused: [Topic] = []
         var kept: [OffsetCommitRequest.OffsetCommitRequestTopic] = []
         for var topic in message.topics {
             let record = byID ? metadata.topic(id: topic.topicId) : metadata.topics[topic.name]
-            let code: ErrorCode = record == nil ? unknownTopic : .unknownTopicOrPartition
+            let code: ErrorCode = byID && record == nil ? .unknownTopicId : .unknownTopicOrPartition
             let count = record?.partitions.count ?? 0
             let unknown = topic.partitions.filter { $0.partitionIndex < 0 || Int($0.partitionIndex) >= count }
             if !unknown.isEmpty {
