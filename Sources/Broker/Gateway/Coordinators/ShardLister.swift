@@ -4,7 +4,6 @@ package import Environment
 import GroupCoordinator
 package import KafkaMessages
 import KafkaProtocol
-import NIOCore
 package import PeerCalls
 import Replication
 import TransactionCoordinator
@@ -54,7 +53,7 @@ struct ShardLister {
     }
 
     /// Waits until a node has responded, or is no longer a home. The node that gave the client its list of brokers may have noticed a kill
-    /// before this one, and the client then does not ask that home.
+    /// before this one, and the client then does not ask that home. A home behind a broken link cannot respond, and is not awaited.
     private func confirm(_ home: NodeID, until deadline: Instant, done: @escaping () -> Void) {
         liveCluster.observeShardHomes(in: cluster.metadata, at: runtime.now)
         guard liveCluster.shardHomes.contains(home), !liveCluster.presence.apart.contains(home), runtime.now < deadline else {
