@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness.cluster import Cluster
 from harness.commands import run_cluster
-from harness.health import change, run, wait_for_healthy_status
+from harness.health import change, run
 from harness.node import Node, free_ports
 from harness.racks import counts, fill, problem, report
 from harness.waiting import DEADLINE, until
@@ -55,7 +55,7 @@ def test_a_node_joins_through_any_member_is_replaced_and_gets_its_replicas_back(
     fourth = cluster.add()
     fill(cluster, "t", [100_000] * 2)
     first.martlet("topics", "reassign", "t", "--replicas", "4,1,2")
-    wait_for_healthy_status(first)
+    first.martlet("cluster", "status")
     assert [resource["name"] for resource in audited(cluster, "JoinCluster")] == ["4"]
 
     fourth.kill()

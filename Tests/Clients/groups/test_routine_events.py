@@ -19,6 +19,7 @@ from adapters.java import Java
 from harness import health, jvm
 from harness.admin import ask
 from harness.cluster import Cluster
+from harness.contents import read_to_end
 from harness.processors import starved
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
@@ -31,7 +32,7 @@ PARTITIONS = range(3)
 IDLE_GROUPS = {f"idle-{number}" for number in range(6)}
 JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineApplication.java"
 JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "groups", "transactional ids", "lag"]
-JAVA_CLIENTS += ["scratch producer", "scratch classic", "scratch consumer"]
+JAVA_CLIENTS += ["scratch producer", "scratch classic", "scratch consumer", "scratch committer"]
 OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
 
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
@@ -201,6 +202,8 @@ class Applications(contextlib.ExitStack):
             # A notice that the command has waited may follow.
             groups = json.loads(output.splitlines()[0])
             assert sorted(group["group"] for group in groups if group["group"] in IDLE_GROUPS) == sorted(IDLE_GROUPS)
+            exported = self.cluster.nodes[0].martlet("groups", "export", "--all", bootstrap=self.cluster.address)
+            assert all(exported.count(f'"{group}"') == len(PARTITIONS) for group in IDLE_GROUPS), exported
             output = self.cluster.nodes[0].martlet("cluster", "status", "--output", "json", bootstrap=self.cluster.address, status=None)
             assert not [kind for kind in OUTAGES if f'"{kind}"' in output], output
 
@@ -221,6 +224,16 @@ def write(producer: Producer, topic: str) -> None:
     for partition in PARTITIONS:
         producer.produce(topic, b"order", partition=partition, on_delivery=lambda error, _: errors.append(error))
     assert producer.flush(DEADLINE) == 0 and not any(errors), errors
+
+
+def write_numbers(producer: Producer, topic: str) -> list[bytes]:
+    """Takes five seconds. A default producer is not idempotent, so an election would repeat or reorder its records."""
+    values = [str(number).encode() for number in range(500)]
+    for value in values:
+        producer.produce(topic, value)
+        time.sleep(0.01)
+    assert producer.flush(DEADLINE) == 0
+    return values
 
 
 def set_offsets(admin: AdminClient, group: str, offsets: list[int]) -> None:
@@ -248,8 +261,13 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
     with applications.during("a move"):
         for replicas in (str(chosen), "1,2,3"):
             health.change(other, "topics", "reassign", "orders:0", "--replicas", replicas, "--allow-lower-fault-tolerance")
-    with applications.during("a busy machine"), starved(cluster.nodes):
-        time.sleep(5)
+    with applications.during("a busy machine"):
+        topic = fresh("burst")
+        other.martlet("topics", "create", topic, "--partitions", "1")
+        with starved(cluster.nodes):
+            sent = write_numbers(producer, topic)
+        assert [record.value() for record in read_to_end(cluster.address, [(topic, 0)], "read_uncommitted")[topic, 0]] == sent
+        other.martlet("topics", "delete", topic)
     for number, node in enumerate(cluster.nodes, 1):
         with applications.during(f"a restart of node {number}"):
             applications.node_started_at = math.inf

@@ -15,12 +15,6 @@ Partition = tuple[str, int]
 READER = "contents-reader"
 """librdkafka's consumer needs a group id. This group never joins and never commits."""
 
-LEADER_CHANGES = {
-    *(KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.LEADER_NOT_AVAILABLE, KafkaError.OFFSET_NOT_AVAILABLE, KafkaError.FENCED_LEADER_EPOCH),
-    *(KafkaError.UNKNOWN_LEADER_EPOCH, KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN),
-}
-"""What ListOffsets may fail with while a partition changes its leader."""
-
 
 def read_to_end(address: str, partitions: Iterable[Partition], isolation: str, settings: dict[str, str] | None = None) -> dict[Partition, list[Message]]:
     """Every record of the partitions. One consumer reads them all at once, which is much faster than one for each."""
@@ -53,23 +47,14 @@ def summary(records: list[Message]) -> dict[str, Any]:
 
 
 def offsets(admin: AdminClient, partitions: list[Partition], which: OffsetSpec) -> dict[Partition, int]:
-    """librdkafka does not retry this call when a leader has moved, as leaders do after a start. Nodes up to 0.6.0 do not forward it."""
-    end = time.monotonic() + DEADLINE
-    while True:
-        futures = admin.list_offsets({TopicPartition(*partition): which for partition in partitions}, request_timeout=DEADLINE)
-        errors = {error.args[0].code() for future in futures.values() if (error := future.exception())}
-        if not errors & LEADER_CHANGES or time.monotonic() > end:
-            break
-        time.sleep(0.1)
+    futures = admin.list_offsets({TopicPartition(*partition): which for partition in partitions}, request_timeout=DEADLINE)
     return {(at.topic, at.partition): future.result().offset for at, future in futures.items()}
 
 
 def groups(admin: AdminClient) -> dict[str, list[list[Any]]]:
     """The committed offsets of every group, with their metadata."""
-    end = time.monotonic() + DEADLINE
-    while (listed := admin.list_consumer_groups(request_timeout=DEADLINE).result()).errors:
-        assert all(error.code() == KafkaError.COORDINATOR_LOAD_IN_PROGRESS for error in listed.errors) and time.monotonic() < end, listed.errors
-        time.sleep(0.1)
+    listed = admin.list_consumer_groups(request_timeout=DEADLINE).result()
+    assert not listed.errors, listed.errors
     found = {}
     for name in sorted(group.group_id for group in listed.valid):
         committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(name)], request_timeout=DEADLINE)[name].result()

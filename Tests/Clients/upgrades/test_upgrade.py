@@ -12,7 +12,7 @@ import pytest
 from harness.acls import ALICE, CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
-from harness.health import problems, run, wait_for_healthy_status
+from harness.health import problems, run
 from harness.node import Node
 from harness.transforming import Transformation
 from harness.upgrading import Upgrade, restart
@@ -84,7 +84,7 @@ def test_status_and_upgrade_agree_on_whether_a_node_may_stop(new_cluster: Callab
     first.martlet("consume", "mail", "--share-group", "mailers", "--acknowledge", "reject", "--max", "1")
     until("only the application has a problem", lambda: [kind for kind, _ in problems(first)] == ["dead_letters_stalled"], pause=0.5)
     for words in ([], ["--may-stop", "2"], ["--may-stop", "any"]):
-        wait_for_healthy_status(first, *words)
+        first.martlet("cluster", "status", *words)
     assert "does not list node 7" in first.martlet("cluster", "status", "--may-stop", "7", status=1)
     assert "restarted nodes 2;" in upgrade.run("--node", "2")
 
