@@ -32,7 +32,7 @@ load_cluster() {
 in_range() { [[ "$1" =~ ^[0-9]{1,6}$ ]] && [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }
 
 # Prints the comment at the top of the running script.
-usage() { sed -n '2,/^$/s/^# \?//p' "$0"; }
+usage() { sed -n '2,/^$/s/^# \{0,1\}//p' "$0"; }
 
 # Parses --dir D and --help, and leaves the other arguments in REST.
 take_dir() {

@@ -4,10 +4,11 @@
 #
 # A cluster that has run with TLS serves no client without it, unless it was told to allow that. docker/up does so. With Compose alone:
 #
-#   docker/bin/martlet cluster configure security.downgrade.enable=true      # only if the cluster runs with TLS
+#   docker/bin/martlet cluster configure security.downgrade.enable=true
 #   docker compose -f docker/compose.yaml -f docker/compose.plaintext.yaml up --build --wait
 #
-# If you forgot the first command, the docker/up above repairs the cluster. In a package, leave out --build: see compose.yaml.
+# Only a cluster that runs with TLS needs the first command. If you forgot it, the docker/up above repairs the cluster.
+# In a package, leave out --build: see compose.yaml.
 
 x-settings: &settings
   MARTLET_SET_listener_security_protocol_map: HOST:PLAINTEXT,DOCKER:PLAINTEXT,BALANCED:PLAINTEXT

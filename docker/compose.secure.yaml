@@ -1,9 +1,10 @@
 # Adds SCRAM authentication and ACLs to the cluster of compose.yaml (docs/operate/security.md):
 #
-#   docker compose -f docker/compose.yaml -f docker/compose.secure.yaml up --build --wait      # or: docker/up -f docker/compose.secure.yaml
+#   docker compose -f docker/compose.yaml -f docker/compose.secure.yaml up --build --wait
 #   docker compose -f docker/compose.yaml -f docker/compose.secure.yaml exec martlet-1 cat /etc/martlet/tls/admin.password
 #
 # The second command prints the password of the super user, admin. Pass both files to every command: without this one, the nodes serve no client.
+# `docker/up -f docker/compose.secure.yaml` starts the same cluster.
 
 x-node: &node
   depends_on:

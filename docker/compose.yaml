@@ -5,11 +5,12 @@
 #   docker compose -f docker/compose.yaml cp martlet-1:/etc/martlet/tls/ca.pem .
 #   kcat -b 127.0.0.1:9093 -X security.protocol=SSL -X ssl.ca.location=ca.pem -L
 #
-# Packages ship this file in share/martlet, without the sources. There, load the image that scripts/package makes and leave out --build. Compose
-# then builds only the small image that creates the certificates, for which it downloads Debian's base image and openssl:
+# Packages ship this file in /usr/share/martlet (the tarball in /usr/local/share/martlet), without the sources. There, load the image that
+# scripts/package makes and leave out --build.
+# Compose then builds only the small image that creates the certificates, for which it downloads Debian's base image and openssl:
 #
 #   docker load -i martlet-*-image-*.tar.gz
-#   cp -r /usr/share/martlet . && cd martlet      # the tarball has it in /usr/local/share
+#   cp -r /usr/share/martlet . && cd martlet
 #   docker compose -f docker/compose.yaml up --wait
 #
 # Clients can bootstrap from any published port (9093, 9103, 9113). Containers connect to martlet-1:9092, martlet-2:9092 or martlet-3:9092.

@@ -168,7 +168,7 @@ def produce(settings: dict[str, str], values: range) -> None:
 
 @pytest.mark.parametrize("terminal", ["zsh"], indirect=True)
 def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Terminal, tmp_path: Path) -> None:
-    start, record, failover, stop = blocks("README.md")
+    start, record, failover, stop, _ = blocks("README.md")
     started = terminal.run(start)
     assert commented_lines(started.partition("Next steps")[2]) == []
     assert "first order" in terminal.run(record).splitlines()
@@ -207,7 +207,7 @@ def test_the_readme_and_the_start_pages_work_in_order_on_a_terminal(terminal: Te
     terminal.run("export MARTLET_IN_CONTAINER=1")
     check_the_wrapper(terminal, "in-container", tmp_path / "order.avsc")
 
-    terminal.run(stop.splitlines()[0])
+    terminal.run(stop)
     assert docker("ps", "--quiet") == ""
 
 
