@@ -27,6 +27,9 @@ CASES = {
     "confluent, 10 s": Case("confluent", 10, {"session_ms": 10_000}),
     # It asks no other node before a request has timed out (30 s), and may then ask the silent one again: longer than its session.
     "kafka-python, 10 s": Case("kafka-python", 65, {"session_ms": 10_000}),
+    # The settings of docs/operate/checklist.md.
+    "confluent, recommended": Case("confluent", 10, {"settings": {"socket.timeout.ms": 6000}}),
+    "java, recommended": Case("java", 20, {"settings": {"request.timeout.ms": "8000"}}),
 }
 
 

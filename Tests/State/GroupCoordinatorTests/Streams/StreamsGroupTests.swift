@@ -125,6 +125,15 @@ struct StreamsGroupTests {
         #expect(a.active == [0, 1, 2, 3] && coordinator.log.count == records)
     }
 
+    @Test func afterASilentCoordinatorAMemberKeepsItsTasksForLongerThanItsSession() {
+        let members = coordinator.stableStreamsMembers("a", "b")
+        let tasks = members.map(\.active)
+        coordinator.changeLeader(isSilent: true)
+        coordinator.advance(.seconds(60))
+        for member in members { member.reconnect() }
+        #expect(members.allSatisfy { $0.beat() == .none } && members.map(\.active) == tasks)
+    }
+
     @Test func aProcessThatDiesLosesItsTasksAtOnceAndGetsThemBack() {
         let other = TestStreamsMember(coordinator, "a")
         let threads = ["b1", "b2", "b3"].map { TestStreamsMember(coordinator, $0, process: "b") }
