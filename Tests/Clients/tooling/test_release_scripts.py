@@ -41,8 +41,9 @@ def checkout(tmp_path: Path) -> Path:
     return path
 
 
-def check_release(checkout: Path, failing: str, status: int) -> list[str]:
-    return run("env", f"PATH={checkout}/bin:{os.environ['PATH']}", f"FAILING={failing}", checkout / "scripts/suites/release", status=status).splitlines()
+def check_release(checkout: Path, failing: str, *parts: str, status: int) -> list[str]:
+    environment = [f"PATH={checkout}/bin:{os.environ['PATH']}", f"FAILING={failing}"]
+    return run("env", *environment, checkout / "scripts/suites/release", *parts, status=status).splitlines()
 
 
 def test_a_release_passes_every_test_the_mutants_and_the_plain_build_of_a_fresh_clone(checkout: Path) -> None:
@@ -55,6 +56,12 @@ def test_a_release_passes_every_test_the_mutants_and_the_plain_build_of_a_fresh_
 @pytest.mark.parametrize("failing", COMMANDS)
 def test_a_release_fails_with_any_of_its_steps(checkout: Path, failing: str) -> None:
     assert check_release(checkout, failing, status=1)[-1] == "5 passed, 1 failed"
+
+
+def test_a_check_of_some_parts_says_that_it_is_not_the_whole_release(checkout: Path) -> None:
+    lines = check_release(checkout, "test --all", "mutants", "example", status=0)
+    assert lines[-3].endswith("for these parts only: mutants example.") and lines[-1] == "2 passed, 0 failed"
+    assert "usage: " in check_release(checkout, "", "mutant", status=1)[0]
 
 
 def test_a_release_is_checked_only_as_committed(checkout: Path) -> None:
