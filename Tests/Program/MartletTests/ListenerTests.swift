@@ -177,6 +177,12 @@ struct ListenerTests {
         #expect(try place("https://[::1]:8443/k") == .server(HostPort(host: "::1", port: 8443), path: "/k", isSecure: true))
     }
 
+    @Test func aTokenSettingWithTheMechanismsNameTakesPrecedence() throws {
+        let own = "listener.name.sasl_plaintext.oauthbearer.sasl.oauthbearer.jwks.endpoint.url: file:///own.json"
+        let read = try options("\(Self.tokens)file:///all.json\n\(own)\n\(Self.module)unsecuredLoginStringClaim_sub=unused;")
+        #expect(read.listeners.first?.tokenKeys?.place == .file("/own.json") && read.warnings.isEmpty)
+    }
+
     /// A line as it stands in Kafka's manual.
     @Test func usersOfPlainAreReadAsInKafka() throws {
         let options = try options(

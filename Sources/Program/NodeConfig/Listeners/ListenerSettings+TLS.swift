@@ -40,7 +40,10 @@ extension ListenerSettings {
         return tls
     }
 
-    func setting(_ key: String, of listener: String) -> Setting? { settings[Self.key(key, of: listener)] ?? settings[key] }
+    func setting(_ key: String, of listener: String) -> Setting? {
+        let ofMechanism = Self.ofMechanism.contains(key) ? settings[Self.key("oauthbearer.\(key)", of: listener)] : nil
+        return ofMechanism ?? settings[Self.key(key, of: listener)] ?? settings[key]
+    }
 
     /// One for each list of TLS versions that names a version before TLS 1.2.
     var oldVersionWarnings: [String] {

@@ -8,7 +8,10 @@ extension ListenerSettings {
     private static let validator = "oauthbearer.sasl.server.callback.handler.class"
     static let bearerTokenFile = BrokerConfigs.saslOAuthBearerJWKSEndpointTokenFile.name
     /// The OAUTHBEARER settings that can be set per listener.
-    static let ofTokens = Set(BrokerConfigs.all.map(\.name).filter { $0.hasPrefix("sasl.oauthbearer.") } + [module, validator])
+    static let ofTokens = ofMechanism.union(withMechanism).union([bearerTokenFile, module, validator])
+    /// Kafka's settings, which may also have the mechanism's name after the listener's. That form takes precedence.
+    static let ofMechanism = Set(BrokerConfigs.all.map(\.name).filter { $0.hasPrefix("sasl.oauthbearer.") && $0 != bearerTokenFile })
+    static let withMechanism: [String] = ofMechanism.map { "oauthbearer.\($0)" }
 
     /// Reads which tokens a listener accepts, and where their signing keys come from.
     /// - Parameter asked: the setting that enables OAUTHBEARER.
@@ -70,7 +73,8 @@ extension ListenerSettings {
     /// Kafka configures the identity provider's CAs in the JAAS line of its login module.
     private static func moduleOptions(_ setting: Setting) throws(ConfigurationError) -> NameTable<String> {
         let options = try jaasOptions(setting)
-        if let unsigned = options.names.first(where: { $0.hasPrefix("unsecured") }) {
+        // The `unsecuredLogin` options only make the token with which Kafka's broker logs in elsewhere.
+        if let unsigned = options.names.first(where: { $0.hasPrefix("unsecuredValidator") }) {
             throw ConfigurationError(setting, "\(setting.key): \(unsigned) is for unsigned tokens, which are not accepted")
         }
         return options

@@ -52,7 +52,9 @@ enum EnvironmentSettings {
         guard name.hasPrefix(start) else { return nil }
         let rest = name.dropFirst(start.count)
         let aliases = [BrokerConfigs.sslKeystoreLocation.name, BrokerConfigs.sslTruststoreLocation.name]
-        let endings = ListenerSettings.effective.union(aliases).filter { rest.hasSuffix("_" + underscored($0)) }
+        // In a variable, the mechanism could be the end of a listener's name.
+        let known = ListenerSettings.effective.subtracting(ListenerSettings.withMechanism).union(aliases)
+        let endings = known.filter { rest.hasSuffix("_" + underscored($0)) }
         guard let key = endings.max(by: { $0.count < $1.count }) else { return nil }
         return "\(ListenerSettings.ownPrefix)\(rest.dropLast(key.count + 1)).\(key)"
     }
