@@ -150,12 +150,16 @@ public final class LeaderTable: Sendable {
 
     /// Tells an election from an outage, for a group that was found without a leader. Metadata, listings, readiness and the health verdict
     /// all follow this.
+    /// - Parameter patience: how much longer than usual this node's election timeouts are, as on a busy machine.
     /// - Returns: nil in an outage.
-    public func election(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence) -> Election? {
+    public func election(
+        of group: RaftGroupID, among voters: [NodeID], _ presence: Presence, patience: (Instant) -> Duration = { _ in .zero }
+    ) -> Election? {
         guard !presence.isOrphaned(voters) else { return nil }
         let now = now()
         let vacancy = state.withLock { $0.outages.contains(group) ? nil : $0.vacancy(of: group, at: now) }
-        return vacancy.flatMap { now - $0.since < Self.electionMax ? $0 : nil }
+        // A group may need one timeout to notice the vacancy, and another if its first election fails.
+        return vacancy.flatMap { now - $0.since < Self.electionMax + patience(now) * 2 ? $0 : nil }
     }
 
     /// Those of the coordinator shards that the node leads, or has led at any moment since `time`.

@@ -41,6 +41,10 @@ package final class LiveCluster: Sendable {
 
     package func highestTerm(of group: RaftGroupID) -> Term { leaderTable.highestTerm(of: group) }
 
+    private func election(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence) -> LeaderTable.Election? {
+        leaderTable.election(of: group, among: voters, presence, patience: peerTable.extraPatience)
+    }
+
     /// Whom to report as the leader of a group that was found without one; nil in an outage.
     ///
     /// Like Kafka, this names the former leader until there is a new one, because librdkafka caches a missing leader as an unknown
@@ -48,7 +52,7 @@ package final class LiveCluster: Sendable {
     private func interimLeader(of group: RaftGroupID, among voters: [NodeID], _ presence: Presence, unlisted: Set<NodeID>) -> LeaderTable
         .Leader?
     {
-        guard let election = leaderTable.election(of: group, among: voters, presence) else { return nil }
+        guard let election = election(of: group, among: voters, presence) else { return nil }
         if let former = election.formerLeader, !unlisted.contains(former.node) { return former }
         let voter = voters.first { presence.isServing($0) && !unlisted.contains($0) }
         return voter.map { LeaderTable.Leader(node: $0, term: election.formerLeader?.term ?? Term(1)) }
@@ -69,7 +73,7 @@ package final class LiveCluster: Sendable {
 
     /// Those of the groups that have no leader, and are not merely electing one.
     func unavailable(_ groups: [RaftGroupID], among voters: [NodeID], _ presence: Presence) -> [RaftGroupID] {
-        zip(groups, leaders(of: groups)).filter { $1 == nil && leaderTable.election(of: $0, among: voters, presence) == nil }.map(\.0)
+        zip(groups, leaders(of: groups)).filter { $1 == nil && election(of: $0, among: voters, presence) == nil }.map(\.0)
     }
 
     /// The same for groups of any kind, whose voters are in the metadata.

@@ -258,6 +258,20 @@ import Testing
         }
     }
 
+    @Test func aNodeThatStallsItselfWaitsLongerBeforeItReportsAnOutage() throws {
+        let node = try #require(cluster.node(2))
+        for id in [1, 3] { pause(id, seconds: 30) }
+        try cluster.run(for: .seconds(3))
+        for (stalls, isOutage) in [(3, false), (4, true)] {
+            for _ in 0..<stalls {
+                pause(2, seconds: 1)
+                try cluster.run(for: .seconds(2))
+            }
+            try #require(leader(of: cluster.partition) == nil)
+            #expect((node.obstacle(isServing: true) != nil) == isOutage)
+        }
+    }
+
     @Test func aReportFromBeforeTheEndOfAReassignmentShowsNoOutage() throws {
         let (sync, group, nodes) = (SyncTable(), cluster.partition, [NodeID(1), NodeID(2), NodeID(3)])
         let members = ChangingMembers(group: group, voters: [nodes[0]], caughtUp: [])
