@@ -116,9 +116,10 @@ struct KafkaParityTests {
         #expect(errors[0]?.kind == .invalidRequest)
     }
 
-    @Test mutating func aStaticBrokerSettingIsRejectedInKafkasWords() {
-        let message = set("security.inter.broker.protocol", "PLAINTEXT", of: .node(node))
-        #expect(message?.hasPrefix("Cannot update these configs dynamically: [security.inter.broker.protocol]") == true)
+    @Test(arguments: ["security.inter.broker.protocol", "listener.name.internal.ssl.truststore.type"])
+    mutating func aStaticBrokerSettingIsRejectedInKafkasWords(name: String) {
+        let message = set(name, "PLAINTEXT", of: .node(node))
+        #expect(message?.hasPrefix("Cannot update these configs dynamically: [\(name)]") == true)
     }
 
     private func failure<Value>(_ results: [Result<Value, OperationError>]) -> OperationError? {

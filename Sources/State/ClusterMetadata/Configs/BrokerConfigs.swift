@@ -37,6 +37,13 @@ package enum BrokerConfigs {
         return ConfigProblem(low.name, String(least), allowed: "at most \(high.name) (\(most))")
     }
 
+    /// The definition of `listener.name.NAME.KEY`. A listener's own settings are all static.
+    static func definition(ofListenerKey name: String) -> ConfigDefinition? {
+        let parts: [String] = name.split(separator: ".", maxSplits: 3).map(String.init)
+        guard parts.count == 4, parts.starts(with: ["listener", "name"]), let general = definition(parts[3]) else { return nil }
+        return ConfigDefinition(name, general.kind, nil, .any, general.effect, .atStart, general.documentation)
+    }
+
     /// Validates a value, and returns its canonical form.
     package static func normalized(_ name: String, _ value: String) throws(ConfigProblem) -> String {
         guard let definition = byName[name] else { throw ConfigProblem(unknown: name, of: "node") }

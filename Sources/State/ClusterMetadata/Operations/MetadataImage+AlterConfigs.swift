@@ -92,7 +92,7 @@ extension MetadataImage {
     private func brokerTable(_ target: NodeID, _ node: NodeID, _ staticConfigs: [String: String]) -> ConfigTable {
         ConfigTable(
             kind: "broker", isForAll: target == Self.clusterDefaults, current: brokerConfigs[target] ?? [:],
-            definition: { BrokerConfigs.definition($0) },
+            definition: { BrokerConfigs.definition($0) ?? BrokerConfigs.definition(ofListenerKey: $0) },
             fallback: BrokerSettings(of: node, in: self, staticConfigs: staticConfigs).text,
             problemTogether: BrokerConfigs.problem(together:),
             command: { .setBrokerConfigs(node: target, $0) })
