@@ -223,6 +223,13 @@ final class KafkaImageTests {
         #expect(read.listeners.map { $0.login?.sessionMax } == [.seconds(5), nil])
     }
 
+    @Test(arguments: [("SASL://:1", "sasl.oauthbearer"), ("SASL://:1,SASL_OAUTHBEARER://:2", "sasl_oauthbearer")])
+    func aListenerWhoseNameEndsWithAMechanismKeepsItsSettings(listeners: String, prefix: String) {
+        let names = VariableNames(listenersIn: ["KAFKA_LISTENERS": listeners])
+        let key = names.key("LISTENER_NAME_SASL_OAUTHBEARER_SASL_OAUTHBEARER_EXPECTED_AUDIENCE")
+        #expect(key == "listener.name.\(prefix).sasl.oauthbearer.expected.audience")
+    }
+
     @Test func bitnamisUsersWorkForPlainAndScram() throws {
         try write("one;t\"w\\o\n", to: "/passwords")
         let read = try options(

@@ -190,10 +190,14 @@ struct VariableNames {
         guard ListenerSettings.isOwn(key) else { return key }
         func words(_ text: some StringProtocol) -> [String] { String(text).split { "._-".contains($0) }.map(String.init) }
         let all = words(key.dropFirst(ListenerSettings.ownPrefix.count))
+        var withMechanism: String?
         for listener in listeners where all.starts(with: words(listener)) {
             let rest = all.dropFirst(words(listener).count).joined(separator: ".").replacing("scram.sha.", with: "scram-sha-")
-            if ListenerSettings.isKnown(rest) { return ListenerSettings.key(rest, of: listener) }
+            guard ListenerSettings.isKnown(rest) else { continue }
+            guard ListenerSettings.withMechanism.contains(rest) else { return ListenerSettings.key(rest, of: listener) }
+            // The mechanism may be the end of another listener's name.
+            withMechanism = ListenerSettings.key(rest, of: listener)
         }
-        return key
+        return withMechanism ?? key
     }
 }
