@@ -31,11 +31,13 @@ from harness.released import V0_2
 from harness.secure import java_settings, kafka_python_settings, librdkafka, sarama_flags
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
+from replay.connection import Connection
 from workload.checker import check, report
 from workload.run import NODE_SETTINGS, Workload
 
 pytestmark = pytest.mark.computes(seconds=60)
 
+COORDINATOR_LOAD_IN_PROGRESS = 14
 TOPIC_AUTHORIZATION_FAILED = 29
 ALICE, MALLORY = Login(SCRAM_256, "alice", "secret"), Login(SCRAM_256, "mallory", "secret")
 
@@ -186,6 +188,23 @@ PIPELINES: list[tuple[type[Load], int, str, dict[str, str]]] = [
     (IdempotentSaramaLoad, 1, "kafka-python", {}),
 ]
 """A producer, its topic's partitions, and the library and options of the group that consumes the topic. All producers are idempotent."""
+
+
+def test_a_list_of_transactions_that_lacks_a_node_has_the_error_that_java_retries(balancer: Balancer) -> None:
+    cluster = balancer.cluster
+    with contextlib.ExitStack() as stack:
+        # The balancer sends them to different nodes.
+        connections = [stack.enter_context(contextlib.closing(Connection(balancer.address, "lister"))) for _ in cluster.nodes]
+        assert all(connection.call("ListTransactions", 0, {})["ErrorCode"] == 0 for connection in connections)
+        cluster.pause(cluster.nodes[2])
+        for connection in connections:
+            connection.send("ListTransactions", 0, {})
+        time.sleep(0.2)
+        cluster.nodes[2].kill()
+        codes = {connection.receive("ListTransactions", 0).get("ErrorCode") for connection in connections}
+    cluster.start()
+    until("the balancer uses the node again", lambda: balancer.uses(cluster.nodes[2]))
+    assert codes - {0, None} == {COORDINATOR_LOAD_IN_PROGRESS}
 
 
 def test_a_node_that_was_paused_does_not_forward_an_old_request(tmp_path: pathlib.Path) -> None:

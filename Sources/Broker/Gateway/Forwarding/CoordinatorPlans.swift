@@ -26,11 +26,12 @@ package struct CoordinatorPlans {
     }
 
     /// Joins the lists of all nodes. Two of them may list a shard whose leadership is moving.
+    /// - Parameter unreachable: the error if a node does not respond.
     private func list<Message>(
-        _ message: Message, from nodes: [NodeID], code: WritableKeyPath<Message.Response, ErrorCode>
+        _ message: Message, from nodes: [NodeID], code: WritableKeyPath<Message.Response, ErrorCode>, unreachable: ErrorCode
     ) -> Whole<Message> where Message.Response: NameListResponse {
         var plan = Whole<Message>.gathered(message, from: nodes) {
-            .with { $0[keyPath: code] = .coordinatorNotAvailable }
+            .with { $0[keyPath: code] = unreachable }
         } merge: { responses in
             var merged = responses.first { !$0[keyPath: code].isNone } ?? responses[0]
             merged.entries = responses.flatMap(\.entries)
@@ -194,7 +195,7 @@ package struct CoordinatorPlans {
     }
 
     func listGroups(_ message: ListGroupsRequest, from nodes: [NodeID]) -> Whole<ListGroupsRequest>? {
-        list(message, from: nodes, code: \.errorCode)
+        list(message, from: nodes, code: \.errorCode, unreachable: .coordinatorNotAvailable)
     }
 
     // MARK: - Transactions
@@ -236,6 +237,7 @@ package struct CoordinatorPlans {
     }
 
     func listTransactions(_ message: ListTransactionsRequest, from nodes: [NodeID]) -> Whole<ListTransactionsRequest>? {
-        list(message, from: nodes, code: \.errorCode)
+        // Java retries this request only after COORDINATOR_LOAD_IN_PROGRESS.
+        list(message, from: nodes, code: \.errorCode, unreachable: .coordinatorLoadInProgress)
     }
 }
