@@ -43,6 +43,19 @@ import Testing
         #expect(b.partitions == [2, 3])
     }
 
+    @Test(arguments: [false, true]) func aStartingLibrdkafkaMemberFreesThemOnlyWithItsNextRegularHeartbeat(isFull: Bool) throws {
+        let (a, b) = try joinTwo(first: .timesOut)
+        for _ in 0..<2 {
+            a.sendFull { $0.topicPartitions = [] }
+            b.send()
+            #expect(b.partitions.isEmpty)
+        }
+        coordinator.advance(.seconds(5))
+        if isFull { a.sendFull { $0.topicPartitions = [] } } else { a.send() }
+        b.send()
+        #expect(b.partitions == [2, 3])
+    }
+
     @Test(arguments: [HeartbeatHolding.timesOut, .untested])
     func otherClientsFreeThemAtOnce(holding: HeartbeatHolding) throws {
         let (a, b) = try joinTwo(first: holding)

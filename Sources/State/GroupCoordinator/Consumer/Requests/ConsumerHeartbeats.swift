@@ -174,7 +174,7 @@ package final class ConsumerHeartbeats {
     ) {
         let now = decision.now
         let epoch = contents.request.memberEpoch
-        let owned = contents.owned
+        let owned = member.noteOwned(in: contents, from: client, at: now)
         member.noteRequest(from: client)
         member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         release(member, in: group, &decision)
