@@ -122,6 +122,11 @@ struct KafkaParityTests {
         #expect(message?.hasPrefix("Cannot update these configs dynamically: [\(name)]") == true)
     }
 
+    @Test func anUnknownFeatureCanOnlyBeTurnedOff() {
+        #expect(image.updateFeature("eligible.leader.replicas.version", to: FeatureLevel(0)).value == nil)
+        #expect(image.updateFeature("eligible.leader.replicas.version", to: FeatureLevel(1)).value?.kind == .invalidFeatureLevel)
+    }
+
     private func failure<Value>(_ results: [Result<Value, OperationError>]) -> OperationError? {
         guard case .failure(let error) = results[0] else { return nil }
         return error

@@ -55,6 +55,8 @@ extension MetadataImage {
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }
         guard name == FeatureLevel.name else {
+            // As in Kafka, an unknown feature has level 0.
+            guard level.rawValue != 0 else { return MetadataDecision([], nil) }
             return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.allNames)")
         }
         guard level != featureLevel else { return MetadataDecision([], nil) }
