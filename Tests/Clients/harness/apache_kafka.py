@@ -7,8 +7,10 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
+from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.node import Node, free_ports
+from harness.secure import java_settings
 from harness.waiting import DEADLINE
 
 CLUSTER_ID = "bWVhc3VyZW1lbnQtb25seQ"
@@ -37,8 +39,8 @@ class KafkaBroker(Node):
 
 
 class KafkaCluster(Cluster):
-    def __init__(self, directory: pathlib.Path, home: pathlib.Path, count: int, settings: dict[str, object], second_listener: str):
-        super().__init__(directory, 0)
+    def __init__(self, directory: pathlib.Path, home: pathlib.Path, count: int, settings: dict[str, object], second_listener: str, tls: bool):
+        super().__init__(directory, 0, certificates=Certificates(directory / "certificates") if tls else None)
         controllers, majority = free_ports(count), count // 2 + 1
         common = {
             "process.roles": "broker,controller",
@@ -50,9 +52,13 @@ class KafkaCluster(Cluster):
             "transaction.state.log.replication.factor": count,
             "transaction.state.log.min.isr": majority,
         }
+        if self.certificates:
+            common |= {key: value for key, value in java_settings(self.certificates, "node-1").items() if key.startswith("ssl.")}
+            common |= {"inter.broker.listener.name": "SSL", "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:SSL"}
         for number, controller in enumerate(controllers, 1):
             broker = KafkaBroker(directory / f"node-{number}", home)
             listeners = f"PLAINTEXT://{broker.address}" + (f",{second_listener}" if second_listener else "")
+            listeners += f",SSL://{broker.host}:{broker.tls_port}" if tls else ""
             own = {"node.id": number, "listeners": f"{listeners},CONTROLLER://127.0.0.1:{controller}", "advertised.listeners": listeners}
             broker.format(common | own | {"log.dirs": broker.directory / "data"} | settings)
             self.nodes.append(broker)
@@ -60,11 +66,11 @@ class KafkaCluster(Cluster):
 
 @contextlib.contextmanager
 def running_kafka(
-    home: pathlib.Path, count: int, settings: dict[str, object] | None = None, second_listener: str = "", place: pathlib.Path | None = None
+    home: pathlib.Path, count: int, settings: dict[str, object] | None = None, second_listener: str = "", place: pathlib.Path | None = None, tls: bool = False
 ) -> Iterator[Cluster]:
     """`home` is an unpacked release of Kafka, and the data goes below `place`. Only a single broker can have a second listener."""
     with tempfile.TemporaryDirectory(dir=place) as directory:
-        cluster = KafkaCluster(pathlib.Path(directory), home, count, settings or {}, second_listener)
+        cluster = KafkaCluster(pathlib.Path(directory), home, count, settings or {}, second_listener, tls)
         try:
             cluster.start(2 * DEADLINE)
             yield cluster
