@@ -42,7 +42,7 @@ struct SecuritySettingsTests {
     @Test(arguments: [
         ("sasl.oauthbearer.expected.isuer", "did you mean sasl.oauthbearer.expected.issuer"),
         ("listener.name.clients.sasl.oauthbearer.expected.isuer", "did you mean sasl.oauthbearer.expected.issuer"),
-        ("listener.name.clients.oauthbearer.sasl.oauthbearer.expected.issuer", "is not a listener setting"),
+        ("listener.name.clients.plain.sasl.oauthbearer.expected.issuer", "is not a listener setting"),
         ("listener.name.clients.scram-sha-512.connection.max.reauth.ms", "is not a listener setting"),
         ("listener.name.client.sasl.oauthbearer.expected.issuer", "is for a listener that does not exist"),
         ("listener.name.sasl_plaintext.sasl.oauthbearer.expected.issuer", "is for a listener that does not exist"),

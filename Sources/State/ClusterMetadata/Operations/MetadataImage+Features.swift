@@ -56,8 +56,8 @@ extension MetadataImage {
         }
         guard name == FeatureLevel.name else {
             // As in Kafka, an unknown feature has level 0.
-            guard level.rawValue != 0 else { return MetadataDecision([], nil) }
-            return refuse("there is no feature '\(name)'; the features are \(FeatureLevel.allNames)")
+            return level.rawValue == 0
+                ? MetadataDecision([], nil) : refuse("there is no feature '\(name)'; the features are \(FeatureLevel.allNames)")
         }
         guard level != featureLevel else { return MetadataDecision([], nil) }
         guard level > featureLevel else {
