@@ -43,17 +43,15 @@ import Testing
         #expect(b.partitions == [2, 3])
     }
 
-    @Test(arguments: [false, true]) func aStartingLibrdkafkaMemberFreesThemOnlyWithItsNextRegularHeartbeat(isFull: Bool) throws {
+    /// A heartbeat without a list comes from a member that has accepted its assignment, and waits for its application.
+    @Test(arguments: [false, true]) func aStartingLibrdkafkaMemberFreesThemOnlyWhenItListsNoPartitionsAgain(listsNone: Bool) throws {
         let (a, b) = try joinTwo(first: .timesOut)
-        for _ in 0..<2 {
-            a.sendFull { $0.topicPartitions = [] }
-            b.send()
-            #expect(b.partitions.isEmpty)
-        }
-        coordinator.advance(.seconds(5))
-        if isFull { a.sendFull { $0.topicPartitions = [] } } else { a.send() }
+        a.sendFull { $0.topicPartitions = [] }
         b.send()
-        #expect(b.partitions == [2, 3])
+        #expect(a.partitions == [0, 1] && b.partitions.isEmpty)
+        if listsNone { a.sendFull { $0.topicPartitions = [] } } else { a.send() }
+        b.send()
+        #expect(b.partitions == (listsNone ? [2, 3] : []))
     }
 
     @Test(arguments: [HeartbeatHolding.timesOut, .untested])

@@ -27,9 +27,7 @@ final class LiveConsumer: TrackedMember {
     /// Whether the member has named its current assignment as owned.
     var isAcknowledged = false
     /// Whether each heartbeat since the member joined was a full one without partitions.
-    private var isStarting = false
-    /// Whether the last of these was not believed.
-    private var isInDoubt = false
+    var isStarting = false
     /// When the tasks of a member of a streams group last changed, or when this node became the leader.
     var assignedAt: Instant
     var pace = HeartbeatPace()
@@ -54,19 +52,6 @@ final class LiveConsumer: TrackedMember {
     }
 
     /// Records a request that renews the session.
-    /// What a heartbeat shows that the member owns; nil if that is not known. Call it before ``touch(from:session:at:)``.
-    ///
-    /// A starting librdkafka member lists no partitions while it looks up the names of its first assignment, and then takes all of it.
-    /// A heartbeat just after a response, as for a new subscription, must therefore free nothing. The next regular one does.
-    func noteOwned(in contents: HeartbeatContents, from client: GroupClient, at now: Instant) -> Set<GroupTopicPartition>? {
-        let isJoin = contents.request.memberEpoch == 0
-        let isOnSameConnection = connection?.id == client.connection
-        let former: Set<GroupTopicPartition>? = isInDoubt && isOnSameConnection ? [] : nil
-        isStarting = isJoin || (isStarting && contents.isFull && contents.owned?.isEmpty == true)
-        isInDoubt = isStarting && !isJoin && client.holding == .timesOut && isOnSameConnection && now - lastSeen < .seconds(1)
-        return isInDoubt ? nil : contents.owned ?? former
-    }
-
     func touch(from client: GroupClient, session: Duration, at now: Instant) {
         connection = (client.connection, client.connectedAt)
         absence = nil

@@ -174,7 +174,7 @@ package final class ConsumerHeartbeats {
     ) {
         let now = decision.now
         let epoch = contents.request.memberEpoch
-        let owned = member.noteOwned(in: contents, from: client, at: now)
+        let owned = contents.owned
         member.noteRequest(from: client)
         member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         release(member, in: group, &decision)
@@ -195,7 +195,10 @@ package final class ConsumerHeartbeats {
             crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits)
         var open = OpenHeartbeat(
             reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
-        open.mayTakeAssignmentLater = client.holding == .waits && !open.wantsAssignment && !open.isJoin
+        // librdkafka lists no partitions while it looks up the names of its first assignment, and repeats that until it has one.
+        member.isStarting = open.isJoin || (member.isStarting && contents.isFull && owned?.isEmpty == true)
+        let isStartingLibrdkafka = client.holding == .timesOut && member.isStarting && !isOnOtherConnection
+        open.mayTakeAssignmentLater = !open.isJoin && (isStartingLibrdkafka || (client.holding == .waits && !open.wantsAssignment))
         guard !isRepeat else {
             member.isAcknowledged = false
             return respond(to: open, of: member, in: group, isChanged: false, &decision)
