@@ -58,7 +58,7 @@ def warm_up(cluster: Cluster, lines: str) -> None:
         produced, consumed = produce_and_consume(cluster, lines)
         compiling = compiler_seconds(cluster) - before
         print(f"warming up: {produced:.1f} and {consumed:.1f} s/GB, {compiling:.1f} s for compiling", file=sys.stderr)
-        if compiling <= COMPILER_SECONDS_MAX:
+        if compiling <= COMPILER_SECONDS_MAX * len(cluster.nodes):
             return
     raise SystemExit(f"Kafka is still compiling after {WARM_UP_ROUNDS_MAX} rounds")
 
