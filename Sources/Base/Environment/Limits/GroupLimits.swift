@@ -2,7 +2,7 @@ public struct GroupLimits: Sendable {
     /// Coordinator shards of a new cluster. After bootstrap the number is stored in the metadata. Setting: operational.
     public var shards = 48
     /// How long a rebalance of an empty group waits for further members after each one that joins. Setting: tuning.
-    public var joinQuiet: Duration = .milliseconds(5)
+    public var joinQuiet: Duration = .milliseconds(100)
     /// The longest that a rebalance of an empty group waits for further members. `group.initial.rebalance.delay.ms` overrides it.
     /// Setting: operational.
     public var joinWaitMax: Duration = .milliseconds(100)
