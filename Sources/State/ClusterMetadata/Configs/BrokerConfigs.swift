@@ -39,8 +39,7 @@ package enum BrokerConfigs {
 
     /// The definition of `listener.name.NAME.KEY`. A listener's own settings are all static.
     static func definition(ofListenerKey name: String) -> ConfigDefinition? {
-        let parts: [String] = name.split(separator: ".", maxSplits: 3).map(String.init)
-        guard parts.count == 4, parts.starts(with: ["listener", "name"]), let general = definition(parts[3]) else { return nil }
+        guard let key = ListenerKey(name), let general = definition(key.setting) else { return nil }
         return ConfigDefinition(name, general.kind, nil, .any, general.effect, .atStart, general.documentation)
     }
 

@@ -9,11 +9,10 @@ enum StoreReload {
     /// - Parameter staticConfigs: those of the node whose settings the operation changes; nil if it is for any other resource.
     /// - Throws: if the operation names another path, which needs a restart.
     static func isRequested(by operation: ConfigOperation, staticConfigs: [String: String]?) throws(OperationError) -> Bool {
-        let parts = operation.name.split(separator: ".", maxSplits: 3).map(String.init)
-        guard let staticConfigs, operation.verb == .set, parts.count == 4, parts.starts(with: ["listener", "name"]),
-            let ownName = ownNames[parts[3]]
-        else { return false }
-        let current = staticConfigs["listener.name.\(parts[2].lowercased()).\(ownName)"] ?? staticConfigs[parts[3]]
+        guard let staticConfigs, operation.verb == .set, let key = ListenerKey(operation.name), let ownName = ownNames[key.setting] else {
+            return false
+        }
+        let current = staticConfigs["listener.name.\(key.listener).\(ownName)"] ?? staticConfigs[key.setting]
         guard let current, operation.value == current else {
             throw OperationError(
                 .invalidRequest,
