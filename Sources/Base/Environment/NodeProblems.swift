@@ -2,6 +2,9 @@ import Synchronization
 
 /// Something that is wrong on one node, which only that node can know. The health verdict shows it.
 package struct NodeProblem: Sendable, Equatable {
+    /// For a certificate that has expired, will expire soon, or is rejected.
+    package static let certificateRemedy = "replace the certificate: the node reloads a file at once, but a PEM text only at a restart"
+
     package var kind: Kind
     /// What is wrong, in one sentence without a full stop. It does not name the node.
     package var text: String

@@ -127,7 +127,7 @@ struct NodeRules {
                 HealthProblem(
                     .certificateEnds, node: node,
                     "\(name) \(days < 0 ? "expired" : "expires in \(days) days,") on \(certificate.end.day)",
-                    remedy: "replace the certificate file: the node reloads it at once"
+                    remedy: NodeProblem.certificateRemedy
                 ).asWarning(if: days >= 0))
         }
         return problems

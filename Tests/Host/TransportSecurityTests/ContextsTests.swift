@@ -66,6 +66,7 @@ import Testing
         #expect(
             lines.count == 1 && lines[0].hasPrefix("warning: TLS: CN=node-1 in \(folder.file("node-1.pem")) expires in 29 days"), "\(lines)"
         )
+        #expect(lines.first?.hasSuffix("a PEM text only at a restart") == true)
         #expect(refresh(contexts, days: days - 29).isEmpty)
         #expect(refresh(contexts, days: days + 1).first?.contains(" expired on \(CertificateExpiry.text(end))") ?? false)
     }

@@ -20,14 +20,9 @@ struct CertificateExpiry {
 
     func logExpiry(_ log: (LogLevel, String) -> Void) {
         if left <= 0 {
-            log(
-                .error, "TLS: \(what) expired on \(Self.text(end)): no client accepts it; replace the file, which is reloaded automatically"
-            )
+            log(.error, "TLS: \(what) expired on \(Self.text(end)): no client accepts it; \(NodeProblem.certificateRemedy)")
         } else {
-            log(
-                .warning,
-                "TLS: \(what) expires in \(left / Self.day) days, on \(Self.text(end)); replace the file before then (it is reloaded automatically)"
-            )
+            log(.warning, "TLS: \(what) expires in \(left / Self.day) days, on \(Self.text(end)); \(NodeProblem.certificateRemedy)")
         }
     }
 

@@ -107,7 +107,7 @@ public final class TLSContexts: Sendable {
         guard let fault = loaded.fatalFaults.first(where: { $0.check != .hasBegun || !hasBegun }) else { return nil }
         return NodeProblem(
             .certificateRejected, "TLS: new connections fail, because \(fault.text)",
-            remedy: "replace the certificate file: the node reloads it at once")
+            remedy: NodeProblem.certificateRemedy)
     }
 }
 

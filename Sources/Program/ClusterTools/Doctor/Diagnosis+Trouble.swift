@@ -79,7 +79,7 @@ extension Diagnosis {
         case .notTrusted(let peer?) where peer.notAfter < now:
             return (
                 .certificateExpired, "the certificate of \(address) (\(peer.subject)) expired on \(peer.notAfter.day)",
-                "replace the certificate file: the node reloads it at once"
+                NodeProblem.certificateRemedy
             )
         case .notTrusted(let peer?) where peer.notBefore > now:
             return (
