@@ -30,13 +30,18 @@ LATENCY_SECONDS = 40
 """Of the warm-up, and of the measurement."""
 
 
+def working_seconds(cluster: Cluster) -> float:
+    """The servers' CPU time without the JVMs' compilers, which never quite stop while topics come and go."""
+    return cpu_seconds(cluster) - compiler_seconds(cluster)
+
+
 def kcat_cost(cluster: Cluster, *arguments: str) -> float:
     """The servers' CPU seconds for a GB."""
     settings = [word for key, value in secure.librdkafka(cluster.certificates, None).items() for word in ("-X", f"{key}={value}")]
-    before = cpu_seconds(cluster)
+    before = working_seconds(cluster)
     subprocess.run(["kcat", "-b", f"localhost:{cluster.nodes[0].tls_port}", *settings, *arguments], check=True, timeout=2 * DEADLINE)
     settle(cluster)
-    return (cpu_seconds(cluster) - before) / GIGABYTES
+    return (working_seconds(cluster) - before) / GIGABYTES
 
 
 def produce_and_consume(cluster: Cluster, lines: str) -> tuple[float, float]:
