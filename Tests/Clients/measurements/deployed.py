@@ -19,13 +19,15 @@ from harness.cluster import Cluster
 from harness.node import binary
 from harness.records import fresh
 from harness.waiting import DEADLINE
-from measurements.comparison import COMPILER_SECONDS_MAX, KAFKA_SETTINGS, WARM_UP_ROUNDS_MAX, cell, compiler_seconds, print_row, two_digits
+from measurements.comparison import KAFKA_SETTINGS, cell, compiler_seconds, print_row, two_digits
 from measurements.slow_volumes import sliced
 from measurements.speed import TOPICS, cpu_seconds, running, settle
 from measurements.volume import CLOUD, Stage
 
 RECORDS = 500_000
 GIGABYTES = RECORDS * 1000 / 1e9
+JVM_WARM_UP_ROUNDS = 18
+"""Kafka's cost halves in the first three rounds, and is steady after about 13."""
 LATENCY_SECONDS = 40
 """Of the warm-up, and of the measurement."""
 
@@ -46,7 +48,8 @@ def kcat_cost(cluster: Cluster, *arguments: str) -> float:
 
 def produce_and_consume(cluster: Cluster, lines: str) -> tuple[float, float]:
     topic = fresh("cost")
-    cluster.nodes[0].martlet("topics", "create", topic, "--partitions", "6", "--config", "file.delete.delay.ms=0")
+    # A Kafka controller that is starved of CPU may create the topic and yet make the client retry.
+    cluster.nodes[0].martlet("topics", "create", topic, "--if-not-exists", "--partitions", "6", "--config", "file.delete.delay.ms=0")
     cluster.wait_healthy()
     produced = kcat_cost(cluster, "-P", "-t", topic, "-X", "enable.idempotence=true", "-l", lines)
     queue = ["-X", "queued.min.messages=1000000", "-X", "queued.max.messages.kbytes=1000000"]
@@ -56,26 +59,14 @@ def produce_and_consume(cluster: Cluster, lines: str) -> tuple[float, float]:
     return produced, consumed
 
 
-def warm_up(cluster: Cluster, lines: str) -> None:
-    """Repeats the load until the JVMs have little left to compile."""
-    for _ in range(WARM_UP_ROUNDS_MAX):
-        before = compiler_seconds(cluster)
-        produced, consumed = produce_and_consume(cluster, lines)
-        compiling = compiler_seconds(cluster) - before
-        print(f"warming up: {produced:.1f} and {consumed:.1f} s/GB, {compiling:.1f} s for compiling", file=sys.stderr)
-        if compiling <= COMPILER_SECONDS_MAX * len(cluster.nodes):
-            return
-    raise SystemExit(f"Kafka is still compiling after {WARM_UP_ROUNDS_MAX} rounds")
-
-
 def compare_tls(kafka: pathlib.Path) -> None:
     with tempfile.NamedTemporaryFile() as lines, running(binary(), 3, 0, {}, tls=True) as ours, running_kafka(kafka, 3, tls=True) as theirs:
         lines.writelines(base64.b64encode(os.urandom(750)) + b"\n" for _ in range(RECORDS))
         lines.flush()
         # Only Martlet's cluster starts with these idle partitions.
         ours.nodes[0].martlet("topics", "delete", *TOPICS)
-        for cluster in (ours, theirs):
-            warm_up(cluster, lines.name)
+        for cluster in [theirs] * JVM_WARM_UP_ROUNDS + [ours]:
+            print("warming up: {:.1f} and {:.1f} s/GB".format(*produce_and_consume(cluster, lines.name)), file=sys.stderr)
         rounds = [[produce_and_consume(cluster, lines.name) for cluster in (ours, theirs)] for _ in range(5)]
     print_row("CPU seconds per GB", "Martlet", "Kafka")
     for load, title in enumerate(("Produce", "Consume")):
