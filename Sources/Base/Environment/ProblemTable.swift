@@ -69,8 +69,8 @@ extension NodeProblem.Kind {
     /// `audit.file` writable. After a flood, stop the client that the log names, or raise `limits.audit.bytes-per-second`. Alert:
     /// MartletAuditIncomplete.
     package static let auditIncomplete = Self("audit_incomplete", .warning, mayStop: .anyNode)
-    /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace the file. Alert:
-    /// MartletCertificateExpiring.
+    /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace it. A PEM text
+    /// needs a restart. Alert: MartletCertificateExpiring.
     package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)
     /// A node cannot compact a partition. Remedy: Free disk space, or fix the reported cause. Alert: MartletBackgroundWorkFailing.
     package static let notCompacted = Self("not_compacted", .warning, mayStop: .anyNode)
