@@ -2,8 +2,8 @@ public struct GroupLimits: Sendable {
     /// Coordinator shards of a new cluster. After bootstrap the number is stored in the metadata. Setting: operational.
     public var shards = 48
     /// How long a rebalance of an empty group waits for further members after each one that joins. Setting: tuning.
-    public var joinQuiet: Duration = .milliseconds(100)
-    /// The longest that a rebalance of an empty group waits for further members. `group.initial.rebalance.delay.ms` overrides it.
+    public var joinQuiet: Duration = .milliseconds(5)
+    /// The longest that a rebalance of an empty group waits for further members, if `group.initial.rebalance.delay.ms` is 0.
     /// Setting: operational.
     public var joinWaitMax: Duration = .milliseconds(100)
     /// The longest that a heartbeat response is delayed. The delay never exceeds three tenths of the session timeout. Setting: operational.

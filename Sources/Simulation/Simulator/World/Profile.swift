@@ -128,6 +128,8 @@ struct Profile: Sendable {
     var settings: [String: String] {
         var settings = GroupTraffic.settings
         settings["log.index.interval.bytes"] = "\(indexIntervalBytes)"
+        // Lets the drawn limits decide how long a new group waits for members.
+        settings["group.initial.rebalance.delay.ms"] = "0"
         if hasSingleAddress { settings["single.address.listeners"] = "PLAINTEXT" }
         return settings
     }

@@ -282,7 +282,7 @@ extension BrokerConfigs {
     package static let groupMaxSize = live(
         "group.max.size", .int32, "2147483647", .atLeast(1), "The maximum number of members in a group. Further members are rejected.")
     package static let groupInitialRebalanceDelay = start(
-        "group.initial.rebalance.delay.ms", .milliseconds(.int), "0", .atLeast(0),
+        "group.initial.rebalance.delay.ms", .milliseconds(.int), "100", .atLeast(0),
         "How long an empty classic group waits for further members after each join, up to the rebalance timeout. Kafka's default is 3000.")
     package static let groupResetOperation = live(
         "group.reset.operation", ConfigType<AccessOperation>(.string) { AccessOperation(name: $0) }, "read", .oneOf(["read", "delete"]),

@@ -49,16 +49,6 @@ import Testing
         #expect(coordinator.group("g")?.members.count == 3)
     }
 
-    // A member that misses the first generation waits for up to two heartbeat intervals of the others.
-    @Test func consumersThatOneProcessStartsShareTheFirstGeneration() {
-        let coordinator = TestCoordinator(limits: GroupLimits())
-        let first = TestMember(coordinator, client: "first", connection: 1).join()
-        coordinator.advance(.milliseconds(90))
-        let second = TestMember(coordinator, client: "second", connection: 2).join()
-        coordinator.advance(.milliseconds(11))
-        #expect([first, second].map { $0.value?.generationId } == [1, 1])
-    }
-
     @Test func gatheringEndsThoughMembersGoOnComing() {
         let first = members(1)[0].join()
         var steps = 0

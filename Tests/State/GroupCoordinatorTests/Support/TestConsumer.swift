@@ -153,7 +153,7 @@ final class TestConsumer {
 
 extension TestCoordinator {
     /// A coordinator with the consumer protocol, in a cluster with the topic `t`.
-    static func withTopic(partitions: Int32 = 4, limits: GroupLimits = .quickJoins, bytesMax: Int = .max)
+    static func withTopic(partitions: Int32 = 4, limits: GroupLimits = GroupLimits(), bytesMax: Int = .max)
         -> TestCoordinator
     {
         let coordinator = TestCoordinator(limits: limits, bytesMax: bytesMax)

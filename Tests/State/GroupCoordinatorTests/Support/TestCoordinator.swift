@@ -30,7 +30,7 @@ final class TestCoordinator {
     private var random: SeededRandom
 
     init(
-        limits: GroupLimits = .quickJoins, seed: UInt64 = 1, bytesMax: Int = .max,
+        limits: GroupLimits = GroupLimits(), seed: UInt64 = 1, bytesMax: Int = .max,
         budget: CoordinatorBudget = CoordinatorBudget()
     ) {
         self.budget = budget
