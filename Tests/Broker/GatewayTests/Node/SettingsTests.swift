@@ -14,12 +14,13 @@ import TransactionCoordinator
         #expect("\(limits)" == "\(Limits())")
     }
 
-    @Test func groupsHaveKafkasDefaults() {
-        let kafka = GroupSettings(
+    @Test func groupsHaveKafkasDefaultsExceptForTheInitialDelay() {
+        var expected = GroupSettings(
             sessionTimeoutMilliseconds: 6000...1_800_000, membersMax: .max, offsetMetadataMax: 4096,
             offsetsRetentionMilliseconds: 7 * 24 * 3600 * 1000, historyRetentionMilliseconds: 7 * 24 * 3600 * 1000,
             expiryInterval: .seconds(600))
-        #expect(GroupSettings(BrokerSettings(staticConfigs: [:])) == kafka)
+        expected.initialRebalanceDelay = .milliseconds(100)
+        #expect(GroupSettings(BrokerSettings(staticConfigs: [:])) == expected)
     }
 
     @Test func theCleanupIntervalOfTransactionalIDsFollowsItsSetting() {
