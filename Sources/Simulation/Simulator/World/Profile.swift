@@ -128,8 +128,11 @@ struct Profile: Sendable {
     var settings: [String: String] {
         var settings = GroupTraffic.settings
         settings["log.index.interval.bytes"] = "\(indexIntervalBytes)"
-        // Lets the drawn limits decide how long a new group waits for members.
-        settings["group.initial.rebalance.delay.ms"] = "0"
+        // These limits apply only without a delay. At their defaults, the delay keeps its default too.
+        let defaults = GroupLimits()
+        if limits.groups.joinQuiet != defaults.joinQuiet || limits.groups.joinWaitMax != defaults.joinWaitMax {
+            settings["group.initial.rebalance.delay.ms"] = "0"
+        }
         if hasSingleAddress { settings["single.address.listeners"] = "PLAINTEXT" }
         return settings
     }
