@@ -1,4 +1,4 @@
-"""The TLS files of a Kafka installation work unchanged, for Java's client, the commands and the node."""
+"""The TLS files of a Kafka installation work unchanged, for Java's client, the commands, mirrors and the node."""
 
 import pathlib
 import subprocess
@@ -8,6 +8,7 @@ import pytest
 from adapters.java import Java
 from harness import health, roundtrip
 from harness.certificates import Certificates
+from harness.mirror import Link, Site
 from harness.node import Node
 from harness.records import fresh
 from harness.secure import java_settings
@@ -57,17 +58,38 @@ def test_java_authenticates_with_a_p521_key(new_node, certificates):
     assert_java_is_served(new_node(certificates=certificates), java_settings(certificates, "large"))
 
 
-def test_a_command_trusts_an_issuing_ca_or_a_pinned_certificate_without_the_root(new_node, certificates, tmp_path):
+@pytest.fixture
+def node_of_an_issuing_ca(new_node, certificates: Certificates) -> Node:
+    """Its certificate is `broker`, from the CA `issuing`. The CA `sibling` has the same root."""
     for name in ("issuing", "sibling"):
         issue(certificates, name, "ca/ca", "basicConstraints=critical,CA:TRUE")
     issue(certificates, "broker", "issuing", "subjectAltName=DNS:localhost,IP:127.0.0.1")
-    chain = tmp_path / "chain.pem"
+    chain = certificates.directory / "chain.pem"
     chain.write_text("".join(pathlib.Path(certificates.certificate(name)).read_text() for name in ("broker", "issuing")))
-    node = new_node({"tls.certificate": chain, "tls.key": certificates.key("broker")}, certificates=certificates)
-    properties = tmp_path / "client.properties"
+    return new_node({"tls.certificate": chain, "tls.key": certificates.key("broker")}, certificates=certificates)
+
+
+def trusting(certificates: Certificates, name: str) -> str:
+    """The option for a client that trusts only this certificate."""
+    properties = certificates.directory / f"{name}.properties"
+    properties.write_text(f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={certificates.certificate(name)}\n")
+    return f"--command-config={properties}"
+
+
+def test_a_command_trusts_an_issuing_ca_or_a_pinned_certificate_without_the_root(node_of_an_issuing_ca, certificates):
+    node = node_of_an_issuing_ca
     for trusted, status in {"issuing": 0, "broker": 0, "sibling": 1}.items():
-        properties.write_text(f"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location={certificates.certificate(trusted)}\n")
-        node.martlet("topics", "list", "--command-config", str(properties), bootstrap=f"localhost:{node.tls_port}", status=status)
+        node.martlet("topics", "list", trusting(certificates, trusted), bootstrap=f"localhost:{node.tls_port}", status=status)
+
+
+@pytest.mark.parametrize("trusted", ["issuing", "broker"])
+def test_a_mirror_trusts_an_issuing_ca_or_a_pinned_certificate_without_the_root(node_of_an_issuing_ca, new_node, certificates, trusted):
+    link = Link(Site(node_of_an_issuing_ca), Site(new_node()))
+    link.source.write(link.source.create(link.name), 5)
+    address = f"localhost:{node_of_an_issuing_ca.tls_port}"
+    assert "certificate" in link.create(trusting(certificates, "sibling"), address=address, status=1)
+    link.create(trusting(certificates, trusted), address=address)
+    link.wait_until_copied(link.name)
 
 
 def test_a_node_runs_on_pem_texts_from_a_provider_and_renews_them_with_a_restart(new_node, certificates):
