@@ -49,7 +49,8 @@ extension Simulation {
             profile.faultPause = .milliseconds(500)
             profile.syncMax = .milliseconds(100)
         case .tornTailAccepted, .segmentNotSynced, .segmentTailKept, .bypassNotSynced:
-            profile.resize(to: 1)
+            // A partition's only replica goes offline if it lacks bypassed entries, and a hunt ignores a stalled cluster.
+            profile.resize(to: mutant == .bypassNotSynced ? 3 : 1)
             profile.faultPause = .milliseconds(300)
             profile.downMax = .milliseconds(50)
             profile.disk.flipChance = 0.3
