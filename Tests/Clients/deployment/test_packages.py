@@ -85,7 +85,7 @@ def assert_documented_files_are_shipped(share: Path) -> None:
     [(context, dockerfile, target)] = re.findall(r"context: (\S+), dockerfile: (\S+), target: (\w+)", compose)
     context = shipped / "docker" / context
     stage = (context / dockerfile).read_text().partition(f" AS {target}\n")[2].partition("\nFROM ")[0]
-    copied = [source for line in re.findall(r"^COPY (.*)", stage, re.MULTILINE) for source in line.split()[:-1]]
+    copied = [source for line in re.findall(r"^COPY (?:--\S+ )*(.*)", stage, re.MULTILINE) for source in line.split()[:-1]]
     assert copied and [source for source in copied if not (context / source).exists()] == []
 
     assert (share / "doc/martlet/docs/start/install.md").is_file()
