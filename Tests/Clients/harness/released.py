@@ -127,4 +127,5 @@ V0_3 = Release("0.3.0", "0425457a/martlet.zst", feature_level=10, config=V0_2.co
 V0_4 = Release("0.4.0", "dc0825d0/martlet.zst", feature_level=14, config=V0_2.config)
 V0_5 = Release("0.5.0", "0d29b94c/martlet.zst", feature_level=15, config=V0_2.config)
 V0_6 = Release("0.6.0", "3bf4cad4/martlet.zst", feature_level=17, config=V0_2.config)
-RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6]
+V0_7 = Release("0.7.0", "f13926a6/martlet.zst", feature_level=18, config=V0_2.config)
+RELEASES = [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7]

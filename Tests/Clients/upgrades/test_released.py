@@ -34,6 +34,16 @@ from harness.waiting import DEADLINE, until
 
 pytestmark = pytest.mark.computes(seconds=490)
 
+STORED_PRODUCER_IDS = {
+    "0.2.0": 1002,
+    "0.3.0": 1798448101144,
+    "0.4.0": 786571379020591,
+    "0.5.0": 3134604555588380,
+    "0.6.0": 2328658272052528,
+    "0.7.0": 2144901024195854,
+}
+"""Of the transactional id ledger-1 in each release's data set `one-node`."""
+
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 since_0_2 = pytest.mark.parametrize("release", RELEASES[1:], ids=lambda release: release.name)
 
@@ -107,7 +117,7 @@ def test_a_stored_transactional_id_keeps_its_producer_id_and_continues(new_node:
     def transactions() -> list[tuple[str, int, str]]:
         return [(each["id"], each["producer"], each["state"]) for each in json.loads(node.martlet("transactions", "list", "--output", "json"))]
 
-    producer_id = {"0.2.0": 1002, "0.3.0": 1798448101144, "0.4.0": 786571379020591, "0.5.0": 3134604555588380, "0.6.0": 2328658272052528}[release.name]
+    producer_id = STORED_PRODUCER_IDS[release.name]
     assert transactions() == [("ledger-1", producer_id, "CompleteCommit")]
     writer = ConfluentWriter(node.address, "ledger", "ledger-1")
     writer.transact(["aborted"], commit=False)
