@@ -25,27 +25,54 @@ package final class ClusterClock: Clock {
         package static let unconfirmed = Calibration(offset: nil, tolerance: 0, confirmedUntil: .origin)
     }
 
+    private struct State {
+        var calibration = Calibration.trustingMachine
+        var history: ClockHistory?
+    }
+
     package let machine: any Clock
-    private let calibration = Mutex(Calibration.trustingMachine)
+    private let state = Mutex(State())
 
     package init(machine: any Clock) { self.machine = machine }
 
-    package func calibrate(_ new: Calibration) { calibration.withLock { $0 = new } }
+    package func calibrate(_ new: Calibration) { state.withLock { $0.calibration = new } }
+
+    /// From now on, every reading goes into the history. A jump is therefore in ``corrections`` before anybody acts on the new time.
+    package func resume(_ saved: ClockHistory.Saved) { state.withLock { $0.history = ClockHistory(saved, at: machine.now) } }
+
+    /// Adds the corrections that another node knows.
+    package func learn(_ periods: [ClockCorrections.Period]) { state.withLock { $0.history?.learn(periods) } }
+
+    /// Nil before ``resume(_:)``.
+    package var history: ClockHistory? {
+        _ = read()
+        return state.withLock { $0.history }
+    }
 
     package var now: Instant { machine.now }
 
-    package var wallTime: WallTime { read(with: calibration.withLock { $0 }) }
+    package var wallTime: WallTime { read().time }
 
     package var confirmedWallTime: WallTime? {
-        let current = calibration.withLock { $0 }
-        let time = read(with: current)
-        return now < current.confirmedUntil ? time : nil
+        let reading = read()
+        return reading.isConfirmed ? reading.time : nil
     }
 
-    private func read(with calibration: Calibration) -> WallTime {
-        let own = machine.wallTime
-        guard let offset = calibration.offset else { return own }
-        let agreed = now.nanoseconds / 1_000_000 + offset
-        return abs(own.milliseconds - agreed) <= calibration.tolerance ? own : WallTime(milliseconds: agreed)
+    package var corrections: ClockCorrections { history?.corrections ?? ClockCorrections() }
+
+    package var hasGoneBack: Bool { history?.suspectedLag != nil }
+
+    private func read() -> (time: WallTime, isConfirmed: Bool) {
+        state.withLock { state in
+            let now = machine.now
+            var time = machine.wallTime
+            if let offset = state.calibration.offset {
+                let agreed = now.nanoseconds / 1_000_000 + offset
+                if abs(time.milliseconds - agreed) > state.calibration.tolerance { time = WallTime(milliseconds: agreed) }
+            }
+            let isConfirmed = now < state.calibration.confirmedUntil
+            state.history?.note(time, isConfirmed: isConfirmed, at: now)
+            return (time, isConfirmed)
+        }
     }
 }

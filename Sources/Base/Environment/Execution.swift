@@ -96,10 +96,16 @@ public protocol Clock: Sendable {
     var wallTime: WallTime { get }
     /// Time of day, for deleting what has expired. Nil while it may be ahead of the clocks of most nodes: see `ClusterClock`.
     var confirmedWallTime: WallTime? { get }
+    /// Whatever expires by age applies these to its timestamp. Read them after the time of day, so that they cover its last jump.
+    var corrections: ClockCorrections { get }
+    /// Whether the time of day is earlier than it has been before, so that it may be behind.
+    var hasGoneBack: Bool { get }
 }
 
 extension Clock {
     public var confirmedWallTime: WallTime? { wallTime }
+    public var corrections: ClockCorrections { ClockCorrections() }
+    public var hasGoneBack: Bool { false }
     /// ``confirmedWallTime``, or else a time at which nothing has expired.
     public var expiryTime: WallTime { confirmedWallTime ?? WallTime(milliseconds: 0) }
 }

@@ -82,6 +82,7 @@ package final class Node: Sendable {
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
+        ClockRecorder.resumeClock(of: environment, hasPeers: !(peers is NoPeers))
         restoredAt = try RestoreNotice.read(from: environment.disk)
         deletedTopics = DeletedTopicTerms(environment)
         var random = environment.random(for: "node")

@@ -123,6 +123,7 @@ package final class NodeCore: CoreBody {
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
                     featureServices.start(node.features, on: context),
                     MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
+                    isHome ? ClockRecorder(context) : nil,
                     isHome ? FirstUserLog(node) : nil,
                     secondCluster,
                     HealthWatch(context, health: node.gateway.health.cores),

@@ -30,17 +30,20 @@ extension ObjectStore {
     /// For how much longer a topic's objects are kept, because a restore or a takeover has inherited them. Blocks.
     /// - Returns: nil if they may be deleted.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    package func inheritanceLeft(ofTopicID id: String, partitions: Int32, keep: Duration, at now: WallTime) throws -> Duration? {
+    package func inheritanceLeft(
+        ofTopicID id: String, partitions: Int32, keep: Duration, at now: WallTime, _ corrections: ClockCorrections
+    ) throws -> Duration? {
         guard partitions > 0, let owner = try ArchiveOwner.read(in: self) else { return nil }
         for partition in 0..<partitions {
             let place = ArchivePlace(topic: "", topicID: id, partition: partition)
             for epoch in stride(from: owner.epoch, to: 0, by: -1) {
                 let stored = try StoredManifest(PartitionManifest.name(of: place, ownerEpoch: epoch), restoredEpoch: nil, in: self)
                 guard let ages = stored.head?.ages else { continue }
-                let isOwners = epoch == owner.epoch
-                if let left = isOwners ? ages.inheritanceLeft(of: keep, at: now) : ObjectAges.left(of: keep, since: owner.since, at: now) {
-                    return left
-                }
+                let left =
+                    epoch == owner.epoch
+                    ? ages.inheritanceLeft(of: keep, at: now, corrections)
+                    : ObjectAges.left(of: keep, since: corrections.actualTime(of: owner.since), at: now)
+                if let left { return left }
                 break
             }
         }

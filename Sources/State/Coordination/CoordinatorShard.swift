@@ -236,6 +236,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         guard refusal(of: 0, onFullDisk: true) == nil else { return now + Self.refusedRetry }
         var decision = ShardDecision(now: now, wallTime: environment.clock.wallTime, featureLevel: featureLevel)
         decision.expiryTime = environment.clock.expiryTime
+        decision.corrections = environment.clock.corrections
         logic.timePassed(topics: cluster, &decision)
         carryOut(decision)
         deadline = logic.nextDeadline

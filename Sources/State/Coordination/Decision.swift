@@ -8,6 +8,8 @@ public struct Decision<Record, Effect> {
     public let wallTime: WallTime
     /// The time by which a timer expires state: see `Clock.expiryTime`.
     public var expiryTime: WallTime
+    /// A timer applies these to the timestamps of what it expires.
+    public var corrections = ClockCorrections()
     /// The cluster's feature level. Records that require a higher level must not be logged yet.
     public let featureLevel: FeatureLevel
     /// To be replicated, in order, as one entry.

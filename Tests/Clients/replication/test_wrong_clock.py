@@ -1,14 +1,16 @@
-"""A node whose clock is a month off reports it, gives up leading, and neither deletes, rejects nor misdates anything."""
+"""A node whose clock is a month off reports it, gives up leading, and neither deletes, rejects nor misdates anything. A late one shortens no life."""
 
 import struct
 import time
 from collections.abc import Callable
 
 import pytest
+from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import NewTopic
 
 from adapters import Confluent, offsets
 from adapters.confluent import answer
+from adapters.java import Java
 from harness.cluster import Cluster
 from harness.health import commits, doctor, kinds, problems
 from harness.node import Node
@@ -16,7 +18,7 @@ from harness.preload import preload
 from harness.records import Record
 from harness.waiting import until
 
-pytestmark = pytest.mark.sleeps(seconds=40)
+pytestmark = pytest.mark.sleeps(seconds=55)
 
 SHIFTED_CLOCK = """
 #include <fcntl.h>
@@ -40,12 +42,16 @@ def set_clock(node: Node, days_ahead: int) -> None:
         file.write(struct.pack("q", days_ahead * 86400))
 
 
+def with_settable_clock(node: Node) -> None:
+    (node.directory / "shift").write_bytes(bytes(8))
+    preload(node, SHIFTED_CLOCK, SHIFT=node.directory / "shift")
+
+
 @pytest.fixture
 def cluster(new_cluster: Callable[..., Cluster]) -> Cluster:
     cluster = new_cluster(config=FREQUENT_CHECKS, start=False)
     for node in cluster.nodes:
-        (node.directory / "shift").write_bytes(bytes(8))
-        preload(node, SHIFTED_CLOCK, SHIFT=node.directory / "shift")
+        with_settable_clock(node)
     cluster.start()
     return cluster
 
@@ -92,3 +98,33 @@ def test_one_wrong_clock_does_no_harm(cluster: Cluster, days: int, difference: s
         set_clock(node, 8)
     until("the records expire after a week", lambda: all(client.watermarks(topic, 0) == (3, 3) for topic in topics))
     until("the offset expires after a week", lambda: cluster.committed(group, "replicated", [0]) == {0: -1})
+
+
+def test_a_start_in_1970_shortens_the_life_of_nothing(new_node: Callable[..., Node]) -> None:
+    node = new_node(FREQUENT_CHECKS, start=False)
+    with_settable_clock(node)
+    node.start()
+    for topic in ("before", "meanwhile"):
+        node.martlet("topics", "create", topic, "--partitions", "1", "--config", "message.timestamp.type=LogAppendTime")
+    offsets(Confluent(node.address).produce("before", 0, [Record(b"value")]))
+
+    node.stop()
+    set_clock(node, 1 - int(time.time() / 86400))
+    node.start()
+    assert node.says("the clock has gone back by")
+    offsets(Java(node.address).produce("meanwhile", 0, [Record(b"value")]))
+    consumer = Consumer({"bootstrap.servers": node.address, "group.id": "g"})
+    consumer.commit(offsets=[TopicPartition("before", 0, 1)], asynchronous=False)
+
+    def kept() -> list[bool]:
+        client = Confluent(node.address)
+        [committed] = consumer.committed([TopicPartition("before", 0)], timeout=30)
+        return [client.watermarks(topic, 0) == (0, 1) for topic in ("before", "meanwhile")] + [committed.offset == 1]
+
+    for days in (0, 6):
+        set_clock(node, days)
+        time.sleep(1)  # ten retention checks
+        assert kept() == [True] * 3
+    set_clock(node, 8)
+    until("all expire after a week", lambda: kept() == [False] * 3, pause=0.3)
+    consumer.close()

@@ -106,6 +106,20 @@ struct UserOperationTests {
         #expect(image.tokens.isEmpty)
     }
 
+    @Test func aClockThatIsBehindShortensNoToken() {
+        var image = Self.image()
+        for command in image.createToken(Self.token("a", issued: 5000)).commands { image.replay(command) }
+        let renewed = image.changeToken(
+            Array("a".utf8), by: Name("User:bob"), at: WallTime(milliseconds: 10), to: WallTime(milliseconds: 110), mayShorten: false)
+        #expect(renewed.value == .success(WallTime(milliseconds: 5100)))
+
+        for command in image.createToken(Self.token("b", issued: 10)).commands { image.replay(command) }
+        var corrections = ClockCorrections()
+        corrections.add(.init(first: 0, last: 20, lag: 5000))
+        for command in image.createToken(Self.token("c", issued: 5050), corrections: corrections).commands { image.replay(command) }
+        #expect(image.tokens["b"]?.corrected(by: corrections).expires == WallTime(milliseconds: 5110))
+    }
+
     @Test func anExpiredTokenCanBeDeleted() {
         var image = Self.image()
         for command in image.createToken(Self.token("a")).commands { image.replay(command) }

@@ -64,8 +64,9 @@ struct CreateDelegationTokenHandler: RequestHandler {
         } done: { [owner] created, _ in
             let (token, password) = created
             let expiryTime = runtime.environment.clock.expiryTime
+            let corrections = runtime.environment.clock.corrections
             controllerClient.perform(within: .adminTimeout) { image in
-                image.createToken(token, expiryTime: expiryTime)
+                image.createToken(token, expiryTime: expiryTime, corrections: corrections)
             } done: { result in
                 switch result {
                 case .failure(let error): refuse(ErrorCode(error))

@@ -17,10 +17,11 @@ struct DelegationTokens {
 
     /// Changes the expiry time of the token that has this password.
     /// - Parameters:
+    ///   - isRenewal: the client wants the token to last.
     ///   - end: computes the new expiry time; nil: the token expires now.
     ///   - done: gets the error code, and the new expiry time in milliseconds.
     func changeExpiry(
-        _ password: [UInt8], _ request: Request, end: @escaping @Sendable (TokenRules, WallTime) -> WallTime?,
+        _ password: [UInt8], _ request: Request, isRenewal: Bool, end: @escaping @Sendable (TokenRules, WallTime) -> WallTime?,
         done: @escaping (ErrorCode, Int64) -> Void
     ) {
         let rules: TokenRules
@@ -31,8 +32,10 @@ struct DelegationTokens {
         let fingerprint = TokenSecret.fingerprint(of: password)
         let principal = Name("\(request.context.principal)")
         let now = localNode.environment.clock.wallTime
+        let mayShorten = !isRenewal || !localNode.environment.clock.hasGoneBack
+        let corrections = localNode.environment.clock.corrections
         controllerClient.perform(within: .adminTimeout) { image in
-            image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now))
+            image.changeToken(fingerprint, by: principal, at: now, to: end(rules, now), mayShorten: mayShorten, corrections: corrections)
         } done: { result in
             switch result {
             case .failure(let error): done(ErrorCode(error), -1)

@@ -35,7 +35,8 @@ struct DescribeDelegationTokenHandler: RequestHandler, Unaudited {
         let access = accessControl.access(of: request)
         let principal = Name("\(request.context.principal)")
         let now = runtime.environment.clock.wallTime
-        let tokens = cluster.metadata.tokens.inOrder.map(\.value).filter { token in
+        let corrections = runtime.environment.clock.corrections
+        let tokens = cluster.metadata.tokens.inOrder.map { $0.value.corrected(by: corrections) }.filter { token in
             guard token.expires >= now, asked?.contains(where: token.concerns) ?? true else { return false }
             return token.concerns(principal) || access.shows(.delegationToken, token.id)
                 || access.shows(.user, token.owner.text, for: .describeTokens)

@@ -17,7 +17,7 @@ struct ExpireDelegationTokenHandler: RequestHandler {
 
     func handle(_ message: ExpireDelegationTokenRequest, _ request: Request) {
         let period = message.expiryTimePeriodMs
-        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { _, now in
+        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request, isRenewal: false) { _, now in
             period < 0 ? nil : now.later(by: period)
         } done: { code, end in
             request.respond(

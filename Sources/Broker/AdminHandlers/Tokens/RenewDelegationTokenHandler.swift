@@ -17,7 +17,7 @@ struct RenewDelegationTokenHandler: RequestHandler {
     }
 
     func handle(_ message: RenewDelegationTokenRequest, _ request: Request) {
-        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request) { rules, now in
+        delegationTokens.changeExpiry(Array(message.hmac.readableBytesView), request, isRenewal: true) { rules, now in
             rules.end(at: now, after: message.renewPeriodMs)
         } done: { code, end in
             request.respond(

@@ -81,11 +81,12 @@ final class Authenticator {
         connection.authentication.login?.beginVerifying()
         let now = runtime.now
         let wallTime = runtime.environment.clock.wallTime
+        let corrections = runtime.environment.clock.corrections
         let metadata = cluster.metadata
         let settings = localNode.staticConfigs
         runtime.runOnLane(runtime.environment.loginLane) { _ in
             var login = login
-            let step = login.check(Array(token.readableBytesView), at: now, wallTime, by: metadata, settings)
+            let step = login.check(Array(token.readableBytesView), at: now, wallTime, corrections, by: metadata, settings)
             return (login, step)
         } done: { [unowned self] (checked: (login: Login, step: Result<Login.Step?, LoginRefusal>)) in
             guard connection.isOpen else { return }
@@ -133,7 +134,8 @@ extension Login {
     /// Calls ``take(_:at:_:credential:delegation:unknown:)`` with the cluster's users and tokens. This is slow, so call it on a worker
     /// thread.
     fileprivate mutating func check(
-        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, by metadata: MetadataImage, _ settings: [String: String]
+        _ token: [UInt8], at now: Instant, _ wallTime: WallTime, _ corrections: ClockCorrections, by metadata: MetadataImage,
+        _ settings: [String: String]
     ) -> Result<Step?, LoginRefusal> {
         let unknownUsers = UnknownUsers(metadata, settings: settings)
         do throws(LoginRefusal) {
@@ -141,7 +143,7 @@ extension Login {
                 try take(token, at: now, wallTime) { user, mechanism in
                     metadata.users[user]?[mechanism]
                 } delegation: { id in
-                    metadata.tokens[id].flatMap { $0.expires > wallTime ? $0 : nil }
+                    metadata.tokens[id].map { $0.corrected(by: corrections) }.flatMap { $0.expires > wallTime ? $0 : nil }
                 } unknown: { user, mechanism in
                     unknownUsers.credential(of: user, mechanism)
                 })

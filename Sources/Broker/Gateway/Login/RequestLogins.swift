@@ -133,7 +133,8 @@ package final class RequestLogins: Sendable {
         let image = metadata.current
         let name = String(decoding: user, as: UTF8.self)
         if let stored = image.users[name]?[mechanism] { return (Principal(name: name), stored) }
-        guard let token = image.tokens[name], token.expires > environment.clock.wallTime else { return nil }
+        let now = environment.clock.wallTime
+        guard let token = image.tokens[name], token.corrected(by: environment.clock.corrections).expires > now else { return nil }
         return token.credentials[mechanism].map { (Principal(token.owner), $0) }
     }
 }

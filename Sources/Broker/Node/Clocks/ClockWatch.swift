@@ -34,7 +34,6 @@ final class ClockWatch: CoreService {
         self.node = node
         self.heartbeats = heartbeats
         self.clock = clock
-        clock.calibrate(.unconfirmed)
         node.awaitsClocks.store(true, ordering: .releasing)
     }
 
@@ -58,13 +57,16 @@ final class ClockWatch: CoreService {
 
     func receive(_ probe: ClockProbe, from peer: NodeID) {
         wasProbed = true
-        node.peerClient.notify(peer, of: agreement.respond(to: probe, machineTime: clock.machine.wallTime, at: clock.now))
+        var report = agreement.respond(to: probe, machineTime: clock.machine.wallTime, at: clock.now)
+        report.corrections = clock.corrections.periods
+        node.peerClient.notify(peer, of: report)
     }
 
     func receive(_ report: ClockReport, from peer: NodeID) {
         let now = clock.now
         let sentAt = Instant(nanoseconds: report.probeSentAt)
         if sentAt >= .origin, sentAt <= now { node.nodes.roundTrips.note(now - sentAt, to: peer) }
+        clock.learn(report.corrections)
         agreement.receive(report, from: peer, at: now)
         if !agreement.isSettled { decide() }
     }

@@ -49,7 +49,6 @@ extension PartitionSettings {
                 ? CompactionSettings(
                     dirtyRatioMin: settings.dirtyRatioMin, lagMin: settings.compactionLagMin, lagMax: settings.compactionLagMax,
                     tombstones: settings.tombstoneMilliseconds) : nil)
-        hasAppendTimes = settings.timestampType == .logAppendTime
         topicName = topic.name
         topicID = "\(topic.id)"
         for feature in context.features { type(of: feature).configure(&self, of: topic, settings, in: image) }

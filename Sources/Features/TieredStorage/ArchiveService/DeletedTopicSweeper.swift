@@ -63,6 +63,7 @@ final class DeletedTopicSweeper {
         }
         guard let time = context.environment.clock.confirmedWallTime else { return }
         // The first sweep has deleted the manifests, so the second goes by the listing alone.
+        let corrections = context.environment.clock.corrections
         let store = store
         let epoch = ownerEpoch
         let topic = next.topic
@@ -71,7 +72,7 @@ final class DeletedTopicSweeper {
         isRunning = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Sweep in
             do {
-                if let left = try store.inheritanceLeft(ofTopicID: topic.id, partitions: partitions, keep: keep, at: time) {
+                if let left = try store.inheritanceLeft(ofTopicID: topic.id, partitions: partitions, keep: keep, at: time, corrections) {
                     return .kept(for: left)
                 }
                 guard try store.confirmNow() == epoch else { return .failed("the archive has changed its owner") }

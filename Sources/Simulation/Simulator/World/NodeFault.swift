@@ -19,7 +19,7 @@ enum NodeFault: CaseIterable, Sendable {
     case freeze
     /// The monotonic clock jumps ahead.
     case clockJump
-    /// The wall clock jumps forward or backward.
+    /// The wall clock jumps forward or backward, on this node, a majority or all nodes.
     case wallJump
     /// The disk is full, or nearly, for a while.
     case fullDisk

@@ -33,7 +33,7 @@ extension SimulatedWorld {
             clockJumpedAt = queue.now
             node.clock.jump(by: Int64.random(in: 1...2_000_000_000, using: &faultRandom))
             node.wakeCores()
-        case .wallJump: node.clock.setWall(by: Int64.random(in: -3_600_000_000_000...3_600_000_000_000, using: &faultRandom))
+        case .wallJump: moveClocks(from: index, by: Int64.random(in: -3_600_000_000_000...3_600_000_000_000, using: &faultRandom))
         case .fullDisk:
             // Leave about the reserve. Effects range from rejecting records to having no space even for a vote.
             node.disk.fill(leaving: Int64.random(in: 0...profile.limits.journal.freeBytesReserve * 3 / 2, using: &faultRandom))
@@ -70,6 +70,12 @@ extension SimulatedWorld {
         saw(.diskLost)
         end(node.index, power: true)
         node.replaceDisk(seed: faultRandom.next(), directory: faultRandom.next(), faults: profile.disk)
+    }
+
+    /// Sets the clocks of one node, a majority or all, as a wrong time server does. The size of the jump selects which.
+    private func moveClocks(from index: Int, by nanoseconds: Int64) {
+        let count = [1, nodes.count / 2 + 1, nodes.count][Int(nanoseconds.magnitude % 3)]
+        for step in 0..<count { nodes[(index + step) % nodes.count].clock.setWall(by: nanoseconds) }
     }
 
     /// Stops all faults and starts the nodes that are down.

@@ -19,14 +19,14 @@ package struct ObjectAges: Hashable, Sendable {
     }
 
     /// For how much longer the inherited objects and manifests are kept; nil if they may be deleted.
-    package func inheritanceLeft(of keep: Duration, at now: WallTime) -> Duration? {
-        inheritedEpoch < 0 ? nil : Self.left(of: keep, since: inheritedAt, at: now)
+    package func inheritanceLeft(of keep: Duration, at now: WallTime, _ corrections: ClockCorrections) -> Duration? {
+        inheritedEpoch < 0 ? nil : Self.left(of: keep, since: corrections.actualTime(of: inheritedAt), at: now)
     }
 
     /// Lets a leader begin the next period, if the last one is over.
     /// - Returns: a leader epoch. Whatever an object of a lower epoch has replaced has been unused for `keep`.
-    mutating func advance(by keep: Duration, leaderEpoch epoch: Int32, at now: WallTime) -> Int32 {
-        guard Self.left(of: keep, since: leaderSince, at: now) == nil else { return 0 }
+    mutating func advance(by keep: Duration, leaderEpoch epoch: Int32, at now: WallTime, _ corrections: ClockCorrections) -> Int32 {
+        guard Self.left(of: keep, since: corrections.actualTime(of: leaderSince), at: now) == nil else { return 0 }
         let aged = leaderEpoch
         if epoch != leaderEpoch {
             leaderEpoch = epoch

@@ -74,19 +74,21 @@ package struct PartitionManifestWriter: Sendable {
     private let pageObjects: Int
     private let restoredEpoch: Int32?
     private let keepReplaced: Duration
+    private let corrections: ClockCorrections
 
     /// - Parameters:
     ///   - pageObjects: the most objects in a page, and in the head.
     ///   - restoredEpoch: for a restored topic, a leader epoch below all of its own, and not below any of its origin.
     package init(
         _ place: ArchivePlace, ownerEpoch: UInt32, pageObjects: Int, restoredEpoch: Int32? = nil,
-        keepReplaced: Duration = ArchiveLimits().keepReplaced
+        keepReplaced: Duration = ArchiveLimits().keepReplaced, corrections: ClockCorrections = ClockCorrections()
     ) {
         self.place = place
         self.ownerEpoch = ownerEpoch
         self.pageObjects = max(1, pageObjects)
         self.restoredEpoch = restoredEpoch
         self.keepReplaced = keepReplaced
+        self.corrections = corrections
     }
 
     private var name: String { PartitionManifest.name(of: place, ownerEpoch: ownerEpoch) }
@@ -141,7 +143,7 @@ package struct PartitionManifestWriter: Sendable {
         try copies.requireNoLaterWriter(than: stamp)
         let carried = stored.isOwn ? stored.head?.ages : nil
         var ages = try carried ?? ObjectAges(inheritedEpoch: inheritedEpoch(in: store), leaderEpoch: epoch, at: now)
-        let agedEpoch = ages.advance(by: keepReplaced, leaderEpoch: epoch, at: now)
+        let agedEpoch = ages.advance(by: keepReplaced, leaderEpoch: epoch, at: now, corrections)
         var head = ManifestHead(startOffset: manifest.startOffset, writtenAt: stored.head?.writtenAt ?? now, ages: ages)
         func addPages(of objects: ArraySlice<ArchivedSegment>) throws {
             for part in objects.chunks(ofCount: pageObjects) { head.pages.append(try writePage(part, epoch, to: store)) }

@@ -36,6 +36,15 @@ package struct DelegationToken: Sendable {
     }
 
     package func concerns(_ principal: Name) -> Bool { principal == owner || principal == requester || renewers.contains(principal) }
+
+    /// The token with the times that it would have, had the clock been right when it was issued.
+    package func corrected(by corrections: ClockCorrections) -> DelegationToken {
+        var token = self
+        token.issued = corrections.actualTime(of: issued)
+        token.expires.milliseconds = corrections.actualDeadline(expires.milliseconds, setAt: issued.milliseconds)
+        token.expiresAtLatest.milliseconds = corrections.actualDeadline(expiresAtLatest.milliseconds, setAt: issued.milliseconds)
+        return token
+    }
 }
 
 extension MetadataImage {
@@ -48,7 +57,9 @@ extension MetadataImage {
     /// Decides the creation of a token, and deletes the expired ones.
     /// - Returns: an error, or nil if the token is created.
     /// - Parameter expiryTime: the time by which other tokens have expired, if it is not the new token's time of issue.
-    package func createToken(_ token: DelegationToken, expiryTime: WallTime? = nil) -> MetadataDecision<OperationError?> {
+    package func createToken(
+        _ token: DelegationToken, expiryTime: WallTime? = nil, corrections: ClockCorrections = ClockCorrections()
+    ) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
             try require(FeatureLevel.tokens, toStore: "tokens")
             guard token.renewers.count <= Self.tokenRenewersMax else {
@@ -62,7 +73,7 @@ extension MetadataImage {
             var expired: [String] = []
             var own: Int = 0
             for other in tokens.unordered {
-                if other.expires < expiryTime ?? token.issued {
+                if other.corrected(by: corrections).expires < expiryTime ?? token.issued {
                     expired.append(other.id)
                 } else if other.requester == token.requester {
                     own += 1
@@ -85,16 +96,18 @@ extension MetadataImage {
     /// - Parameters:
     ///   - fingerprint: the fingerprint of the password that the client presented.
     ///   - end: the new expiry time. nil deletes the token.
+    ///   - mayShorten: false for a renewal by a clock that may be behind.
     package func changeToken(
-        _ fingerprint: [UInt8], by principal: Name, at now: WallTime, to end: WallTime?
+        _ fingerprint: [UInt8], by principal: Name, at now: WallTime, to end: WallTime?, mayShorten: Bool = true,
+        corrections: ClockCorrections = ClockCorrections()
     ) -> MetadataDecision<Result<WallTime, OperationError>> {
-        guard var token = tokens.unordered.first(where: { $0.fingerprint == fingerprint }) else {
+        guard var token = tokens.unordered.first(where: { $0.fingerprint == fingerprint })?.corrected(by: corrections) else {
             return MetadataDecision([], .failure(OperationError(.unknownToken)))
         }
         guard token.concerns(principal) else { return MetadataDecision([], .failure(OperationError(.foreignToken))) }
         guard let end else { return MetadataDecision([.setToken(id: token.id, nil)], .success(now)) }
         guard token.expires >= now else { return MetadataDecision([], .failure(OperationError(.expiredToken))) }
-        token.expires = min(end, token.expiresAtLatest)
+        token.expires = min(mayShorten ? end : max(end, token.expires), token.expiresAtLatest)
         return MetadataDecision([.setToken(id: token.id, token)], .success(token.expires))
     }
 }

@@ -12,11 +12,11 @@ extension OffsetCleaner {
             guard until <= decision.now else { return }
             origins.scheduleScan()
             queryUnknownTopics(in: topics, &decision)
-            expiry = .sweeping(groupsToExpire(at: decision.expiryTime))
+            expiry = .sweeping(groupsToExpire(at: decision.expiryTime, decision.corrections))
         }
         guard case .sweeping(var groups) = expiry else { return }
         while budget > 0, let group = groups.last {
-            let expired = expiredOffsets(of: group, at: decision.expiryTime, atMost: budget)
+            let expired = expiredOffsets(of: group, at: decision.expiryTime, decision.corrections, atMost: budget)
             history.noteRemoval(.expired, of: expired, from: group, &decision)
             if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
             if isForgotten(group, at: decision.expiryTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
@@ -28,18 +28,18 @@ extension OffsetCleaner {
     }
 
     /// The candidates for expiry, in descending order of name, since they are taken from the end. Subscriptions are checked later.
-    private func groupsToExpire(at now: WallTime) -> [String] {
+    private func groupsToExpire(at now: WallTime, _ corrections: ClockCorrections) -> [String] {
         var names: [String] = []
         for (name, group) in state.image.groups {
-            guard let rule = expiryRule(of: name, group) else { continue }
+            guard let rule = expiryRule(of: name, group, corrections) else { continue }
             let isDue = group.offsets.topics.contains { topic in topic.partitions.contains { rule.isDue($0.offset, at: now) } }
             if isDue || isForgotten(name, at: now, expired: false) { names.append(name) }
         }
         return names.sorted { Name($0) > Name($1) }
     }
 
-    private func expiredOffsets(of name: String, at now: WallTime, atMost count: Int) -> [GroupPartition] {
-        guard let group = state.image.groups[name], let rule = expiryRule(of: name, group) else { return [] }
+    private func expiredOffsets(of name: String, at now: WallTime, _ corrections: ClockCorrections, atMost count: Int) -> [GroupPartition] {
+        guard let group = state.image.groups[name], let rule = expiryRule(of: name, group, corrections) else { return [] }
         let subscription = group.membership.subscription
         var expired: [GroupPartition] = []
         for topic in group.offsets.topics where !subscription.includes(topic.name) {
@@ -54,12 +54,12 @@ extension OffsetCleaner {
     }
 
     /// Nil if none of the group's offsets may expire now.
-    private func expiryRule(of name: String, _ group: GroupImage) -> ExpiryRule? {
+    private func expiryRule(of name: String, _ group: GroupImage, _ corrections: ClockCorrections) -> ExpiryRule? {
         let retention = state.settings.offsetsRetentionMilliseconds
         switch memberships.offsetExpiry(of: name, group.membership) {
         case .suspended: return nil
-        case .sinceCommit: return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil)
-        case .sinceEmpty(let time): return ExpiryRule(retentionMilliseconds: retention, countsFrom: time)
+        case .sinceCommit: return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil, corrections: corrections)
+        case .sinceEmpty(let time): return ExpiryRule(retentionMilliseconds: retention, countsFrom: time, corrections: corrections)
         }
     }
 
@@ -78,12 +78,15 @@ private struct ExpiryRule {
     let retentionMilliseconds: Int64
     /// When the group lost its last member; nil if retention counts from the commit only.
     let countsFrom: WallTime?
+    let corrections: ClockCorrections
 
     /// An offset committed after the group became empty, for example by an admin, is kept for the full retention time. Kafka instead counts
     /// from when the group became empty.
     func isDue(_ offset: CommittedOffset, at now: WallTime) -> Bool {
-        if let expiresAt = offset.expiresAt { return expiresAt <= now }
-        let base = max(offset.committedAt, countsFrom ?? offset.committedAt)
+        if let expiresAt = offset.expiresAt {
+            return corrections.actualDeadline(expiresAt.milliseconds, setAt: offset.committedAt.milliseconds) <= now.milliseconds
+        }
+        let base = max(corrections.actualTime(of: offset.committedAt), corrections.actualTime(of: countsFrom ?? offset.committedAt))
         return now.milliseconds >= base.milliseconds.saturatingAdd(retentionMilliseconds)
     }
 }

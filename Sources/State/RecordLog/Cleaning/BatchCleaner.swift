@@ -34,6 +34,10 @@ package struct BatchCleaner {
         return end
     }
 
+    private func hasPassed(horizon: Int64) -> Bool {
+        rules.now > rules.corrections.actualDeadline(horizon, setAt: horizon &- rules.tombstoneMilliseconds)
+    }
+
     /// The batch with only its retained records, or nil if it has none.
     package mutating func rest(of batch: RecordBatch) throws(RecordsError) -> ByteBuffer? {
         // A marker gets its delete horizon only once no records of its transaction are left.
@@ -41,7 +45,7 @@ package struct BatchCleaner {
         if batch.header.isTransactional, !batch.header.isControl { writing.insert(batch.header.producerID) }
         if isAborted(batch.header) { return nil }
         let (horizon, overflow) = rules.now.addingReportingOverflow(rules.tombstoneMilliseconds)
-        let tombstonesGo = batch.header.hasDeleteHorizon && rules.now > batch.header.baseTimestamp
+        let tombstonesGo = batch.header.hasDeleteHorizon && hasPassed(horizon: batch.header.baseTimestamp)
         return try batch.cleaned(limit: rules.batchBytesMax, horizon: endsRecords ? nil : overflow ? .max : horizon) { record in
             let mayGo = tombstonesGo && record.offset < rules.tombstonesGoBelow
             // A marker may be removed only when no replica has records of its transaction, which would otherwise join the next transaction.

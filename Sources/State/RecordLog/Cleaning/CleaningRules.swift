@@ -1,9 +1,11 @@
+package import Environment
 import Synchronization
 
 /// What a compaction may remove, and the resources that it may use.
 package struct CleaningRules: Sendable {
     /// Milliseconds since the epoch.
     package var now: Int64
+    package var corrections = ClockCorrections()
     /// How long a tombstone is retained after the first compaction that sees it (Kafka: `delete.retention.ms`).
     package var tombstoneMilliseconds: Int64
     /// Tombstones at or after this offset are retained regardless of age: another replica may still have the records that they delete.

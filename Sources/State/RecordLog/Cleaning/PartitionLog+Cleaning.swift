@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 
 // Log compaction retains only the newest record of each key. Records keep their offsets, which leaves gaps.
 
@@ -26,14 +26,17 @@ extension PartitionLog {
     ///   - youngest: stop at a segment that has this timestamp or a later one, in milliseconds since the epoch.
     ///   - stable: stop at a segment that has a record at or after this offset.
     ///   - arrival: see ``Retention/arrival``.
-    package func dirt(youngest: Int64, stable: Int64 = .max, wantedUpTo: Int64 = 0, arrival: (_ endOffset: Int64) -> Int64?) -> Dirt {
+    package func dirt(
+        youngest: Int64, stable: Int64 = .max, wantedUpTo: Int64 = 0, corrections: ClockCorrections = ClockCorrections(),
+        arrival: (_ endOffset: Int64) -> Int64?
+    ) -> Dirt {
         var dirt = Dirt()
         for segment in segments where segment !== segments.last || segment.isClosed && segment.baseOffset < wantedUpTo {
             if segment.endOffset <= cleanedUpTo {
                 dirt.cleanBytes += segment.size
             } else {
                 let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : arrival(segment.endOffset) ?? -1
-                guard newest < youngest, segment.endOffset <= stable else { break }
+                guard corrections.actualTime(of: newest) < youngest, segment.endOffset <= stable else { break }
                 dirt.dirtyBytes += segment.size
                 if dirt.since < 0 { dirt.since = segment.firstTimestamp }
             }

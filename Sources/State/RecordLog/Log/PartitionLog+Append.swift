@@ -55,6 +55,7 @@ extension PartitionLog {
         var segment = segments.last
         var size = segment?.size ?? 0
         var firstTimestamp = segment?.firstTimestamp ?? -1
+        var newest = segment?.maxTimestamp ?? -1
         var end = endOffset
         for (number, batch) in batches.enumerated() {
             let bytes = batch.size
@@ -63,18 +64,20 @@ extension PartitionLog {
             end = batch.lastOffset + 1
             let place = segment.flatMap { reservations?[$0.id].place(of: batch.applied.index, at: size..<size + Int64(bytes)) } ?? .free
             let isFull = segment?.mustRoll(before: batch, of: bytes, at: size, firstTimestamp: firstTimestamp, configuration) ?? true
-            if isFull || place == .occupied && size > 0 {
+            if isFull || batch.hasAppendTime(longBefore: newest) || place == .occupied && size > 0 {
                 let new = Segment(SegmentID(baseOffset: batch.baseOffset))
                 new.index = SegmentIndex(interval: configuration.indexIntervalBytes)
                 segment = new
                 size = 0
                 firstTimestamp = batch.maxTimestamp
+                newest = -1
                 runs.append(Run(segment: new, position: 0, batches: number..<number))
             } else if runs.last?.isWritten != (place == .written), let segment {
                 runs.append(Run(segment: segment, position: size, batches: number..<number, isWritten: place == .written))
             }
             runs[runs.count - 1].batches = runs[runs.count - 1].batches.lowerBound..<number + 1
             size += Int64(bytes)
+            newest = max(newest, batch.maxTimestamp)
         }
         return runs
     }
@@ -139,5 +142,16 @@ extension PartitionLog {
             marks.note(AppliedMarks.Mark(endOffset: endOffset, applied: batch.applied), bytes: size)
         }
         if let last = batches.last { reservations?.noteAppended(to: segment, through: last.applied.index) }
+    }
+}
+
+extension LogBatch {
+    /// Whether a node stamped the batch after its clock had gone back. Such a batch starts a segment: the largest timestamp of the current
+    /// one would hide it from retention.
+    fileprivate func hasAppendTime(longBefore timestamp: Int64) -> Bool {
+        guard maxTimestamp >= 0, maxTimestamp < timestamp - ClockCorrections.tolerance else { return false }
+        let attributesPosition = 21
+        let logAppendTimeBit: UInt16 = 8
+        return bytes.getInteger(at: bytes.readerIndex + attributesPosition, as: UInt16.self).map { $0 & logAppendTimeBit != 0 } ?? false
     }
 }

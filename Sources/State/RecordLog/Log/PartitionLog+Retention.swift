@@ -47,8 +47,7 @@ extension PartitionLog {
         package var oldBelow: Int64
         /// A segment that ends past this offset is always retained.
         package var endMax = Int64.max
-        /// The timestamps are the nodes' own, so none can rightly be later than its record's arrival.
-        package var hasAppendTimes = false
+        package var corrections = ClockCorrections()
         /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
         package var arrival: (_ endOffset: Int64) -> Int64?
 
@@ -59,13 +58,24 @@ extension PartitionLog {
             self.arrival = arrival
         }
 
-        /// Whether a segment has exceeded the retention time.
+        /// Retention's verdict on a segment. It goes through the segments from the oldest on.
+        package enum Verdict {
+            /// The segment and all before it are deleted.
+            case deleted
+            /// The segment and all after it stay.
+            case kept
+            /// The segment has expired unless a clock that was behind stamped it. It goes when a later segment does, at the latest.
+            /// Otherwise a machine that starts in 1970 every week would renew it for ever.
+            case inDoubt
+        }
+
+        /// Judges a segment by the retention time.
         /// - Parameter newest: its largest timestamp; -1 for none.
-        package func isExpired(newest: Int64, endOffset: Int64, at now: WallTime) -> Bool {
-            guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return false }
-            let written = hasAppendTimes ? min(newest, arrival(endOffset) ?? newest) : newest
-            let (age, overflow) = now.milliseconds.subtractingReportingOverflow(written)
-            return !overflow && age > time.milliseconds
+        package func judge(newest: Int64, endOffset: Int64, at now: WallTime) -> Verdict {
+            guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return .kept }
+            let (oldest, overflow) = now.milliseconds.subtractingReportingOverflow(time.milliseconds)
+            guard !overflow, newest < oldest else { return .kept }
+            return corrections.actualTime(of: newest) < oldest ? .deleted : .inDoubt
         }
     }
 
@@ -78,20 +88,16 @@ extension PartitionLog {
         var excess = retention.bytes.map { byteCount - max(0, $0) } ?? 0
         for segment in segments {
             let isExcess = retention.bytes != nil && excess >= segment.size
-            guard isExcess || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now),
-                segment.endOffset <= retention.endMax
-            else { break }
+            let verdict = isExcess ? .deleted : retention.judge(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now)
+            guard verdict != .kept, segment.endOffset <= retention.endMax else { break }
             excess -= segment.size
-            start = segment.endOffset
+            if verdict == .deleted { start = segment.endOffset }
         }
         return start > startOffset ? start : nil
     }
 
     /// The end offset of the last segment without any timestamp; nil if there is no such segment.
     package var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
-
-    /// The end offset of the last segment with a later timestamp; nil if there is no such segment.
-    package func end(ofSegmentsAfter time: Int64) -> Int64? { segments.last { $0.maxTimestamp > time }?.endOffset }
 
     /// Rolls an active segment without timestamps if it is older than `segment.ms`. Other segments roll by their timestamps.
     /// - Parameter arrival: see ``Retention/arrival``.

@@ -15,8 +15,6 @@ package struct PartitionSettings: Sendable {
     package var segmentBytes: Int64
     package var segmentMilliseconds: Int64
     package var indexIntervalBytes: Int
-    /// Whether the topic has `message.timestamp.type=LogAppendTime`.
-    package var hasAppendTimes = false
     /// nil: the topic is not compacted.
     package var compaction: CompactionSettings?
     /// Whether the topic has enabled the archive.

@@ -42,8 +42,8 @@ package struct TransactionImage: Equatable, Sendable {
     package var isOpen: Bool { phase == .ongoing || endedAs != nil }
 
     /// The time until the ongoing transaction times out. Capped at the timeout, since the previous coordinator's clock may have been ahead.
-    func timeLeft(at time: WallTime) -> Duration {
-        let elapsed = max(0, time.milliseconds - (startedAt ?? changedAt).milliseconds)
+    func timeLeft(at time: WallTime, _ corrections: ClockCorrections) -> Duration {
+        let elapsed = max(0, time.milliseconds - corrections.actualTime(of: startedAt ?? changedAt).milliseconds)
         return .milliseconds(max(0, Int64(timeoutMilliseconds) - elapsed))
     }
 

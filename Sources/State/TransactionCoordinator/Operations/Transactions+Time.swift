@@ -25,7 +25,7 @@ extension Transactions {
             deadlines[name] = nil
             guard let known = image.transactions[name], isOpen(name, known) else { continue }
             if deadline.isInherited, known.phase == .ongoing {
-                watch(name, for: known.timeLeft(at: decision.expiryTime), at: decision.now)
+                watch(name, for: known.timeLeft(at: decision.expiryTime, decision.corrections), at: decision.now)
             } else if deadline.at > decision.now {
                 deadlines[name] = Deadline(at: deadline.at, armedAt: deadline.at)
                 timeouts.add(name, at: deadline.at)
@@ -48,8 +48,10 @@ extension Transactions {
     func forgetIdle(_ decision: inout TransactionDecision) {
         guard expiryAt <= decision.now else { return }
         let oldest = decision.expiryTime.milliseconds - settings.expirationMilliseconds
+        let corrections = decision.corrections
         func isIdle(_ name: String, _ transaction: TransactionImage) -> Bool {
-            !isOpen(name, transaction) && transaction.endedAs == nil && transaction.changedAt.milliseconds < oldest
+            !isOpen(name, transaction) && transaction.endedAs == nil
+                && corrections.actualTime(of: transaction.changedAt.milliseconds) < oldest
         }
         if idle.isEmpty { idle = image.transactions.inOrder.filter { isIdle($0.name, $0.value) }.map(\.name) }
         for name in idle.suffix(Self.perTurnMax) where image.transactions[name].map({ isIdle(name, $0) }) ?? false {

@@ -280,6 +280,10 @@ import TransactionCoordinator
         try expectRequest(ClockProbe(sentAt: 1), "a1", "0000000000000001")
         let clocks = ClockReport(probeSentAt: 1, machineTime: 2, agreedTime: 3, isWrong: true)
         try expectRequest(clocks, "a2", "0000000000000001", "0000000000000002", "01", "0000000000000003", "01")
+        var corrected = ClockReport(probeSentAt: 1, machineTime: 2, agreedTime: nil, isWrong: false)
+        corrected.corrections = [.init(first: 3, last: 4, lag: 5)]
+        let period = "0000000000000003" + "0000000000000004" + "0000000000000005"
+        try expectRequest(corrected, "a2", "0000000000000001", "0000000000000002", "00", "00", "00000001", period)
         try expectRequest(LinkReport(heard: [NodeID(1)], unheard: [NodeID(2)]), "9c", "00000001", "00000001", "00000001", "00000002")
         let disk = DiskSpace(volumeBytes: 3, storedBytes: 1, roomBytes: 2)
         try expectRequest(

@@ -17,12 +17,12 @@ import Testing
 
     /// Node 1 leads a partition with one record, and coordinates a group with one offset. Retention runs far more often than nodes compare
     /// their clocks, so it would win any race.
-    private func makeCluster(nodes: Int = 3, replicas: [Int]? = nil) throws -> ScriptedCluster {
+    private func makeCluster(nodes: Int = 3, replicas: [Int]? = nil, configs: [String: String] = [:]) throws -> ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: nodes) {
             $0.limits.recordLog.retentionInterval = .milliseconds(10)
             $0.limits.groups.shards = nodes
         }
-        try cluster.createPartition(on: replicas ?? cluster.nodeIDs)
+        try cluster.createPartition(on: replicas ?? cluster.nodeIDs, configs: configs)
         _ = try cluster.append(.record(), on: 1).get()
         try cluster.run(for: .seconds(7))
         try #require(coordinator(in: cluster) == 1)
@@ -134,20 +134,49 @@ import Testing
         try cluster.run(until: "the problem ends") { reporters(in: cluster).isEmpty && hasRightTime(1, in: cluster) }
     }
 
-    /// Only a producer can mean a timestamp in the future.
-    @Test(arguments: ["LogAppendTime", "CreateTime"]) func aStoredStampInTheFutureDoesNotBlockRetention(type: String) throws {
-        let cluster = try ScriptedCluster(nodes: 1) { $0.limits.recordLog.retentionInterval = .milliseconds(100) }
-        try cluster.createPartition(on: [1], configs: ["message.timestamp.type": type, "retention.ms": "604800000"])
-        moveClocks(of: [1], days: -30, in: cluster)
-        try cluster.run(for: .seconds(3))
-        _ = try cluster.append(.record(), on: 1).get()
-        var starts: [Int64?] = []
-        for days: Int64 in [0, 6, 2] {
-            moveClocks(of: [1], days: days, in: cluster)
-            try cluster.run(for: .seconds(3))
-            starts.append(cluster.replica(on: 1)?.logStart)
-        }
-        #expect(starts == [0, 0, type == "LogAppendTime" ? 1 : 0])
+    /// The clocks of the first `wrong` nodes go back, and are corrected. Retention runs all the while.
+    @Test(arguments: [(1, 1), (3, 1), (3, 2), (3, 3)], [false, true])
+    func aClockThatWasBehindShortensNothing(clocks: (nodes: Int, wrong: Int), restarts: Bool) throws {
+        let cluster = try makeCluster(nodes: clocks.nodes, configs: ["message.timestamp.type": "LogAppendTime"])
+        let wrong = Array(cluster.nodeIDs.prefix(clocks.wrong))
+        try setClocks(of: wrong, days: -19_000, restarts: restarts, in: cluster)
+        try commitOffset(in: cluster)
+        try setClocks(of: wrong, days: 19_000, restarts: restarts, in: cluster)
+        #expect(try survivors(in: cluster) == ["record", "offset"])
+        moveClocks(of: cluster.nodeIDs, days: 6, in: cluster)
+        #expect(try survivors(in: cluster) == ["record", "offset"])
+        moveClocks(of: cluster.nodeIDs, days: 2, in: cluster)
+        #expect(try survivors(in: cluster).isEmpty)
+    }
+
+    @Test func aNodeThatWasDownLearnsThatTheClocksWereBehind() throws {
+        let cluster = try makeCluster()
+        cluster.kill(1)
+        try setClocks(of: [2, 3], days: -30, restarts: false, in: cluster)
+        try commitOffset(in: cluster)
+        try setClocks(of: [2, 3], days: 30, restarts: false, in: cluster)
+        cluster.start(1)
+        try cluster.run(until: "node 1 coordinates again") { coordinator(in: cluster) == 1 }
+        #expect(try survivors(in: cluster) == ["record", "offset"])
+    }
+
+    /// The opposite fault. Going back to the right time must not delay the expiry of what is written afterwards.
+    @Test func aClockThatWasAheadKeepsNothingLonger() throws {
+        let cluster = try makeCluster(nodes: 1)
+        try setClocks(of: [1], days: 2, restarts: false, in: cluster)
+        try setClocks(of: [1], days: -2, restarts: false, in: cluster)
+        try commitOffset(in: cluster)
+        #expect(cluster.node(1)?.environment.clock.corrections == ClockCorrections())
+        cluster.world.nodes[0].clock.jump(by: 8 * Self.day)
+        cluster.world.nodes[0].wakeCores()
+        #expect(try survivors(in: cluster).isEmpty)
+    }
+
+    private func setClocks(of ids: [Int], days: Int64, restarts: Bool, in cluster: ScriptedCluster) throws {
+        if restarts { for id in cluster.nodeIDs { cluster.kill(id) } }
+        moveClocks(of: ids, days: days, in: cluster)
+        if restarts { for id in cluster.nodeIDs { cluster.start(id) } }
+        try cluster.run(for: .seconds(12))
     }
 
     @Test func aNodeThatIsCutOffIgnoresAJump() throws {

@@ -48,6 +48,29 @@ import Testing
         #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 4000), .init(time: .milliseconds(100), bytes: nil)) == 1)
     }
 
+    /// The clock showed the times up to 100 when it was really 900,000 later.
+    private func start(of log: PartitionLog, at now: Int64) -> Int64? {
+        var retention = PartitionLog.Retention(time: .milliseconds(100), bytes: nil)
+        retention.corrections.add(.init(first: 0, last: 100, lag: 900_000))
+        return log.retentionCandidate(at: WallTime(milliseconds: now), retention)
+    }
+
+    @Test func recordsThatALateClockStampedKeepTheirFullRetentionTime() throws {
+        let fixture = try LogFixture()
+        var late = try TestBatch(at: 1, timestamps: [50]).log
+        late.bytes.setInteger(UInt16(8), at: 21)  // LogAppendTime
+        try fixture.log.append([TestBatch(at: 0, timestamps: [500_000]).log, late])
+        #expect(start(of: fixture.log, at: 900_150) == 1 && start(of: fixture.log, at: 900_151) == 2)
+    }
+
+    @Test func aLaterSegmentThatHasExpiredProvesThatOneInDoubtHas() throws {
+        let fixture = try LogFixture(.small(segmentBytes: 90))
+        for (offset, time) in [Int64(50), 500_000].enumerated() {
+            try fixture.log.append([TestBatch(at: Int64(offset), timestamps: [time]).log])
+        }
+        #expect(start(of: fixture.log, at: 500_100) == nil && start(of: fixture.log, at: 500_101) == 2)
+    }
+
     @Test func aSegmentWithoutTimestampsIsAsOldAsItsArrival() throws {
         let fixture = try LogFixture()
         try fixture.log.append([TestBatch(at: 0, timestamps: [-1]).log])

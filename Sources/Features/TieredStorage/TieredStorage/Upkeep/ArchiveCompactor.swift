@@ -63,9 +63,10 @@ package final class ArchiveCompactor {
         let youngest = compaction.youngest(at: now)
         let archive = partition.archive
         let limit = min(stableOffset, recoveryLimit)
+        let corrections = partition.environment.clock.corrections
         return archive.segments.prefix { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.local.arrivalTime(below: segment.endOffset) ?? -1
-            return segment.endOffset <= archive.cleanedUpTo || newest < youngest && segment.endOffset <= limit
+            return segment.endOffset <= archive.cleanedUpTo || corrections.actualTime(of: newest) < youngest && segment.endOffset <= limit
         }
     }
 

@@ -19,15 +19,16 @@ package struct ArchiveRetention {
         let archived = partition.archive.segments.prefix { $0.endOffset <= log.startOffset }
         var excess = retention.bytes.map { archived.reduce(log.byteCount) { $0 + $1.size } - max(0, $0) } ?? 0
         var start = logStart
+        var isInDoubt = false
         for segment in archived {
             let isExcess = retention.bytes != nil && excess >= segment.size
             // An object without records has no timestamp, and would block the deletion of all later ones.
             let isEmpty = retention.time != nil && segment.isEmpty
-            guard isExcess || isEmpty || retention.isExpired(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now) else {
-                return start > logStart ? start : nil
-            }
+            let verdict = isExcess ? .deleted : retention.judge(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now)
+            guard verdict != .kept || isEmpty else { return start > logStart ? start : nil }
             excess -= segment.size
-            start = segment.endOffset
+            if isEmpty && !isExcess ? !isInDoubt : verdict == .deleted { start = segment.endOffset }
+            isInDoubt = start != segment.endOffset
         }
         return log.retentionCandidate(at: now, retention) ?? (start > logStart ? start : nil)
     }

@@ -111,7 +111,7 @@ final class ArchiveTidier {
             backoff = StoreBackoff()
         }
         let left = written.outcome.ages.inheritanceLeft(
-            of: partition.limits.archive.keepInherited, at: partition.environment.clock.expiryTime)
+            of: partition.limits.archive.keepInherited, at: partition.environment.clock.expiryTime, partition.environment.clock.corrections)
         let keeps = left != nil && !hasLeft
         if keepsInherited, !keeps { ledger.requestListing() }
         keepsInherited = keeps

@@ -166,7 +166,8 @@ final class ManifestUpdater {
             writtenAt: partition.environment.clock.wallTime)
         let writer = PartitionManifestWriter(
             settings.place, ownerEpoch: scope.ownerEpoch, pageObjects: limits.manifestPageObjects,
-            restoredEpoch: settings.archive?.restoredEpoch, keepReplaced: limits.keepReplaced)
+            restoredEpoch: settings.archive?.restoredEpoch, keepReplaced: limits.keepReplaced,
+            corrections: partition.environment.clock.corrections)
         let stamp = ManifestFile.Stamp(rank: Int64(epoch), sequence: Int64(clamping: partition.replica.applied.rawValue))
         let rewritten = rewrittenOffsets
         rewrittenOffsets = []

@@ -86,8 +86,8 @@ extension OffsetHistory {
 
     /// The entries from before `cutoff`. A sample describes the group until the next entry, so the last of them stays if it is a sample.
     /// Otherwise the first commit after a long pause would overwrite the only copy of the group's position.
-    func expiredEntries(before cutoff: WallTime, hasOffsets: Bool) -> [UInt32] {
-        var expired = entries.prefix { $0.time < cutoff }
+    func expiredEntries(before cutoff: WallTime, _ corrections: ClockCorrections, hasOffsets: Bool) -> [UInt32] {
+        var expired = entries.prefix { corrections.actualTime(of: $0.time) < cutoff }
         if expired.last?.kind == .sample, hasOffsets || expired.count < entries.count { expired.removeLast() }
         return expired.map(\.id)
     }

@@ -285,7 +285,8 @@ final class OffsetHistoryRecorder {
             log(.dropped(ids: samples.isEmpty ? past.excessEvents(beyond: .max, bytesMax: eventBytes) : samples), of: group, &decision)
         }
         let cutoff = WallTime(milliseconds: decision.expiryTime.milliseconds.saturatingAdd(-state.settings.historyRetentionMilliseconds))
-        log(.dropped(ids: history(of: group).expiredEntries(before: cutoff, hasOffsets: !table.isEmpty)), of: group, &decision)
+        let expired = history(of: group).expiredEntries(before: cutoff, decision.corrections, hasOffsets: !table.isEmpty)
+        log(.dropped(ids: expired), of: group, &decision)
     }
 
     /// Adds a sample unless the offsets are those of the last one, and thins out the older samples.

@@ -96,7 +96,8 @@ package final class PartitionCompactor {
         }
         return log.dirt(
             youngest: compaction.youngest(at: now), stable: partition.cleanableEnd,
-            wantedUpTo: tally.wantedUpTo > log.cleanedUpTo ? tally.wantedUpTo : 0, arrival: partition.image.arrivals.time(below:))
+            wantedUpTo: tally.wantedUpTo > log.cleanedUpTo ? tally.wantedUpTo : 0, corrections: partition.environment.clock.corrections,
+            arrival: partition.image.arrivals.time(below:))
     }
 
     /// How urgent a compaction is; nil if none is due.
@@ -175,6 +176,7 @@ extension CleaningRules {
             now: now.milliseconds, tombstoneMilliseconds: compaction.tombstones,
             tombstonesGoBelow: partition.image.compaction.cleanedUpTo,
             segmentBytes: partition.settings.segmentBytes, keyBytesMax: budget.keyBytesMax, freeBytesMin: budget.freeBytesMin)
+        corrections = partition.environment.clock.corrections
         self.aborted = AbortedRanges(aborted.lazy.map(\.span))
     }
 }

@@ -53,9 +53,6 @@ package struct PartitionRetention {
         mutating func noteRestored(upTo end: Int64, _: LocalLog.WriteKey) { checkedEnd = end }
     }
 
-    /// The clocks of two healthy nodes differ by less than this.
-    private static let stampLeadMax: Duration = .seconds(60)
-
     let partition: PartitionState
 
     private var log: PartitionLog { partition.log }
@@ -103,8 +100,7 @@ package struct PartitionRetention {
         var retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
-        retention.hasAppendTimes = partition.settings.hasAppendTimes
-        if let time, retention.hasAppendTimes { boundFutureStamps(at: time) }
+        retention.corrections = partition.environment.clock.corrections
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
@@ -114,16 +110,6 @@ package struct PartitionRetention {
         if time != nil, let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
         }
-    }
-
-    /// Logs by when the records had arrived that a wrong clock has stamped, so that they do not block retention. Their segment would not
-    /// roll by time either.
-    private func boundFutureStamps(at now: WallTime) {
-        guard partition.replica.featureLevel >= FeatureLevel.clockReports,
-            let end = log.end(ofSegmentsAfter: now.milliseconds + Self.stampLeadMax.milliseconds), end > partition.image.arrivals.endOffset
-        else { return }
-        partition.proposeQuietly(RetentionCommand.rollSegment)
-        partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
     }
 
     /// - Returns: nil if nothing is to be deleted.
