@@ -211,15 +211,15 @@ groups:
           description: martlet archive verify lists the missing offsets.
 
       - alert: MartletBackgroundWorkFailing
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"job_failing|not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Tiered storage, publishing or compaction fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
+          summary: "Background work fails on node {{ $labels.affected_node }} ({{ $labels.kind }})."
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletCredentialsUnusable
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"reload_failed|file_unusable|certificate_rejected"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"token_keys_missing|reload_failed|file_unusable|certificate_rejected"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -293,7 +293,8 @@ groups:
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",
-            kind!~"not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
+            kind!~"token_keys_missing|reload_failed|file_unusable|certificate_rejected",
+            kind!~"job_failing|not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled",
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",
@@ -310,8 +311,7 @@ groups:
             kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",
             kind!~"registry_unavailable",
             kind!~"dead_letters_stalled",
-            kind!~"unfinished_records_deleted",
-            kind!~"reload_failed|file_unusable|certificate_rejected"
+            kind!~"unfinished_records_deleted"
           }) > 0
         for: 5m
         labels: { severity: warning }

@@ -62,6 +62,8 @@ public protocol NodeEnvironment: Sendable {
     var retrievalLane: any Lane { get }
     /// Nil if crashes are not recorded.
     var replayWitness: (any ReplayWitness)? { get }
+    /// The outcomes of the node's recurring work.
+    var jobs: RecurringJobs { get }
     /// Returns a new random generator for the named component on each call.
     func random(for part: String) -> SeededRandom
     /// Reports the reason and stops a node that cannot continue safely (a failed sync, a corrupt journal). The simulator crashes the node.

@@ -21,12 +21,14 @@ package struct NodeProblem: Sendable, Equatable {
 /// The current problems of a node. Any thread may set, clear and read them.
 package final class NodeProblems: Sendable {
     private let byKey = Mutex<[String: NodeProblem]>([:])
+    private let jobs: RecurringJobs?
 
-    package init() {}
+    /// - Parameter jobs: those that are overdue are problems too.
+    package init(jobs: RecurringJobs? = nil) { self.jobs = jobs }
 
     /// Replaces the problem that has this key. `nil` clears it.
     package func set(_ key: String, _ problem: NodeProblem?) { byKey.withLock { $0[key] = problem } }
 
-    /// All problems, ordered by key.
-    package var all: [NodeProblem] { byKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
+    /// All problems: those that were set, ordered by key, and then those of the jobs.
+    package var all: [NodeProblem] { byKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) + (jobs?.problems ?? []) }
 }

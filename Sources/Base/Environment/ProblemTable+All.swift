@@ -26,6 +26,8 @@ extension NodeProblem.Kind {
         Self("limit_reached", .warning, mayStop: .anyNode),
         Self("audit_incomplete", .warning, mayStop: .anyNode),
         Self("certificate_ends", .degraded, mayStop: .noNode),
+        Self("token_keys_missing", .unavailable, mayStop: .affectedNode),
+        Self("job_failing", .degraded, mayStop: .anyNode),
         Self("not_compacted", .warning, mayStop: .anyNode),
         Self("not_archived", .warning, mayStop: .anyNode),
         Self("serves_no_client", .degraded, mayStop: .affectedNode),

@@ -72,6 +72,12 @@ extension NodeProblem.Kind {
     /// A certificate has expired, so new connections fail. It is a warning for the 30 days before that. Remedy: Replace it. A PEM text
     /// needs a restart. Alert: MartletCertificateExpiring.
     package static let certificateEnds = Self("certificate_ends", .degraded, mayStop: .noNode)
+    /// A node cannot read its OAuth provider's keys, and has saved none in the last day, so it accepts no token, and is not ready.
+    /// Remedy: Make the key URL work from that node, which retries by itself. Alert: MartletCredentialsUnusable.
+    package static let tokenKeysMissing = Self("token_keys_missing", .unavailable, mayStop: .affectedNode)
+    /// A recurring job of a node, such as checkpoints, retention or scrubbing, has work, and has not succeeded for several of its periods.
+    /// Remedy: Remove the cause that the problem names. The job retries by itself. Alert: MartletBackgroundWorkFailing.
+    package static let jobFailing = Self("job_failing", .degraded, mayStop: .anyNode)
     /// A node cannot compact a partition. Remedy: Free disk space, or fix the reported cause. Alert: MartletBackgroundWorkFailing.
     package static let notCompacted = Self("not_compacted", .warning, mayStop: .anyNode)
     /// Uploads to tiered storage or deletions from it fail, or more data waits than still fits on the disk. Remedy: Check the object store.

@@ -43,7 +43,7 @@ package final class Node: Sendable {
     package let features: [any NodeFeature]
     let router: Router
     /// The node's current health problems.
-    package let problems = NodeProblems()
+    package let problems: NodeProblems
     /// Checks that the advertised addresses reach their nodes.
     package let addresses: AddressProbes
     /// Serializes the updates of ``GatewayShared/leaders`` from ``nodes``.
@@ -82,6 +82,7 @@ package final class Node: Sendable {
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
+        problems = NodeProblems(jobs: environment.jobs)
         ClockRecorder.resumeClock(of: environment, hasPeers: !(peers is NoPeers))
         restoredAt = try RestoreNotice.read(from: environment.disk)
         deletedTopics = DeletedTopicTerms(environment)
@@ -105,6 +106,7 @@ package final class Node: Sendable {
         peerRequests = PeerRequests(environment, peers)
         addresses = AddressProbes(peerRequests)
         let metadata = MetadataCell()
+        environment.jobs.namePartitions { metadata.current.partitionNames(of: $0) }
         let handlers = PeerHandlers(
             environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
             addresses: addresses, sync: sync, metadata: metadata, features: features)
@@ -273,6 +275,8 @@ package final class Node: Sendable {
         if hasCaughtUp, awaitsClocks.load(ordering: .acquiring) {
             return "this node has not compared its clock with those of the other nodes yet"
         }
+        // Its other listeners work, so such a node starts. But a rolling restart must not go on to the next one.
+        if isServing, let keys = problems.all.first(where: { $0.kind == .tokenKeysMissing }) { return keys.text }
         if isFull || !needsLeaders { return nil }
         if !isServing, !hadEarlierLife, isBootstrapping(image) { return "the new cluster is enabling its features" }
         // An offline replica waits for the operator, and must not keep the others out of service.
@@ -331,6 +335,16 @@ private final class Counter: Sendable {
 }
 
 extension MetadataImage {
+    fileprivate func partitionNames(of groups: Set<RaftGroupID>) -> [RaftGroupID: String] {
+        var names: [RaftGroupID: String] = [:]
+        for topic in topics.values {
+            for (index, partition) in topic.partitions.enumerated() where groups.contains(partition.group) {
+                names[partition.group] = "\(topic.name)-\(index)"
+            }
+        }
+        return names
+    }
+
     /// The Raft groups that have a replica on a node, except the metadata group.
     func groups(on node: NodeID) -> [RaftGroupID] {
         coordinators.flatMap { $0.replicas.contains(node) ? $0.groups : [] }

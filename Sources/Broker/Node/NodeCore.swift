@@ -118,7 +118,7 @@ package final class NodeCore: CoreBody {
                 [
                     leftovers,
                     LogRetention(context, health: node.gateway.health, featureServices: featureServices, at: now),
-                    LogCompactor(context, troubles: node.gateway.health.compaction, featureServices: featureServices, at: now),
+                    LogCompactor(context, featureServices: featureServices, at: now),
                     selfRepair,
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
                     featureServices.start(node.features, on: context),
@@ -127,6 +127,7 @@ package final class NodeCore: CoreBody {
                     isHome ? FirstUserLog(node) : nil,
                     secondCluster,
                     HealthWatch(context, health: node.gateway.health.cores),
+                    isHome ? OverdueJobLog(context.environment) : nil,
                     StallReporter(context),
                     CatchUpReporter(context),
                     fullDisk,

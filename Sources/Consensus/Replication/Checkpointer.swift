@@ -6,6 +6,10 @@ import Raft
 ///
 /// Only a limited number of partitions are in progress at a time, because each holds files open and delays other background work.
 final class Checkpointer {
+    /// One checkpoint takes seconds at most, also behind those of other groups.
+    private static let patience: Duration = .seconds(120)
+
+    let watch: JobWatch
     private let runningMax: Int
     private var running = 0
     private var waiting: Deque<RaftGroupID> = []
@@ -16,7 +20,10 @@ final class Checkpointer {
     /// From this time on, waiting groups are dropped. The journal keeps their entries.
     private var deadline = Instant.distantFuture
 
-    init(_ limits: DiskLimits) { runningMax = max(1, limits.checkpointsMax) }
+    init(_ limits: DiskLimits, _ environment: any NodeEnvironment) {
+        runningMax = max(1, limits.checkpointsMax)
+        watch = environment.watch(.checkpoint, patience: Self.patience)
+    }
 
     func request(_ groups: [RaftGroupID], always: Bool, on core: ReplicationCore) {
         var begun: [CheckpointSet.Member] = []
@@ -73,6 +80,7 @@ final class Checkpointer {
             let checkpoint = replica.machine.beginCheckpoint(mark)
         else { return nil }
         replica.checkpointing = true
+        watch.noteWork(on: .group(group))
         if group.isPartition { running += 1 }
         return CheckpointSet.Member(checkpoint: checkpoint) { [inbox = core.inbox, environment = core.environment] outcome in
             if let failure = outcome.failure, failure.kind == .syncFailed {
@@ -86,7 +94,8 @@ final class Checkpointer {
         if group.isPartition { running -= 1 }
         // Refill in large steps, so that the worker threads get many jobs at once.
         defer { if !waiting.isEmpty, running <= runningMax / 2 { beginWaiting(on: core) } }
-        guard let replica = core.replicas[group] else { return }
+        guard let replica = core.replicas[group] else { return watch.noteSuccess(of: .group(group)) }
+        watch.noteOutcome(of: .group(group), diskError: outcome.failure)
         replica.checkpointing = false
         replica.machine.finishCheckpoint(mark, outcome)
         if let failure = outcome.failure, !replica.hasLoggedCheckpoint {
@@ -105,6 +114,13 @@ extension ReplicationCore {
     /// limits repeats its request, and would gain nothing from them.
     /// - Parameter always: include groups with nothing new, because their state machines have files to remove.
     public func checkpoint(_ groups: [RaftGroupID], always: Bool = false) { checkpointer.request(groups, always: always, on: self) }
+
+    /// Repeats the checkpoints that have failed. Nothing else would, for a group that has applied nothing new.
+    public func retryFailedCheckpoints() {
+        checkpointer.watch.forgetGroups { replicas[$0] != nil }
+        let failed = checkpointer.watch.failedGroups
+        if !failed.isEmpty { checkpoint(failed, always: true) }
+    }
 
     /// Checkpoints all groups before the node stops. No partition begins after the deadline. `done` is called on the background thread.
     public func checkpointAll(until deadline: Instant, then done: @escaping @Sendable () -> Void) {

@@ -106,7 +106,7 @@ public final class ReplicationCore {
         self.random = environment.random(for: "replication-\(index)")
         self.outbound = Outbound(limits.raft)
         self.submissions = JournalSubmissions(core: index)
-        self.checkpointer = Checkpointer(limits.disk)
+        self.checkpointer = Checkpointer(limits.disk, environment)
         self.replayGuard = ReplayGuard(environment.replayWitness)
         self.ticker = Ticker(limits.raft)
         self.throttle = CatchUpThrottle(limits.snapshots, debt: fetched, disk: environment.disk)

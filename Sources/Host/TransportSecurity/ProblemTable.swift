@@ -3,8 +3,8 @@ package import Environment
 // The health problems of certificates and other reloaded files. After a change, run `scripts/generate/problem-codes`.
 
 extension NodeProblem.Kind {
-    /// A certificate, key or token file cannot be used. The node keeps its previous contents, which a restart would lose. Remedy: Correct
-    /// the file, or restore the previous one. Alert: MartletCredentialsUnusable.
+    /// A certificate, key or token file cannot be used, or an OAuth provider's keys cannot be read. The node keeps the previous ones, which
+    /// a restart may lose. Remedy: Correct the file, restore the previous one, or repair the key URL. Alert: MartletCredentialsUnusable.
     package static let reloadFailed = Self("reload_failed", .degraded, mayStop: .noNode)
     /// A certificate, key or token file has never been usable, so what needs it does not work. Remedy: Correct the file. Alert:
     /// MartletCredentialsUnusable.

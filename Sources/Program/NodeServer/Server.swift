@@ -124,7 +124,9 @@ package struct Server {
         if configuration.settings[BrokerConfigs.logDirs.name] == nil {
             configuration.settings[BrokerConfigs.logDirs.name] = URL(fileURLWithPath: options.dataDirectory).standardizedFileURL.path
         }
-        let tokenKeys = try options.listeners.compactMap(\.tokenKeys).compactMap { try TokenKeyUpdates($0, &files, environment) }
+        let tokenKeys = try options.listeners.compactMap(\.tokenKeys).enumerated().compactMap {
+            try TokenKeyUpdates($1, number: $0, &files, environment)
+        }
         // A node may be waiting for its peers because of its certificates, so they are reloaded from here on.
         let watcher = files.watch(environment)
         let peerTLS = options.peerTLS.map { TLSPeers(tls[$0], policy: $0.policy, environment: environment) }
@@ -141,8 +143,8 @@ package struct Server {
         var updates: [Task<Void, Never>] = [Task { await audit?.reportGapsPeriodically() }]
         // Fetch concurrently, because each unresponsive provider costs a timeout.
         for (keys, begun) in tokenKeys.map({ keys in (keys, Task { await keys.begin() }) }) {
-            let areRead = await begun.value
-            updates.append(Task { await keys.run(areRead: areRead, problems: node.problems) })
+            let first = await begun.value
+            updates.append(Task { await keys.run(after: first) })
         }
         var checks = options.queue?.certificateChecks(seaweedServers) ?? []
         if let peerTLS { checks.append(CertificateCheck(peerTLS, of: node)) }

@@ -13,6 +13,9 @@ struct TokenKeyUpdates: Sendable {
         var kind: NodeProblem.Kind?
     }
 
+    /// Where a node's first keys come from. An unresponsive provider may recover later.
+    enum FirstKeys { case read, saved, missing }
+
     private let options: TokenKeyOptions
     private let environment: any NodeEnvironment
     private let server: HostPort
@@ -21,6 +24,11 @@ struct TokenKeyUpdates: Sendable {
     /// Nil if the system's CAs are trusted.
     private let authorities: ReloadingDialler?
     private let bearerToken: ReloadedFiles<String>?
+    private let saved: SavedTokenKeys
+    /// For the failures that need an operator now: the node has no keys, or its own files do not fit the provider.
+    private let urgentFailures: JobWatch
+    /// For a provider that is down while the node has keys.
+    private let outages: JobWatch
 
     /// The timeout for a provider's whole response.
     private static let patience: Duration = .seconds(5)
@@ -28,8 +36,9 @@ struct TokenKeyUpdates: Sendable {
     private static let askingPause: Duration = .seconds(10)
 
     /// Nil if the keys are in a file, which is then reloaded like the node's other files.
+    /// - Parameter number: distinguishes the providers of a node.
     /// - Throws: if that file cannot be used.
-    init?(_ options: TokenKeyOptions, _ files: inout NodeFiles, _ environment: any NodeEnvironment) throws(TLSProblem) {
+    init?(_ options: TokenKeyOptions, number: Int, _ files: inout NodeFiles, _ environment: any NodeEnvironment) throws(TLSProblem) {
         switch options.place {
         case .file(let path):
             let keys = ReloadedFiles<Void>(
@@ -44,6 +53,13 @@ struct TokenKeyUpdates: Sendable {
         }
         self.options = options
         self.environment = environment
+        saved = SavedTokenKeys(of: options.address, number: number, environment)
+        urgentFailures = environment.watch(.tokenKeys, patience: .zero)
+        outages = environment.watch(.tokenKeys, patience: max(.seconds(30), options.backoff.upperBound * 3)) { _, cause in
+            NodeProblem(
+                .reloadFailed, "the token signing keys cannot be refreshed: \(cause ?? "")",
+                remedy: "make the key URL work from this node, which retries by itself; a restart keeps the keys only for a day")
+        }
         let caFile = isSecure ? options.authorities : nil
         authorities = caFile.map {
             files.add(.dialler("TLS for \(options.address)", authorities: $0, password: options.authoritiesPassword))
@@ -54,45 +70,70 @@ struct TokenKeyUpdates: Sendable {
     }
 
     /// Reads the keys once, before the node accepts clients.
-    /// - Returns: whether the keys were read. An unresponsive provider may recover later.
-    func begin() async -> Bool {
+    func begin() async -> FirstKeys {
         do throws(Problem) {
             try await read()
+            return .read
+        } catch {
+            let hasKeys = useSavedKeys()
+            let effect = hasKeys ? "using the keys from before the restart" : "OAUTHBEARER authentication fails until the keys can be read"
+            environment.log(.warning, "\(error); \(effect)")
+            report(error, hasKeys: hasKeys)
+            return hasKeys ? .saved : .missing
+        }
+    }
+
+    private func useSavedKeys() -> Bool {
+        guard let text = saved.load() else { return false }
+        do throws(Problem) {
+            try Self.use(text, options)
             return true
         } catch {
-            environment.log(.warning, "\(error); OAUTHBEARER authentication fails until the keys can be read")
+            environment.log(.warning, "the saved token signing keys are damaged: \(error)")
             return false
         }
     }
 
     /// Refreshes the keys periodically, until cancelled.
-    /// - Parameter areRead: the result of ``begin()``.
-    func run(areRead: Bool, problems: NodeProblems) async {
+    /// - Parameter first: the result of ``begin()``.
+    func run(after first: FirstKeys) async {
+        var hasKeys = first != .missing
         var backoff = RetryPause(options.backoff)
         var wait = backoff.failed()
-        var loggedError: String? = areRead ? nil : ""
+        var loggedError: String? = first == .read ? nil : ""
         var tried = generation
         while !Task.isCancelled {
             await pause(loggedError == nil ? options.refresh : wait, isFailing: loggedError != nil, tried: tried)
             tried = generation
-            var problem: NodeProblem?
             do throws(Problem) {
                 try await read()
                 if loggedError != nil { environment.log(.info, "\(options.address): the token signing keys can be read again") }
                 backoff.reset()
                 loggedError = nil
+                hasKeys = true
+                for watch in [urgentFailures, outages] { watch.noteSuccess(of: subject) }
             } catch {
                 if loggedError != error.description { environment.log(.error, "\(error); keeping the current keys") }
                 loggedError = error.description
-                problem = error.kind.map {
-                    NodeProblem(
-                        $0, "the token signing keys cannot be refreshed: \(error)",
-                        remedy: "correct the provider's CA file or bearer token file: the node reloads it at once")
-                }
+                report(error, hasKeys: hasKeys)
             }
-            problems.set("token keys of \(options.address)", problem)
             wait = backoff.failed()
         }
+    }
+
+    private var subject: JobSubject { .named("\(options.address)") }
+
+    private func report(_ error: Problem, hasKeys: Bool) {
+        let remedy =
+            error.kind == nil
+            ? "make the key URL work from this node, which retries by itself"
+            : "correct the provider's CA file or bearer token file: the node reloads it at once"
+        let problem =
+            hasKeys
+            ? error.kind.map { NodeProblem($0, "the token signing keys cannot be refreshed: \(error)", remedy: remedy) }
+            : NodeProblem(.tokenKeysMissing, "no OAuth token is accepted without the token signing keys: \(error)", remedy: remedy)
+        (problem == nil ? urgentFailures : outages).noteSuccess(of: subject)
+        (problem == nil ? outages : urgentFailures).noteFailure(of: subject, error.description, as: problem)
     }
 
     /// Changes when the CA file or the bearer token does.
@@ -127,6 +168,7 @@ struct TokenKeyUpdates: Sendable {
                 kind: rejectsToken ? .reloadFailed : nil)
         }
         try Self.use(response.text, options)
+        saved.save(response.text)
     }
 
     private static func use(_ text: String, _ options: TokenKeyOptions) throws(Problem) {

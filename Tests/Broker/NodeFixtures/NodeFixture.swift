@@ -161,6 +161,7 @@ package final class NodeFixture {
 }
 
 package final class NodeFixtureEnvironment: NodeEnvironment {
+    package let jobs = RecurringJobs()
     package let simulatedDisk: SimulatedDisk
     /// Nodes with different seeds form clusters with different ids.
     package let seed: UInt64
@@ -181,7 +182,7 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     package var wakes: Int { wakeCount.withLock { $0 } }
     package func advance(by duration: Duration) { time.withLock { $0 = $0 + duration } }
 
-    package var clock: any Environment.Clock { FixtureClock(now: time.withLock { $0 }) }
+    package var clock: any Environment.Clock { FixtureClock(environment: self) }
     package var disk: any Disk { simulatedDisk }
     package var cores: any CoreHost { TwoCores(environment: self) }
     package var journalLane: any Lane { journal }
@@ -199,7 +200,8 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     package func log(_ level: LogLevel, _ message: @autoclosure () -> String) {}
 
     private struct FixtureClock: Environment.Clock {
-        var now: Instant
+        let environment: NodeFixtureEnvironment
+        var now: Instant { environment.time.withLock { $0 } }
         var wallTime: WallTime { WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000) }
     }
 

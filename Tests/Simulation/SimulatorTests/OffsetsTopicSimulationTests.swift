@@ -59,7 +59,7 @@ extension ScriptedCluster {
     fileprivate var replicaEnds: [Int64] { offsetsPartition.map { world.replicas(of: $0).map(\.highWatermark) } ?? [] }
 
     /// Also creates the topic for which groups commit, and waits until node 2 is their coordinator.
-    fileprivate func enableOffsetsTopic(on replicas: [Int]) throws {
+    func enableOffsetsTopic(on replicas: [Int]) throws {
         try createPartition(on: [2, 3])
         let update = ConfigUpdate(name: BrokerConfigs.offsetsTopicEnable.name, value: "true")
         try commit(.setBrokerConfigs(node: MetadataImage.clusterDefaults, [update]))

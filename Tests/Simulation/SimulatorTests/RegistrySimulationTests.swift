@@ -106,7 +106,7 @@ extension ScriptedCluster {
         return try JSONValue(parsing: ArraySlice(reply.body.withLock { $0 ?? "" }.utf8))
     }
 
-    @discardableResult fileprivate func register(_ type: String, on id: Int) throws -> JSONValue {
+    @discardableResult func register(_ type: String, on id: Int) throws -> JSONValue {
         try request("POST", "/subjects/s/versions", #"{"schema":"\"\#(type)\""}"#, on: id)
     }
 }

@@ -30,8 +30,6 @@ package final class AuditLog: Sendable {
         var spentUntil: [Budget: Instant] = [:]
         var changeBytes = 0
         var otherBytes = 0
-        /// Since when the queued events have waited without progress.
-        var waitingSince: Instant?
         var counts: [Fate: [AuditEvent.Kind: Int]] = [:]
         /// The events that are not written, and that no line has reported yet.
         var gaps: [AuditEvent.Kind: AuditEvent.Gap] = [:]
@@ -45,7 +43,8 @@ package final class AuditLog: Sendable {
     private static let clientsPerBudget = 4
     /// With more budgets than these, the full ones are forgotten.
     private static let budgetsMax = 4096
-    private static let stallMax: Duration = .seconds(10)
+    private static let subject = JobSubject.named("the audit log")
+    private static let remedy = "make audit.file writable, or check the program that reads the node's standard error"
     /// How long a missing event stays in the health verdict.
     private static let reported: Duration = .seconds(600)
 
@@ -56,6 +55,8 @@ package final class AuditLog: Sendable {
     private let lane: any Lane
     private let write: @Sendable (String) throws -> Void
     private let state = Mutex(State())
+    /// The log exists before its node, which adds this to its jobs.
+    let watch: JobWatch
     /// The commits of non-members, by connection and group. See ``AuditScope/reset(of:_:)``.
     let commits = LogLimiter<AuditScope.Committer>(lines: 3, per: .seconds(3600), keysMax: 65_536)
 
@@ -72,6 +73,10 @@ package final class AuditLog: Sendable {
         self.clock = clock
         self.lane = lane
         self.write = write
+        watch = JobWatch(.auditLog, patience: .seconds(10), clock: clock) { subject, cause in
+            NodeProblem(
+                .auditIncomplete, "\(subject) has been unable to write for 10 s" + (cause.map { ": \($0)" } ?? ""), remedy: Self.remedy)
+        }
     }
 
     package func records(_ kind: AuditEvent.Kind) -> Bool { kinds.contains(kind) }
@@ -112,7 +117,7 @@ package final class AuditLog: Sendable {
                 return nil
             }
             if isChange { state.changeBytes += event.bytes } else { state.otherBytes += event.bytes }
-            state.waitingSince = state.waitingSince ?? now
+            watch.noteWork(on: Self.subject)
             return state.gaps.removeValue(forKey: event.kind) ?? AuditEvent.Gap()
         }
         guard let gap else { return }
@@ -121,8 +126,12 @@ package final class AuditLog: Sendable {
             let now = clock.now
             state.withLock { state in
                 if isChange { state.changeBytes -= event.bytes } else { state.otherBytes -= event.bytes }
-                state.waitingSince = state.changeBytes + state.otherBytes > 0 ? now : nil
-                guard case .failure(let error) = result else { return state.counts[.written, default: [:]][event.kind, default: 0] += 1 }
+                guard case .failure(let error) = result else {
+                    watch.noteSuccess(of: Self.subject)
+                    if state.changeBytes + state.otherBytes > 0 { watch.noteWork(on: Self.subject) }
+                    return state.counts[.written, default: [:]][event.kind, default: 0] += 1
+                }
+                watch.noteFailure(of: Self.subject, "\(error)")
                 state.gaps[event.kind, default: .init()].missed += gap.missed
                 state.gaps[event.kind, default: .init()].skipped += gap.skipped
                 Self.noteLoss(of: event.kind, "\(error)", at: now, in: &state)
@@ -143,7 +152,7 @@ package final class AuditLog: Sendable {
     package func count(of kind: AuditEvent.Kind, _ fate: Fate) -> Int { state.withLock { $0.counts[fate]?[kind] ?? 0 } }
 
     /// Whether no event waits to be written.
-    package var isIdle: Bool { state.withLock { $0.waitingSince == nil } }
+    package var isIdle: Bool { state.withLock { $0.changeBytes + $0.otherBytes == 0 } }
 
     /// - Returns: false if the event is over its rate, or over its client's share of that.
     private func charge(_ event: AuditEvent, _ outcome: AuditEvent.Outcome, at now: Instant, in state: inout State) -> Bool {
@@ -185,13 +194,12 @@ package final class AuditLog: Sendable {
 
 extension AuditLog: ProblemSource {
     func problems(given inputs: HealthInputs) -> [NodeProblem] {
-        let (waitingSince, loss, omission) = state.withLock { ($0.waitingSince, $0.lastLoss, $0.lastOmission) }
-        let repair = "make audit.file writable, or check the program that reads the node's standard error"
-        if let waitingSince, inputs.now - waitingSince >= Self.stallMax {
-            return [NodeProblem(.auditIncomplete, "the audit log has been unable to write for 10 s", remedy: repair)]
-        }
+        // That problem says the same, and more.
+        guard watch.overdue.isEmpty else { return [] }
+        let (loss, omission) = state.withLock { ($0.lastLoss, $0.lastOmission) }
         if let loss, inputs.now - loss.at < Self.reported {
-            return [NodeProblem(.auditIncomplete, "the audit log has lost events in the last 10 minutes: \(loss.cause)", remedy: repair)]
+            let text = "the audit log has lost events in the last 10 minutes: \(loss.cause)"
+            return [NodeProblem(.auditIncomplete, text, remedy: Self.remedy)]
         }
         guard let omission, inputs.now - omission < Self.reported else { return [] }
         return [

@@ -66,7 +66,10 @@ package final class GatewayShared: Sendable {
         ) { [inboxes] in IdlePartitions.Registration.cancel($0, on: localNode, through: inboxes) }
         self.problems = problems
         var sources: [any ProblemSource] = [forwardingPeers, connections, limitRejections]
-        if let audit = localNode.audit { sources.append(audit) }
+        if let audit = localNode.audit {
+            sources.append(audit)
+            environment.jobs.add(audit.watch)
+        }
         self.health = NodeHealth(
             release: release, localNode: localNode, metadata: metadata, liveCluster: liveCluster,
             problems: problems, sources: sources, featureParts: featureParts)

@@ -18,7 +18,6 @@ package final class NodeHealth: Sendable {
     package let cores: CoreHealth
     package let memory: RecordMemory
     package let certificates = NodeCertificates()
-    package let compaction = CompactionTroubles()
 
     private let localNode: LocalNode
     private let metadata: MetadataCell
@@ -120,7 +119,10 @@ package final class NodeHealth: Sendable {
     package var underReplicatedShards: Int { liveCluster.sync.count({ !$0.isPartition }, ledBy: { liveCluster.leader(of: $0)?.node }) }
 
     package func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
-        let causes = Dictionary(uniqueKeysWithValues: compaction.all.prefix(Self.compactionFailuresMax).map { ($0.partition, $0.trouble) })
+        var causes: [RaftGroupID: String] = [:]
+        for overdue in environment.jobs.overdue.filter({ $0.job == .compaction }).prefix(Self.compactionFailuresMax) {
+            if case .group(let group) = overdue.subject { causes[group] = overdue.cause }
+        }
         guard !causes.isEmpty else { return [] }
         return image.topicNamesInOrder.flatMap { name in
             (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in

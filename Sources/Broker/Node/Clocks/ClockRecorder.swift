@@ -5,6 +5,7 @@ import Gateway
 final class ClockRecorder: CoreService {
     /// Text, in milliseconds: the line `latest TIME`, and a line `suspected FIRST LAST LAG` or `corrected FIRST LAST LAG` for each period.
     static let path = "clock"
+    private static let subject = JobSubject.named("the history of the clock")
     private static let bytesMax = 16 << 10
     /// Shorter than `ClockCorrections.tolerance`, by which a period is widened for the readings that a crash loses.
     private static let checkInterval: Duration = .seconds(10)
@@ -13,6 +14,7 @@ final class ClockRecorder: CoreService {
 
     private let context: CoreContext
     private let clock: ClusterClock
+    private let watch: JobWatch
     private var nextCheck = Instant.origin
     private var nextSave = Instant.origin
     private var last = ClockHistory.Saved()
@@ -23,6 +25,7 @@ final class ClockRecorder: CoreService {
         guard let clock = context.environment.clock as? ClusterClock, let history = clock.history else { return nil }
         self.context = context
         self.clock = clock
+        watch = context.environment.watchStateFile()
         last.corrected = history.corrections.periods
         nextCheck = clock.now + Self.checkInterval / 2
     }
@@ -59,8 +62,14 @@ final class ClockRecorder: CoreService {
             Result { () throws(DiskError) in try environment.disk.replace(Self.path, with: Array(current.text.utf8)) }
         } done: { [self] (result: Result<Void, DiskError>) in
             isSaving = false
-            nextSave = now + Self.saveInterval
-            if case .failure(let error) = result { context.environment.log(.warning, "cannot save the history of the clock: \(error)") }
+            switch result {
+            case .success:
+                nextSave = now + Self.saveInterval
+                watch.noteSuccess(of: Self.subject)
+            case .failure(let error):
+                nextSave = now
+                watch.noteOutcome(of: Self.subject, diskError: error)
+            }
         }
     }
 }

@@ -17,11 +17,13 @@ final class DamageLedger: CoreService {
     }
 
     private static let directory = "damaged"
+    private static let subject = JobSubject.named("the list of damaged records")
     private static let interval: Duration = .milliseconds(500)
 
     private let context: CoreContext
     private let repairs: SegmentRepairs
     private let disputes: ReplicaDisputes
+    private let watch: JobWatch
     private var stored: Set<Entry> = []
     /// The entries from before the restart that have not been read yet.
     private var unverified: [Entry] = []
@@ -34,6 +36,7 @@ final class DamageLedger: CoreService {
         self.context = context
         self.repairs = repairs
         self.disputes = disputes
+        watch = context.environment.watchStateFile()
         let disk = context.environment.disk
         let names: [String]
         do throws(DiskError) { names = try disk.exists(Self.directory) ? disk.list(Self.directory) : [] } catch { throw .disk(error) }
@@ -92,7 +95,7 @@ final class DamageLedger: CoreService {
             wanted.formUnion(KnownDamage(partition).offsets.map { Entry(group: partition.group, offsets: $0) })
         }
         wanted.formUnion(disputes.openOffsets.map { Entry(group: $0.key, offsets: $0.value, isDisputed: true) })
-        guard wanted != stored else { return }
+        guard wanted != stored else { return watch.noteSuccess(of: Self.subject) }
         let added = wanted.subtracting(stored).map(\.path).sorted()
         let removed = stored.subtracting(wanted).map(\.path).sorted()
         next = nil
@@ -110,6 +113,7 @@ final class DamageLedger: CoreService {
         } done: { [weak self, wanted] failure in
             guard let self else { return }
             if let failure, !hasLoggedFailure { context.environment.log(.error, "cannot record the damage, and will retry: \(failure)") }
+            watch.noteOutcome(of: Self.subject, diskError: failure)
             if failure == nil { stored = wanted }
             hasLoggedFailure = failure != nil
             next = context.environment.clock.now + Self.interval

@@ -26,10 +26,12 @@ final class Scrubber {
     private let context: CoreContext
     private let disputes: ReplicaDisputes
     private let limits: ScrubLimits
+    private let watch: JobWatch
     /// The Raft groups that this pass has not begun, last first.
     private var waiting: [RaftGroupID] = []
     private var current: (group: RaftGroupID, scrub: PartitionScrub)?
     private var passBegan: Instant?
+    private var nextPass = Instant.origin
     /// Nil while a step is running.
     private var due: Instant?
 
@@ -43,11 +45,14 @@ final class Scrubber {
     /// The minimum size that a step is charged for, so that many small files are also read at a bounded rate.
     private static let stepBytesMin: Int64 = 64 << 10
     private static let firstDelay: Duration = .seconds(60)
+    /// Between two passes, the partitions that could not be read are tried again at this interval.
+    private static let retryInterval: Duration = .seconds(60)
 
     init(_ context: CoreContext, disputes: ReplicaDisputes, at now: Instant) {
         self.disputes = disputes
         self.context = context
         limits = context.limits.scrub
+        watch = context.environment.watch(.scrubbing, patience: Self.retryInterval * 5)
         due = now + min(Self.firstDelay, limits.interval)
     }
 
@@ -55,16 +60,26 @@ final class Scrubber {
     func turn(at now: Instant) -> Instant? {
         guard let due, due <= now else { return due }
         self.due = nil
-        if passBegan == nil { beginPass(at: now) }
+        if passBegan == nil, current == nil, waiting.isEmpty {
+            if now >= nextPass { beginPass(at: now) } else { waiting = watch.failedGroups }
+        }
         if let (group, scrub) = current {
             step(scrub, of: group)
         } else if let group = waiting.popLast() {
             begin(group)
         } else {
-            passCount += 1
-            self.due = max(now + .milliseconds(1), (passBegan.take() ?? now) + limits.interval)
+            if let began = passBegan.take() {
+                passCount += 1
+                nextPass = max(now + .milliseconds(1), began + limits.interval)
+            }
+            self.due = nextAttempt(after: now)
         }
         return self.due
+    }
+
+    private func nextAttempt(after now: Instant) -> Instant {
+        watch.forgetGroups { context.engine.partition($0) != nil }
+        return watch.failedGroups.isEmpty ? nextPass : min(nextPass, now + Self.retryInterval)
     }
 
     private func beginPass(at now: Instant) {
@@ -96,8 +111,12 @@ final class Scrubber {
     }
 
     private func step(_ scrub: PartitionScrub, of group: RaftGroupID) {
+        // The steps have a subject of their own, so that one which ends does not hide an earlier failure of its partition.
+        let steps = JobSubject.named("a read of Raft group \(group)")
+        watch.noteWork(on: steps)
         scrub.step(bytesMax: Self.stepBytes) { [weak self] outcome in
             guard let self else { return }
+            watch.noteSuccess(of: steps)
             switch outcome {
             case .read(let bytes):
                 bytesRead += UInt64(bytes)
@@ -105,7 +124,10 @@ final class Scrubber {
             // This node reads as much for the comparisons of others, so those count toward the rate.
             case .compared(let bytes): return rest(after: bytes)
             case .manifestLost: rewriteCheckpoint(of: group)
-            case .finished: current = nil
+            case .finished:
+                current = nil
+                watch.noteOutcome(of: .group(group), failure: scrub.failure)
+                if passBegan == nil, waiting.isEmpty { return wait(until: nextAttempt(after: context.environment.clock.now)) }
             }
             rest(after: 0)
         }
@@ -118,7 +140,11 @@ final class Scrubber {
 
     private func rest(after bytes: Int64) {
         let time = Duration.seconds(Double(max(bytes, Self.stepBytesMin)) / Double(max(1, limits.bytesPerSecond)))
-        due = context.shares.scrubbing.reserve(time, at: context.environment.clock.now)
+        wait(until: context.shares.scrubbing.reserve(time, at: context.environment.clock.now))
+    }
+
+    private func wait(until time: Instant) {
+        due = time
         context.wake()
     }
 

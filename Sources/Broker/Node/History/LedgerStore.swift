@@ -3,8 +3,11 @@ import Synchronization
 
 /// A node's ``HistoryLedger`` in memory and on disk. Thread-safe.
 package final class LedgerStore: Sendable {
+    private static let subject = JobSubject.named("the progress of the nodes' journals")
+
     private let environment: any NodeEnvironment
     private let owner: VoterID
+    private let watch: JobWatch
     private let state: Mutex<(current: HistoryLedger, saved: HistoryLedger)>
     /// Held during a write.
     private let writer = Mutex((isDirectorySynced: false, hasFailed: false))
@@ -12,6 +15,7 @@ package final class LedgerStore: Sendable {
     init(_ ledger: HistoryLedger, of owner: VoterID, environment: any NodeEnvironment) {
         self.owner = owner
         self.environment = environment
+        watch = environment.watchStateFile()
         state = Mutex((ledger, ledger))
     }
 
@@ -34,12 +38,13 @@ package final class LedgerStore: Sendable {
     /// Blocks until the current ledger is durable.
     func save() throws(DiskError) {
         try writer.withLock { writer throws(DiskError) in
-            guard needsSaving else { return }
+            guard needsSaving else { return watch.noteSuccess(of: Self.subject) }
             let ledger = current
             try ledger.write(to: environment.disk, as: owner)
             if !writer.isDirectorySynced { try environment.disk.syncDirectory("") }
             writer = (true, false)
             state.withLock { $0.saved = ledger }
+            watch.noteSuccess(of: Self.subject)
         }
     }
 
@@ -49,6 +54,7 @@ package final class LedgerStore: Sendable {
             try save()
         } catch {
             guard error.kind != .syncFailed else { return environment.crash(error.description) }
+            watch.noteOutcome(of: Self.subject, diskError: error)
             let hadFailed = writer.withLock { exchange(&$0.hasFailed, with: true) }
             if !hadFailed { environment.log(.warning, "cannot record the progress of the nodes' journals, and will retry: \(error)") }
         }

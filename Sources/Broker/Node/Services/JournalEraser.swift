@@ -20,11 +20,15 @@ struct ErasureTimes {
         groups <= 128 || elapsed >= spread ? .max : Int((Double(groups) * (step / spread)).rounded(.up))
     }
 
-    func problem(_ files: String) -> NodeProblem {
-        NodeProblem(
-            .erasureOverdue, "\(files) may hold records that were deleted more than \(limit.milliseconds / 1000) s ago",
-            remedy: "look in the node's log for a full, slow or failing disk, or with thousands of active partitions raise "
-                + "limits.disk.erasure-max-ms; the node erases the records as soon as it can")
+    func makeWatch(in environment: any NodeEnvironment) -> JobWatch {
+        environment.watch(.erasure, patience: limit) { [limit] subject, cause in
+            NodeProblem(
+                .erasureOverdue,
+                "\(subject) may hold records that were deleted more than \(limit.milliseconds / 1000) s ago"
+                    + (cause.map { ": \($0)" } ?? ""),
+                remedy: "look in the node's log for a full, slow or failing disk, or with thousands of active partitions raise "
+                    + "limits.disk.erasure-max-ms; the node erases the records as soon as it can")
+        }
     }
 }
 
@@ -34,23 +38,24 @@ struct ErasureTimes {
 /// deletion. A journal that got no entries since the last round is left alone.
 final class JournalEraser: CoreService {
     private static let stepInterval: Duration = .milliseconds(250)
-    private static let problemKey = "erasure of the journal"
+    private static let subject = JobSubject.named("the journal")
 
     private let node: Node
     private let times: ErasureTimes
+    private let watch: JobWatch
     private var next: Instant
     private var lookedAt: Instant
     /// No record that waits for a round was written before this time.
     private var recordsSince: Instant?
     /// The round in progress: ``ErasureStatus/rounds`` before it, when it began, and when it becomes overdue.
     private var round: (after: Int, began: Instant, deadline: Instant)?
-    private var isOverdue = false
     /// The Raft groups of the previous step.
     private var requested: Set<RaftGroupID> = []
 
     init(_ node: Node, at now: Instant) {
         self.node = node
         times = ErasureTimes(limit: node.configuration.limits.disk.erasureMax)
+        watch = times.makeWatch(in: node.environment)
         next = now + times.interval
         lookedAt = now
         // The age of what a previous process wrote is unknown, so the first check begins a round.
@@ -60,7 +65,10 @@ final class JournalEraser: CoreService {
     func turn(at now: Instant) -> Instant? {
         guard now >= next else { return next }
         let status = node.journal.erasure
-        if let round, status.rounds > round.after { self.round = nil }
+        if let round, status.rounds > round.after {
+            self.round = nil
+            watch.noteSuccess(of: Self.subject)
+        }
         recordsSince = status.hasRecords ? recordsSince ?? lookedAt : nil
         if let round {
             let count = times.checkpoints(per: now - lookedAt, of: status.groups, after: now - round.began)
@@ -70,12 +78,13 @@ final class JournalEraser: CoreService {
             release(groups)
         } else if let since = recordsSince, now - since >= times.delay {
             round = (status.rounds, now, since + times.limit)
+            watch.noteWork(on: Self.subject, since: since)
             recordsSince = nil
             node.journal.beginErasure()
         } else if !status.moved.isEmpty {
             for inbox in node.replicationInboxes { inbox.post { $0.checkpoint(status.moved) } }
         }
-        noteOverdue(round.map { now > $0.deadline } ?? false)
+        let isOverdue = round.map { now > $0.deadline } ?? false
         lookedAt = now
         let step = isOverdue ? Self.stepInterval * 8 : Self.stepInterval
         next = now + (round == nil ? times.interval : min(step, times.interval))
@@ -99,13 +108,5 @@ final class JournalEraser: CoreService {
                 if !moving.isEmpty { journal.continueErasure(moving: moving) }
             }
         }
-    }
-
-    private func noteOverdue(_ isOverdue: Bool) {
-        guard isOverdue != self.isOverdue else { return }
-        self.isOverdue = isOverdue
-        let problem = isOverdue ? times.problem("the journal") : nil
-        node.problems.set(Self.problemKey, problem)
-        node.environment.log(isOverdue ? .warning : .info, problem?.text ?? "the erasure of the journal has caught up")
     }
 }

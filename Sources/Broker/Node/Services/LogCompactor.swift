@@ -13,13 +13,14 @@ final class LogCompactor: CoreService {
     }
 
     private let context: CoreContext
-    private let troubles: CompactionTroubles
+    private let watch: JobWatch
     private let featureServices: FeatureServices
     private var state: State
 
-    init(_ context: CoreContext, troubles: CompactionTroubles, featureServices: FeatureServices, at now: Instant) {
+    init(_ context: CoreContext, featureServices: FeatureServices, at now: Instant) {
         self.context = context
-        self.troubles = troubles
+        // A pass may take hours, so only its failure counts.
+        watch = context.environment.watch(.compaction, patience: .zero)
         self.featureServices = featureServices
         state = .waiting(until: now)
     }
@@ -35,6 +36,7 @@ final class LogCompactor: CoreService {
         let pause = settings[BrokerConfigs.logCleanerBackoff]
         state = .waiting(until: now + pause)
         let compacted = context.partitionFeatures.usesCompaction ? context.engine.compacted : []
+        watch.forgetGroups { context.engine.partition($0)?.settings.compaction != nil }
         guard !compacted.isEmpty else { return }
         reportProgress(compacted)
         guard settings[BrokerConfigs.logCleanerEnable] else { return }
@@ -53,7 +55,7 @@ final class LogCompactor: CoreService {
             // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
             let end = context.environment.clock.now
             state = .waiting(until: compactor.tally.trouble == nil ? end + min((end - now) * 2, pause) : now + pause)
-            troubles.note(compactor.tally.trouble, of: group)
+            watch.noteOutcome(of: .group(group), failure: compactor.tally.trouble)
             context.replication.checkpoint([group], always: true)
             context.wake()
         }

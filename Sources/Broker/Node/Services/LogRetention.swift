@@ -15,6 +15,7 @@ final class LogRetention: CoreService {
     private static let eagerTime: Duration = .seconds(300)
     /// As in Kafka, the first check comes soon after the start. Otherwise a node that restarts often would never apply retention.
     private static let firstRetention: Duration = .seconds(30)
+    private static let patienceMin: Duration = .seconds(120)
 
     private let context: CoreContext
     private let health: NodeHealth
@@ -24,6 +25,7 @@ final class LogRetention: CoreService {
     private let stalledTransactions: StalledTransactionWatch
     private let fullFollowers: FullFollowerRetention
     private let retentionInterval: Duration
+    private let watch: JobWatch
     private var nextRound: Instant
     private var nextRetention: Instant
     /// Nil unless producers expire so soon that they need passes between the rounds.
@@ -46,6 +48,7 @@ final class LogRetention: CoreService {
         fullFollowers = FullFollowerRetention(context)
         hangingTransactions = HangingTransactionAborter(context, stalls: stalledTransactions)
         retentionInterval = context.limits.recordLog.retentionInterval
+        watch = context.environment.watch(.retention, patience: max(retentionInterval * 3, Self.patienceMin))
         nextRound = now + Self.roundInterval
         nextRetention = now + min(Self.firstRetention, retentionInterval)
         let settings = BrokerSettings(staticConfigs: context.configuration.settings)
@@ -88,6 +91,8 @@ final class LogRetention: CoreService {
             stalledTransactions.finishRound()
             hangingTransactions.finishRound()
             fullFollowers.runRound()
+            watch.forgetGroups { context.engine.partition($0)?.isLeading == true }
+            context.replication.retryFailedCheckpoints()
             if context.isHome { restockManifestReserve() }
         }
         pass = nil
@@ -117,7 +122,7 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         for group in groups {
             guard let partition = context.engine.partition(group) else { continue }
-            if isRetention || isEager { partition.retention.enforce(at: confirmed, isPressed: isPressed) }
+            if isRetention || isEager { partition.retention.enforce(at: confirmed, isPressed: isPressed, reportingTo: watch) }
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound || nextExpiry != nil { partition.producers.expire(silentFor: expiration) }
             if isRound {

@@ -18,6 +18,7 @@ final class SegmentEraser: CoreService {
     private let replication: ReplicationCore
     private let engine: EmbeddedEngine
     private let times: ErasureTimes
+    private let watch: JobWatch
     private var next: Instant
     private var lookedAt: Instant
     private var check: Check?
@@ -25,21 +26,19 @@ final class SegmentEraser: CoreService {
     private var erased: [RaftGroupID: DeletedPrefix] = [:]
     /// Partitions whose first segment must be rewritten, and the earliest time at which their records were deleted.
     private var waiting: [RaftGroupID: Instant] = [:]
-    /// The same for partitions whose obsolete files cannot be removed.
-    private var failing: [RaftGroupID: Instant] = [:]
     /// Partitions that were tried since the last check. One that fails must not keep the others waiting.
     private var tried: Set<RaftGroupID> = []
     /// Waiting partitions whose failure has been logged.
     private var reported: Set<RaftGroupID> = []
     private var isRewriting = false
     private var isFirstLook = true
-    private var isOverdue = false
 
     init(_ context: CoreContext, at now: Instant) {
         self.context = context
         replication = context.replication
         engine = context.engine
         times = ErasureTimes(limit: context.limits.disk.erasureMax)
+        watch = times.makeWatch(in: context.environment)
         next = now + times.interval
         lookedAt = now
     }
@@ -72,7 +71,11 @@ final class SegmentEraser: CoreService {
             if erased[group] != prefix { erased[group] = nil }
             waiting[group] = prefix == erased[group] ? nil : waiting[group] ?? since
             if partition.hasFilesToRemove { withFiles.append(group) }
-            failing[group] = withFiles.last == group && partition.replica.hasFailedCheckpoint ? failing[group] ?? since : nil
+            if waiting[group] != nil || withFiles.last == group && partition.replica.hasFailedCheckpoint {
+                watch.noteWork(on: .group(group), since: since)
+            } else {
+                watch.noteSuccess(of: .group(group))
+            }
         }
         replication.checkpoint(withFiles, always: true)
     }
@@ -80,12 +83,11 @@ final class SegmentEraser: CoreService {
     private func endCheck(at now: Instant) {
         erased = erased.filter { engine.partition($0.key) != nil }
         waiting = waiting.filter { engine.partition($0.key) != nil }
-        failing = failing.filter { engine.partition($0.key) != nil }
+        watch.forgetGroups { engine.partition($0) != nil }
         tried = []
         reported.formIntersection(waiting.keys)
         engine.dropDeletedCopies()
         rewriteNext(at: now)
-        noteOverdue([waiting, failing].contains { $0.values.contains { now - $0 > times.limit } })
     }
 
     /// Rewrites one segment at a time, the one that has waited longest first.
@@ -108,19 +110,13 @@ final class SegmentEraser: CoreService {
         case .success(let prefix):
             erased[group] = prefix
             waiting[group] = nil
+            if engine.partition(group)?.replica.hasFailedCheckpoint != true { watch.noteSuccess(of: .group(group)) }
             if engine.partition(group)?.hasFilesToRemove == true { replication.checkpoint([group], always: true) }
         case .failure(let error):
+            watch.noteFailure(of: .group(group), "\(error)")
             guard reported.insert(group).inserted else { break }
             context.environment.log(.warning, "Raft group \(group): cannot erase deleted records from its first segment: \(error)")
         }
         rewriteNext(at: context.environment.clock.now)
-    }
-
-    private func noteOverdue(_ isOverdue: Bool) {
-        guard isOverdue != self.isOverdue else { return }
-        self.isOverdue = isOverdue
-        let problem = isOverdue ? times.problem("segment files") : nil
-        context.problems.set("erasure of segments on core \(replication.index)", problem)
-        context.environment.log(isOverdue ? .warning : .info, problem?.text ?? "the erasure of segment files has caught up")
     }
 }

@@ -5,14 +5,14 @@ import PeerCalls
 
 /// Turns what is stuck in one link into health problems of this node.
 final class LinkHealth {
-    private static let kinds: [NodeProblem.Kind] = [.mirrorSourceDown, .mirrorStalled, .mirrorGroupStuck, .mirrorSourceWritten]
-
     private let source: LinkSource
     private let topics: TopicFollower
     private let access: AccessFollower
     private let groups: GroupFollower
     private let phases: PhaseDriver
     private let problems: NodeProblems
+    private let watch: JobWatch
+    private var stalledSince: Instant?
     private var isStopped = false
 
     init(
@@ -25,6 +25,7 @@ final class LinkHealth {
         self.groups = groups
         self.phases = phases
         self.problems = problems
+        watch = source.context.node.environment.watch(.mirror, patience: source.context.limits.stallMax)
     }
 
     func round(done: @escaping (Duration) -> Void) {
@@ -38,7 +39,8 @@ final class LinkHealth {
 
     func stop() {
         isStopped = true
-        for kind in Self.kinds { set(kind, []) }
+        for kind in [NodeProblem.Kind.mirrorGroupStuck, .mirrorSourceWritten] { set(kind, []) }
+        for subject in [sourceSubject, copySubject] { watch.noteSuccess(of: subject) }
     }
 
     private func publish(_ reports: [PartitionProgress]) {
@@ -49,18 +51,33 @@ final class LinkHealth {
         }
         let findings = LinkFindings(link: source.name, topics: troubled.isEmpty ? [] : source.topics, progress: LinkProgress(troubled))
         let ofController = context.isController ? topics.findings + access.findings + phases.findings : []
-        let outage = topics.outage.flatMap { context.isController && context.now - $0.since >= context.limits.stallMax ? $0.reason : nil }
-        set(.mirrorSourceDown, outage.map { [findings.unreachable($0)] } ?? [])
-        set(.mirrorStalled, findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures)
+        let outage = context.isController ? topics.outage : nil
+        report(.mirrorSourceDown, outage.map { [findings.unreachable($0.reason)] } ?? [], of: sourceSubject, since: outage?.since)
+        // These have lasted for `stallMax` already, or never end by themselves.
+        let lasting = findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures
+        stalledSince = lasting.isEmpty ? nil : stalledSince ?? context.now + (.zero - context.limits.stallMax)
+        report(.mirrorStalled, lasting, of: copySubject, since: stalledSince)
         let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
         set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
     }
 
+    private var sourceSubject: JobSubject { .named("the source of mirror \(source.name)") }
+    private var copySubject: JobSubject { .named("mirror \(source.name)") }
+
+    private func report(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding], of subject: JobSubject, since: Instant?) {
+        guard let problem = problem(kind, findings) else { return watch.noteSuccess(of: subject) }
+        watch.noteFailure(of: subject, problem.text, since: since, as: problem)
+    }
+
+    /// For what applications cause, and the mirror only observes.
     private func set(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding]) {
+        problems.set("\(kind.rawValue) \(source.name)", problem(kind, findings))
+    }
+
+    private func problem(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding]) -> NodeProblem? {
         let others = findings.count > 1 ? " (`martlet mirror status \(source.name)` lists \(findings.count - 1) more)" : ""
         let first = ImportRemedies.adapt(findings, to: source.link).first
-        let problem = first.map { NodeProblem(kind, "mirror \(source.name): \($0.text)\(others)", remedy: $0.remedy) }
-        problems.set("\(kind.rawValue) \(source.name)", problem)
+        return first.map { NodeProblem(kind, "mirror \(source.name): \($0.text)\(others)", remedy: $0.remedy) }
     }
 }

@@ -39,9 +39,12 @@ private final class OffsetsTopicHost: FeatureObserver {
     /// Since when this node, as the controller, has tried to create or delete the topic, and why it has failed.
     private var upkeep: (since: Instant, cause: String)?
     private var isChangingTopic = false
-    private var isStalled = false
+    private let watch: JobWatch
 
-    init(_ context: CoreContext) { self.context = context }
+    init(_ context: CoreContext) {
+        self.context = context
+        watch = context.environment.watch(.offsetsTopic, patience: Self.stallMax)
+    }
 
     func coreOpened(_ image: MetadataImage) { resumeChecks(image) }
 
@@ -52,7 +55,7 @@ private final class OffsetsTopicHost: FeatureObserver {
         let image = context.gateway.metadata
         followSetting(image, at: now)
         runWriter(image)
-        reportHealth(at: now)
+        reportProgress()
         nextCheck = needsChecks(image) ? now + Self.interval : nil
         return nextCheck
     }
@@ -107,21 +110,24 @@ private final class OffsetsTopicHost: FeatureObserver {
         writer?.beginRound()
     }
 
-    private func reportHealth(at now: Instant) {
-        var problem: NodeProblem?
-        if let upkeep, now - upkeep.since >= Self.stallMax {
-            problem = NodeProblem(
+    private func reportProgress() {
+        let subject = JobSubject.named(OffsetsTopic.name)
+        if let upkeep {
+            let problem = NodeProblem(
                 .offsetsTopicStalled, "\(OffsetsTopic.name) cannot be created or deleted: \(upkeep.cause)",
                 remedy: "remove that cause, or run `\(OffsetsTopic.disableCommand)`")
-        } else if let writer, now - writer.currentAt >= Self.stallMax {
-            problem = NodeProblem(
-                .offsetsTopicStalled, "\(OffsetsTopic.name) has old offsets: \(writer.failure ?? "the copy has not caught up")",
+            watch.noteFailure(of: subject, upkeep.cause, since: upkeep.since, as: problem)
+        } else if let writer {
+            let cause = writer.failure ?? "the copy has not caught up"
+            let problem = NodeProblem(
+                .offsetsTopicStalled, "\(OffsetsTopic.name) has old offsets: \(cause)",
                 remedy:
                     "remove that cause. If the topic is damaged, run `\(OffsetsTopic.disableCommand)`, and set it to true again when the "
                     + "topic is gone. Then restart its readers")
+            // The copy always has work, which has waited since it was last current.
+            watch.noteFailure(of: subject, cause, since: writer.currentAt, as: problem)
+        } else {
+            watch.noteSuccess(of: subject)
         }
-        if let problem, !isStalled { context.environment.log(.warning, problem.text) }
-        if problem != nil || isStalled { context.problems.set("offsets topic on core \(context.index)", problem) }
-        isStalled = problem != nil
     }
 }

@@ -17,6 +17,7 @@ final class RegistryUpkeep {
     private let gate: RegistryGate
     private let follower: RegistryFollower
     private let writer: RegistryWriter
+    private let watch: JobWatch
     private var isChangingTopic = false
     private var creationFailure: String?
 
@@ -26,6 +27,11 @@ final class RegistryUpkeep {
         self.follower = follower
         self.writer = writer
         log = RegistryLog(context)
+        watch = context.environment.watch(.schemaRegistry, patience: Self.troubleMax) { _, cause in
+            NodeProblem(
+                .registryUnavailable, "the schema registry serves only the schemas that it knows, because \(cause ?? "it reads no others")",
+                remedy: "run `martlet topics describe \(RegistryTopic.name)`, and start the nodes of its replicas")
+        }
         poll(after: .zero)
     }
 
@@ -127,14 +133,12 @@ final class RegistryUpkeep {
     }
 
     private func reportHealth() {
-        let lasting = follower.trouble.flatMap { context.environment.clock.now - $0.since >= Self.troubleMax ? $0.cause : nil }
-        context.problems.set(
-            "schema registry",
-            lasting.map {
-                NodeProblem(
-                    .registryUnavailable, "the schema registry serves only the schemas that it knows, because \($0)",
-                    remedy: "run `martlet topics describe \(RegistryTopic.name)`, and start the nodes of its replicas")
-            })
+        let subject = JobSubject.named(RegistryTopic.name)
+        if let trouble = follower.trouble {
+            watch.noteFailure(of: subject, trouble.cause, since: trouble.since)
+        } else {
+            watch.noteSuccess(of: subject)
+        }
         let bytes = gate.image.byteCount
         let limit = context.limits.schemaRegistry.bytesMax
         let full = NodeProblem(

@@ -11,6 +11,7 @@ import Node
 final class CommitPublisher: CoreService {
     /// The pause between two rounds.
     private static let interval: Duration = .seconds(2)
+    private static let subject = JobSubject.named("committed offsets")
 
     private let context: CoreContext
     private let publisher: any RecordPublisher
@@ -19,11 +20,17 @@ final class CommitPublisher: CoreService {
     private var targets: [String: String]?
     /// nil while a round runs.
     private var nextRound: Instant? = .origin
-    private var failingSince: Instant?
+    private let watch: JobWatch
+    private var isFailing = false
 
     init(_ context: CoreContext, publisher: any RecordPublisher) {
         self.context = context
         self.publisher = publisher
+        watch = context.environment.watch(.publishing, patience: context.limits.seaweedmq.stallMax) { _, cause in
+            NodeProblem(
+                .publishingStalled, Self.text(cause ?? "the filer does not respond"),
+                remedy: "check the filer and its gRPC port, or remove the topic's seaweedmq.offsets.enable; copying resumes by itself")
+        }
         returning = ReturningGroups(context, publisher: publisher)
         context.gateway.offsetSources.source = returning
     }
@@ -47,6 +54,7 @@ final class CommitPublisher: CoreService {
             return current.isEmpty ? nil : nextRound
         }
         nextRound = nil
+        watch.noteWork(on: Self.subject)
         _ = context.gateway.runtime.ask { respond in
             publisher.copy(commits, done: respond)
             return {}
@@ -92,20 +100,11 @@ final class CommitPublisher: CoreService {
     }
 
     private func endRound(failure: String?) {
-        let now = context.environment.clock.now
-        let key = "published commits on core \(context.index)"
-        nextRound = now + Self.interval
-        guard let failure else {
-            if failingSince != nil { context.problems.set(key, nil) }
-            failingSince = nil
-            return
-        }
-        let text = "committed offsets cannot be copied to SeaweedMQ: \(failure)"
-        if failingSince == nil { context.environment.log(.warning, text) }
-        let since = failingSince ?? now
-        failingSince = since
-        guard now - since >= context.limits.seaweedmq.stallMax else { return }
-        let remedy = "check the filer and its gRPC port, or remove the topic's seaweedmq.offsets.enable; copying resumes by itself"
-        context.problems.set(key, NodeProblem(.publishingStalled, text, remedy: remedy))
+        nextRound = context.environment.clock.now + Self.interval
+        watch.noteOutcome(of: Self.subject, failure: failure)
+        if let failure, !isFailing { context.environment.log(.warning, Self.text(failure)) }
+        isFailing = failure != nil
     }
+
+    private static func text(_ cause: String) -> String { "committed offsets cannot be copied to SeaweedMQ: \(cause)" }
 }

@@ -31,7 +31,9 @@ final class TopicPublisher: FeatureObserver {
     private var pauses: [RaftGroupID: PublishingPause] = [:]
     /// How many streams in a row the target has miscounted.
     private var miscounts: [RaftGroupID: Int] = [:]
-    private var stalls = PublishingStalls()
+    private let watch: JobWatch
+    /// How far each partition that has a backlog was published in the last round.
+    private var backlogs: [RaftGroupID: Int64] = [:]
     private var nextRound = Instant.origin
     private var nextNumber = 0
 
@@ -41,6 +43,14 @@ final class TopicPublisher: FeatureObserver {
         self.streamCount = NodeTotal.Part(of: streamCount)
         layouts = RowLayouts(context: context)
         permissions = PublishingPermissions(context: context)
+        let limit = context.limits.seaweedmq.stallMax
+        watch = context.environment.watch(.publishing, patience: limit) { subject, cause in
+            NodeProblem(
+                .publishingStalled,
+                "SeaweedMQ has stored no record of \(subject) for \(limit.milliseconds / 1000) s" + (cause.map { ": \($0)" } ?? ""),
+                remedy: "check the SeaweedMQ broker and its filer, or remove the topic's seaweedmq.topic; "
+                    + "if both are running, restart the broker, which may be deadlocked")
+        }
     }
 
     private var isUsed: Bool { features.needingTurns.contains(.publishing) }
@@ -69,7 +79,7 @@ final class TopicPublisher: FeatureObserver {
         for group in streams.keys.sorted() where !groups.contains(group) { closeStream(group) }
         pauses = pauses.filter { groups.contains($0.key) }
         ledSince = ledSince.filter { groups.contains($0.key) }
-        reportStalls(at: now)
+        reportProgress()
         reportSkipped()
         miscounts = miscounts.filter { groups.contains($0.key) }
         reportMiscounted()
@@ -119,15 +129,20 @@ final class TopicPublisher: FeatureObserver {
         context.problems.set("miscounted publishing on core \(context.index)", problem)
     }
 
-    private func reportStalls(at now: Instant) {
-        let allowed = partitions.filter(permissions.allows)
-        let backlogs = allowed.filter { $0.publishing.isActive && $0.publishing.publishedTo < $0.lastStableOffset }.map {
-            PublishingStalls.Backlog(
-                group: $0.group, name: "\($0.settings.topicName)-\($0.settings.index)", publishedTo: $0.publishing.publishedTo,
-                failure: pauses[$0.group]?.reason)
+    private func reportProgress() {
+        let former = exchange(&backlogs, with: [:])
+        for partition in partitions.filter(permissions.allows) where partition.publishing.isActive {
+            let group = partition.group
+            guard partition.publishing.publishedTo < partition.lastStableOffset else { continue }
+            backlogs[group] = partition.publishing.publishedTo
+            if backlogs[group] != former[group] { watch.noteSuccess(of: .group(group)) }
+            if let failure = pauses[group]?.reason {
+                watch.noteFailure(of: .group(group), failure)
+            } else {
+                watch.noteWork(on: .group(group))
+            }
         }
-        let problem = stalls.check(backlogs, limit: context.limits.seaweedmq.stallMax, at: now)
-        context.problems.set("publishing on core \(context.index)", problem)
+        watch.forgetGroups { backlogs[$0] != nil }
     }
 
     private func closeStream(_ group: RaftGroupID) { streams.removeValue(forKey: group)?.stream?.close() }

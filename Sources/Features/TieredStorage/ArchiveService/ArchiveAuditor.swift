@@ -21,6 +21,7 @@ final class ArchiveAuditor: CoreService {
 
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let features: PartitionFeatures
     private var next = Instant.origin
     private var isRunning = false
@@ -29,13 +30,14 @@ final class ArchiveAuditor: CoreService {
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures) {
         self.context = context
         self.status = status
+        watch = context.environment.watchArchiveUpkeep(patience: Self.firstPause * 5)
         self.features = features
     }
 
     private var auditInterval: Duration { context.limits.archive.auditInterval }
 
     func turn(at now: Instant) -> Instant? {
-        guard features.usesArchive || reported != nil, let store = status.store else { return nil }
+        guard features.usesArchive || reported != nil || !watch.failedGroups.isEmpty, let store = status.store else { return nil }
         guard now >= next else { return next }
         next = now + Self.interval
         // In an archive that the cluster does not own, objects are expected to go, and ``ArchiveOwnerWatch`` has the remedy.
@@ -44,6 +46,7 @@ final class ArchiveAuditor: CoreService {
             $0.usesArchive && !isBarred && (isDue($0, at: now) || $0.leadingArchiver?.audit.hasAbsentObjects == true)
         }
         report(wanted)
+        watch.forgetGroups { !isBarred && context.engine.partition($0).map { $0.usesArchive && $0.isLeading } == true }
         startNext(of: wanted[...], in: store.base)
         return next
     }
@@ -85,9 +88,13 @@ final class ArchiveAuditor: CoreService {
         let now = context.environment.clock.now
         let audit = context.engine.partition(group)?.leadingArchiver?.audit
         switch result {
-        case .success(let missing): audit?.noteAudit(absent: missing, at: now)
+        case .success(let missing):
+            watch.noteSuccess(of: .group(group))
+            audit?.noteAudit(absent: missing, at: now)
         case .failure(let error):
-            context.environment.log(.warning, "cannot check that the objects under \(place.prefix) exist: \(error)")
+            let text = "cannot check that the objects under \(place.prefix) exist: \(error)"
+            context.environment.log(.warning, text)
+            watch.noteFailure(of: .group(group), text)
             audit?.noteAudit(absent: nil, at: now)
         }
     }

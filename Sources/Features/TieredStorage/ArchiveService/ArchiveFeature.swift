@@ -65,7 +65,7 @@ package struct ArchiveFeature: NodeFeature {
         return [
             homeStore.map { ArchiveOwnerWatch(context, status: status, health: context.gateway.shared.health, store: $0) },
             homeStore.map { ArchiveMarker(context, status: status, store: $0) },
-            homeStore.map { OwnerHeartbeatWriter(context, status: status, store: $0) },
+            homeStore.map { OwnerHeartbeatWriter(context, store: $0) },
             context.isHome ? RestoreWatch(context) : nil,
             homeStore.map { ClusterArchiver(context, status: status, store: $0) },
             uploader,

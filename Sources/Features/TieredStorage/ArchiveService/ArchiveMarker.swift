@@ -27,10 +27,11 @@ final class ArchiveMarker: CoreService {
     }
 
     private static let interval: Duration = .seconds(1)
-    private static let troubleKey = "mark"
+    private static let subject = JobSubject.named("the owner's mark")
 
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let store: OwnedArchive
     private let participant: Int
     private var random: SeededRandom
@@ -46,6 +47,7 @@ final class ArchiveMarker: CoreService {
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
         self.context = context
         self.status = status
+        watch = context.environment.watchArchiveUpkeep()
         self.store = store
         participant = status.flushes.addParticipant()
         random = context.environment.random(for: "archive marks")
@@ -171,7 +173,7 @@ final class ArchiveMarker: CoreService {
 
     private func noteOutcome(_ failure: String?) {
         guard failure != nil || pause.failures > 0 else { return }
-        status.note(trouble: failure, of: Self.troubleKey)
+        watch.noteOutcome(of: Self.subject, failure: failure)
         guard let failure else { return pause.reset() }
         if pause.failures == 0 { context.environment.log(.warning, failure) }
         pausedUntil = context.environment.clock.now + pause.failed()

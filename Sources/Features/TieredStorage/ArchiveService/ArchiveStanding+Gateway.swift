@@ -22,19 +22,12 @@ extension ArchiveStanding: SharedPart, ArchiveFlushing {
     package func describe(in status: inout DescribeClusterResponse) { status.archives = topics }
 
     package func localProblems(in image: MetadataImage) -> [NodeProblem] {
-        var problems: [NodeProblem] = troubles.map {
-            .init(
-                .notArchived, $0,
-                remedy:
-                    "check the node's archive settings, and that the store accepts uploads and deletions; then run `martlet archive flush`")
-        }
-        if store == nil, ClusterWideSettings(image).hasArchive {
-            problems.append(
-                .init(
-                    .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
-                    remedy: "give all nodes the same `archive` settings, and restart those that change"))
-        }
-        return problems
+        guard store == nil, ClusterWideSettings(image).hasArchive else { return [] }
+        return [
+            NodeProblem(
+                .notArchived, "it lacks the `archive` setting of other nodes, so it uploads nothing for what it leads or coordinates",
+                remedy: "give all nodes the same `archive` settings, and restart those that change")
+        ]
     }
 }
 

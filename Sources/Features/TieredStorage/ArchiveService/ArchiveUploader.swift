@@ -11,6 +11,7 @@ import TieredStorage
 final class ArchiveUploader: FeatureObserver {
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let features: PartitionFeatures
     private let participant: Int
     private var nextRound = Instant.origin
@@ -29,6 +30,8 @@ final class ArchiveUploader: FeatureObserver {
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures, memory: SharedLimit) {
         self.context = context
         self.status = status
+        // The store's client has already retried.
+        watch = context.environment.watch(.upload, patience: .zero)
         sweeper = SweeperWithoutManifest(context)
         self.features = features
         self.memory = SharedLimit.Share(of: memory)
@@ -69,9 +72,16 @@ final class ArchiveUploader: FeatureObserver {
             sweeper.removeNextDeleted(from: access.store, at: now)
             enqueue(archived, at: now, access)
         }
-        let reports = archived.filter(\.isLeading).compactMap { partition in
-            partition.archiveReport.map { (topic: partition.settings.topicName, report: $0) }
+        var reports: ArchiveStanding.Reports = []
+        var failing: Set<RaftGroupID> = []
+        for partition in archived where partition.isLeading {
+            guard let report = partition.archiveReport else { continue }
+            reports.append((partition.settings.topicName, report))
+            guard let trouble = report.trouble else { continue }
+            watch.noteFailure(of: .group(partition.group), trouble)
+            failing.insert(partition.group)
         }
+        watch.forgetGroups(unless: failing.contains)
         status.note(reports, ofCore: context.index)
     }
 

@@ -35,12 +35,13 @@ final class ClusterArchiver: CoreService {
     private static let interval: Duration = .seconds(1)
     /// How long the partitions of a restarted node may take to report their objects.
     private static let reportTimeMax: Duration = .seconds(5)
-    private static let troubleKey = "manifest"
+    private static let subject = JobSubject.named("the cluster's manifest")
     /// Deletions that a node remembers. The objects of topics beyond that stay in the store.
     private static let deletionsMax = 100_000
 
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let store: OwnedArchive
     private let participant: Int
     private var next = Instant.origin
@@ -56,6 +57,7 @@ final class ClusterArchiver: CoreService {
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
         self.context = context
         self.status = status
+        watch = context.environment.watchArchiveUpkeep()
         self.store = store
         participant = status.flushes.addParticipant()
         if let image = context.imageAtStart { noteTopics(of: image) }
@@ -85,8 +87,8 @@ final class ClusterArchiver: CoreService {
             let term = controller.replica.term
             leadership =
                 isLeading
-                ? Leadership(term: term, since: now, sweeper: DeletedTopicSweeper(context, status: status, store: store)) : nil
-            status.note(trouble: nil, of: Self.troubleKey)
+                ? Leadership(term: term, since: now, sweeper: DeletedTopicSweeper(context, store: store)) : nil
+            watch.noteSuccess(of: Self.subject)
         }
         if topicsVersion != image.version { noteTopics(of: image) }
         if let serial, serial > flushing.serial {
@@ -140,7 +142,7 @@ final class ClusterArchiver: CoreService {
             if !ours.isEmpty || !deleted.isEmpty { make(claim, for: "\(image.clusterID)", leadership.term) }
         } else {
             // ``ArchiveOwnerWatch`` reports why.
-            status.note(trouble: nil, of: Self.troubleKey)
+            watch.noteSuccess(of: Self.subject)
         }
     }
 
@@ -149,7 +151,7 @@ final class ClusterArchiver: CoreService {
         isBusy = false
         guard leadership?.term == term else { return }
         if let failure, leadership?.pause.failures == 0 { context.environment.log(.warning, failure) }
-        status.note(trouble: failure, of: Self.troubleKey)
+        watch.noteOutcome(of: Self.subject, failure: failure)
         if failure == nil {
             leadership?.pause.reset()
         } else if let pause = leadership?.pause.failed() {

@@ -24,10 +24,10 @@ final class DeletedTopicSweeper {
         case failed(String)
     }
 
-    private static let troubleKey = "deleted topics"
+    private static let subject = JobSubject.named("deleted topics")
 
     private let context: CoreContext
-    private let status: ArchiveStanding
+    private let watch: JobWatch
     private let store: OwnedArchive
     private var pending: [Pending] = []
     private var ownerEpoch: UInt32 = 0
@@ -36,9 +36,9 @@ final class DeletedTopicSweeper {
     /// The ids of the topics that the manifest no longer has to list.
     private(set) var swept: Set<String> = []
 
-    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+    init(_ context: CoreContext, store: OwnedArchive) {
         self.context = context
-        self.status = status
+        watch = context.environment.watchArchiveUpkeep()
         self.store = store
     }
 
@@ -54,7 +54,7 @@ final class DeletedTopicSweeper {
 
     func stop() {
         isStopped = true
-        status.note(trouble: nil, of: Self.troubleKey)
+        watch.noteSuccess(of: Self.subject)
     }
 
     func turn(at now: Instant) {
@@ -94,7 +94,7 @@ final class DeletedTopicSweeper {
         case .failed(let failure):
             let text = "cannot remove the objects of the deleted topic \(topic.name) from the archive, will retry: \(failure)"
             if pending[index].pause.failures == 0 { context.environment.log(.warning, text) }
-            status.note(trouble: text, of: Self.troubleKey)
+            watch.noteFailure(of: Self.subject, text)
             let pause = pending[index].pause.failed()
             pending[index].due = now + pause
             return
@@ -108,7 +108,7 @@ final class DeletedTopicSweeper {
         case .done:
             pending[index] = Pending(topic: topic, due: now + context.limits.archive.secondSweepDelay, isSweptOnce: true)
         }
-        if pending.allSatisfy({ $0.pause.failures == 0 }) { status.note(trouble: nil, of: Self.troubleKey) }
+        if pending.allSatisfy({ $0.pause.failures == 0 }) { watch.noteSuccess(of: Self.subject) }
         turn(at: now)
     }
 }

@@ -47,11 +47,11 @@ final class OffsetExporter: CoreService {
     private static let roundIntervalMax: Duration = .seconds(60)
     /// Groups in one job.
     private static let filesMax = 100
-    /// Consecutive failures from which the health verdict shows the cause.
-    private static let failuresReported = 3
+    private static let subject = JobSubject.named("committed offsets")
 
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let archive: OwnedArchive
     private let participant: Int
     private var next = Instant.origin
@@ -76,6 +76,8 @@ final class OffsetExporter: CoreService {
     init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
         self.context = context
         self.status = status
+        // Two more attempts.
+        watch = context.environment.watchArchiveUpkeep(patience: Self.interval * 6)
         archive = store
         nextAudit = context.environment.clock.now + context.limits.archive.auditInterval
         participant = status.flushes.addParticipant()
@@ -248,7 +250,7 @@ final class OffsetExporter: CoreService {
     private var problemKey: String { "offset files \(context.index)" }
 
     private func succeed() {
-        if pause.failures >= Self.failuresReported { status.note(trouble: nil, of: problemKey) }
+        watch.noteSuccess(of: Self.subject)
         if isLossReported { context.problems.set(problemKey, nil) }
         isLossReported = false
         pause.reset()
@@ -264,7 +266,7 @@ final class OffsetExporter: CoreService {
         let text = "committed offsets cannot be copied into the archive: \(failure)"
         if pause.failures == 0 { context.environment.log(.warning, text) }
         nextRound = context.environment.clock.now + pause.failed()
-        if pause.failures >= Self.failuresReported { status.note(trouble: text, of: problemKey) }
+        watch.noteFailure(of: Self.subject, text)
     }
 
     /// Blocks.

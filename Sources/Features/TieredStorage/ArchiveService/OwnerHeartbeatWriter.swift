@@ -8,23 +8,22 @@ import Replication
 
 /// Writes the `OwnerHeartbeat` while this node is the controller of the archive's owner. Runs on the home core.
 final class OwnerHeartbeatWriter: CoreService {
-    /// Consecutive failures from which the health verdict shows the cause.
-    private static let failuresReported = 6
-    private static let troubleKey = "heartbeat"
+    private static let subject = JobSubject.named("the owner's heartbeat")
 
     private let context: CoreContext
-    private let status: ArchiveStanding
+    private let watch: JobWatch
     private let store: OwnedArchive
     private let interval: Duration
     /// nil while a write is running.
     private var due: Instant?
     private var failures = 0
 
-    init(_ context: CoreContext, status: ArchiveStanding, store: OwnedArchive) {
+    init(_ context: CoreContext, store: OwnedArchive) {
         self.context = context
-        self.status = status
         self.store = store
         interval = context.limits.archive.heartbeatInterval
+        // Five more attempts.
+        watch = context.environment.watchArchiveUpkeep(patience: interval * 5 / 4)
         // A cluster that was started from a backup needs a moment to find that out, and should write nothing until then.
         due = context.hadEarlierLife ? context.environment.clock.now + interval : .origin
     }
@@ -60,6 +59,6 @@ final class OwnerHeartbeatWriter: CoreService {
         failures = failure == nil ? 0 : failures + 1
         let text = failure.map { "cannot write the archive's heartbeat, so a restore would not notice that this cluster is running: \($0)" }
         if let text, failures == 1 { context.environment.log(.warning, text) }
-        status.note(trouble: failures >= Self.failuresReported ? text : nil, of: Self.troubleKey)
+        watch.noteOutcome(of: Self.subject, failure: text)
     }
 }

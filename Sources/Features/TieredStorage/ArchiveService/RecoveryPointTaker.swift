@@ -40,21 +40,28 @@ final class RecoveryPointTaker: CoreService {
     private static let retryPauseMax: Duration = .seconds(60)
     /// How long a point may take before it counts as stalled.
     private static let patience: Duration = .seconds(300)
+    private static let subject = JobSubject.named("the archive's recovery point")
 
     private let context: CoreContext
     private let status: ArchiveStanding
+    private let watch: JobWatch
     private let participant: Int
     private var random: SeededRandom
     private var duty: Duty?
     /// Whether any topic uploads records; nil if the metadata has changed since the last look.
     private var hasTopics: Bool?
     private var nextLook = Instant.origin
-    private var stalled: String?
     private var loss: String?
 
     init(_ context: CoreContext, status: ArchiveStanding) {
         self.context = context
         self.status = status
+        watch = context.environment.watch(.recoveryPoint, patience: Self.patience) { subject, cause in
+            NodeProblem(
+                .recoveryPointStalled,
+                "\(subject) is overdue, so a restore would go back further than it should" + (cause.map { ": \($0)" } ?? ""),
+                remedy: "check with `martlet archive status` that all partitions have a leader and upload their records")
+        }
         participant = status.flushes.addParticipant()
         random = context.environment.random(for: "recovery points")
     }
@@ -105,11 +112,13 @@ final class RecoveryPointTaker: CoreService {
                 audit(duty, ownerEpoch: epoch, store)
             }
         }
-        let overdue = duty.currentAt + interval + Self.patience
-        report(now < overdue ? nil : duty.failure ?? duty.attempt?.status)
+        if let cause = duty.failure ?? duty.attempt?.status {
+            watch.noteFailure(of: Self.subject, cause, since: duty.currentAt + interval)
+        } else {
+            watch.noteSuccess(of: Self.subject)
+        }
         let isIdle = duty.attempt == nil && duty.auditDue != nil
-        let next = isIdle ? Instant.earliest(duty.due, duty.published == nil ? nil : duty.auditDue) : nil
-        let deadline = Instant.earliest(next, now < overdue ? overdue : nil)
+        let deadline = isIdle ? Instant.earliest(duty.due, duty.published == nil ? nil : duty.auditDue) : nil
         guard flush ?? 0 > duty.flushes.served else { return (ArchiveFlushes.Progress(), deadline) }
         let isFailing = duty.attempt?.isBlocked ?? false || duty.pause.failures > 2
         return (isFailing ? ArchiveFlushes.Progress(failing: 1) : ArchiveFlushes.Progress(waiting: 1), deadline)
@@ -183,17 +192,8 @@ final class RecoveryPointTaker: CoreService {
 
     private func endDuty(failing: Int = 0) -> ArchiveFlushes.Progress {
         duty = nil
-        report(nil)
+        watch.noteSuccess(of: Self.subject)
         report(loss: nil)
         return ArchiveFlushes.Progress(failing: failing)
-    }
-
-    private func report(_ cause: String?) {
-        guard cause != stalled else { return }
-        stalled = cause
-        let text = cause.map { "the archive's recovery point is overdue, so a restore would go back further than it should: \($0)" }
-        if let text { context.environment.log(.warning, text) }
-        let remedy = "check with `martlet archive status` that all partitions have a leader and upload their records"
-        context.problems.set("recovery point", text.map { NodeProblem(.recoveryPointStalled, $0, remedy: remedy) })
     }
 }

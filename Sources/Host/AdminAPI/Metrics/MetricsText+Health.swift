@@ -9,11 +9,30 @@ extension Metric {
     static let healthProblems = Metric(
         .gauge, "martlet_health_problems", "kind", "severity", "affected_node",
         help: "Problems that this node finds. A series exists only while its problem does. affected_node is empty for the whole cluster.")
+    static let overdueJobs = Metric(
+        .gauge, "martlet_job_overdue_seconds", "name", "subject", "error",
+        help: "How long a recurring job has had work without a success, and its last error. A series exists only while the job is overdue, "
+            + "for at most 20 subjects of each job.")
 
-    static let health = [healthy, healthProblems]
+    static let health = [healthy, healthProblems, overdueJobs]
 }
 
 extension MetricsText {
+    private static let subjectsPerJobMax = 20
+    private static let errorCharactersMax = 300
+
+    mutating func write(_ jobs: RecurringJobs) {
+        let overdue = jobs.overdue
+        let listed = Job.allCases.flatMap { job in overdue.filter { $0.job == job }.prefix(Self.subjectsPerJobMax) }
+        var written: Set<[String]> = []
+        begin(.overdueJobs)
+        for (entry, subject) in zip(listed, jobs.names(of: listed.map(\.subject))) {
+            let labels = [entry.job.rawValue, subject, String((entry.cause ?? "").prefix(Self.errorCharactersMax))]
+            // Several cores may have the same subject and error.
+            if written.insert(labels).inserted { add(entry.age.milliseconds / 1000, labels[0], labels[1], labels[2]) }
+        }
+    }
+
     mutating func write(_ verdict: HealthVerdict) {
         begin(.healthy)
         add(verdict.isWell ? 1 : 0)

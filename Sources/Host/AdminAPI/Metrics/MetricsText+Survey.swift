@@ -38,6 +38,7 @@ extension MetricsText {
         omitted += writeTopics(survey, seriesMax: seriesMax)
         writeReplication(survey)
         write(HealthVerdict(survey.node.gateway.health.facts))
+        write(survey.node.environment.jobs)
         writeNode(survey, omitted: omitted)
         if let process { write(process) }
     }

@@ -5,6 +5,7 @@ import Synchronization
 
 /// The production `NodeEnvironment`: the machine's clocks and disk, event loops as cores, and worker threads as lanes.
 package final class MachineEnvironment: NodeEnvironment {
+    package let jobs = RecurringJobs()
     package let clock: any Environment.Clock
     package let disk: any Disk
     package let cores: any CoreHost

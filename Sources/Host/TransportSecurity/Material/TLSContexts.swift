@@ -112,6 +112,8 @@ public final class TLSContexts: Sendable {
 }
 
 extension TLSContexts: Reloadable {
+    package var subject: String { reloaded.subject }
+
     @discardableResult
     package func refresh(always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) -> NodeProblem? {
         let problem = reloaded.refresh(always: always, at: now, log: log)

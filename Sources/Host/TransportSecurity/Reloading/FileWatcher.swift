@@ -4,6 +4,9 @@ import Synchronization
 
 /// Files that a running node reads again when they change.
 package protocol Reloadable: Sendable {
+    /// Names the files and their purpose. No other files of the node have the same.
+    var subject: String { get }
+
     /// Reloads the files if they have changed or `always` is set. Blocks on the disk.
     /// - Returns: what the health verdict must say about them; nil if nothing.
     @discardableResult
@@ -13,10 +16,15 @@ package protocol Reloadable: Sendable {
 /// Polls all files that a node reloads, so that a change takes effect within a second, and reports the ones that cannot be used.
 package final class FileWatcher: Sendable {
     private static let interval = TimeAmount.milliseconds(400)
+    private static let allFiles = JobSubject.named("the certificate, key and token files")
 
     private let files: [any Reloadable]
     private let environment: any NodeEnvironment
     private let lane: any Lane
+    /// A poll that takes this long hangs.
+    private let polls: JobWatch
+    /// A file is reported at once, because ``Reloadable`` has already tried it several times.
+    private let failures: JobWatch
     /// Nil until the node exists.
     private let problems = Mutex<NodeProblems?>(nil)
     /// Keeps polls from piling up on a slow disk.
@@ -27,6 +35,8 @@ package final class FileWatcher: Sendable {
         self.files = files
         self.environment = environment
         self.lane = lane
+        polls = environment.watch(.fileReload, patience: .seconds(60))
+        failures = environment.watch(.fileReload, patience: .zero)
     }
 
     /// Polls until the loop shuts down, starting now.
@@ -42,8 +52,10 @@ package final class FileWatcher: Sendable {
 
     private func look() {
         guard !isLooking.exchange(true, ordering: .acquiringAndReleasing) else { return }
+        polls.noteWork(on: Self.allFiles)
         lane.run {
             self.refresh(always: false)
+            self.polls.noteSuccess(of: Self.allFiles)
             self.isLooking.store(false, ordering: .releasing)
         }
     }
@@ -51,7 +63,11 @@ package final class FileWatcher: Sendable {
     private func refresh(always: Bool) {
         for (index, file) in files.enumerated() {
             let problem = file.refresh(always: always, at: environment.clock.wallTime) { level, text in environment.log(level, text) }
-            problems.withLock { $0 }?.set("reloaded file \(index)", problem)
+            // Any other problem is a flaw of files that were reloaded well.
+            let failure = problem.flatMap { [.reloadFailed, .fileUnusable].contains($0.kind) ? $0 : nil }
+            problems.withLock { $0 }?.set("reloaded file \(index)", failure == nil ? problem : nil)
+            let subject = JobSubject.named(file.subject)
+            if let failure { failures.noteFailure(of: subject, failure.text, as: failure) } else { failures.noteSuccess(of: subject) }
         }
     }
 }

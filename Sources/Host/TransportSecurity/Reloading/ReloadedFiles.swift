@@ -68,6 +68,8 @@ package final class ReloadedFiles<Value: Sendable>: Reloadable {
         return current
     }
 
+    package var subject: String { "\(name) (\(paths.joined(separator: ", ")))" }
+
     /// How often the value has been replaced.
     package var generation: Int { state.withLock { $0.generation } }
 

@@ -3,6 +3,7 @@ import SimulatedDisk
 
 /// The environment of a shadow replica, which only replays entries: a disk and frozen clocks.
 final class ShadowEnvironment: NodeEnvironment, Clock, CoreHost, Lane {
+    let jobs = RecurringJobs()
     let simulatedDisk = SimulatedDisk(seed: 0)
 
     var clock: any Clock { self }

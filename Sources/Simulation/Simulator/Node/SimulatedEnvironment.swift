@@ -4,6 +4,7 @@ import Synchronization
 
 /// The environment of one incarnation of a simulated node.
 final class SimulatedEnvironment: NodeEnvironment {
+    let jobs = RecurringJobs()
     private struct State {
         var random: SeededRandom
         var crashReason: String?

@@ -13,6 +13,9 @@ package final class PartitionScrub {
         case finished
     }
 
+    /// Why a segment was skipped; nil if all were read so far. Damage is no failure of the scrubber, and a shortage has its own problem.
+    package private(set) var failure: String?
+
     private let partition: PartitionView
     /// Nil until the manifest is checked.
     private var place: ScrubPlace?
@@ -46,7 +49,10 @@ package final class PartitionScrub {
             verified.batches += step.checksums.drop { $0.offsets.lowerBound < end }
             verified.bytes += step.bytesRead
             if step.hasRemovedIndex { log("the index of a segment was damaged, and will be rebuilt") }
-            if let failure = partition.log.finishScrubStep(step) { log("the scrubber skips a segment: \(failure)") }
+            if let failure = partition.log.finishScrubStep(step) {
+                log("the scrubber skips a segment: \(failure)")
+                if !failure.isShortage { self.failure = "\(failure)" }
+            }
             done(.read(bytes: step.bytesRead))
         }
     }

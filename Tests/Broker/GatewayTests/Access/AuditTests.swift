@@ -40,7 +40,8 @@ import Testing
         func advance(by duration: Duration) { time.time.withLock { $0 = $0 + duration } }
 
         func problems(of log: AuditLog) -> [String] {
-            log.problems(given: HealthInputs(now: time.clock.now, image: MetadataImage(), diskRoomBytes: nil)).map(\.text)
+            let own = log.problems(given: HealthInputs(now: time.clock.now, image: MetadataImage(), diskRoomBytes: nil))
+            return (log.watch.overdue.map { $0.problem("the audit log") } + own).map(\.text)
         }
     }
 

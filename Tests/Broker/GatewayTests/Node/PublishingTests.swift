@@ -46,21 +46,6 @@ struct PublishingTests {
         #expect(log.stored == 26 && log.skipped == 6)
     }
 
-    @Test func stallWhenABacklogDoesNotShrink() {
-        var stalls = PublishingStalls()
-        func check(at second: Int, _ offsets: [Int64]) -> String? {
-            let backlogs = offsets.enumerated().map {
-                PublishingStalls.Backlog(
-                    group: RaftGroupID(UInt64($0)), name: "t-\($0)", publishedTo: $1, failure: $0 == 1 ? "no broker" : nil)
-            }
-            return stalls.check(backlogs, limit: .seconds(10), at: .origin + .seconds(second))?.text
-        }
-        #expect(check(at: 0, [0, 0]) == nil && check(at: 9, [5, 0]) == nil)
-        #expect(check(at: 10, [5, 0]) == "SeaweedMQ has stored no record of partition t-1 for 10 s: no broker")
-        #expect(check(at: 19, [5, 0]) == "SeaweedMQ has stored no record of partition t-1 and of 1 more for 10 s: no broker")
-        #expect(check(at: 20, []) == nil && check(at: 100, [5]) == nil, "time without a backlog does not count")
-    }
-
     private func batch(_ base: Int64, _ values: [String], by producer: Int64 = -1) throws -> ByteBuffer {
         var options = RecordBatchBuilder.Options()
         options.baseOffset = base

@@ -85,6 +85,7 @@ final class TestNode {
 
 /// What a test's node has of the world.
 final class TestWorld: NodeEnvironment, Clock, CoreHost, PeerLinks {
+    let jobs = RecurringJobs()
     private struct State {
         var now: Instant
         var sent: [(to: NodeID, frame: PeerFrame)] = []

@@ -34,7 +34,8 @@ import Testing
     private func shard(in cluster: ScriptedCluster) -> RaftGroupID { RaftGroupID(UInt64(cluster.nodeIDs.count)) }
 
     private func group(in cluster: ScriptedCluster) throws -> String {
-        let name = ["a", "b", "c", "d", "e", "f"].first { cluster.metadata(on: 1)?.shards?.group(for: $0) == shard(in: cluster) }
+        let shards = cluster.nodeIDs.lazy.compactMap { cluster.metadata(on: $0)?.shards }.first
+        let name = ["a", "b", "c", "d", "e", "f"].first { shards?.group(for: $0) == shard(in: cluster) }
         return try #require(name)
     }
 

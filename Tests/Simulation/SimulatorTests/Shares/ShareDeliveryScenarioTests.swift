@@ -152,7 +152,8 @@ import TransactionCoordinator
         let shares = try #require(cluster.core(1)?.engine.shares(of: cluster.partition))
         let start = shares.offsets.lowerBound
         try shares.propose(DeliveryCommand(group: Name("workers"), epoch: 1, action: .forgetFailures(below: 0))) { _ in }
-        cluster.replica(on: 1)?.retention.enforce(at: WallTime(milliseconds: SimulatedClock.epoch), isPressed: true)
+        let watch = try #require(cluster.node(1)).environment.watch(.retention, patience: .seconds(60))
+        cluster.replica(on: 1)?.retention.enforce(at: WallTime(milliseconds: SimulatedClock.epoch), isPressed: true, reportingTo: watch)
         try cluster.appendRecords(1)
         #expect(shares.offsets.lowerBound > start)
     }

@@ -147,6 +147,7 @@ final class TestTime: Sendable {
 
 /// What one node has of the world.
 final class NodeWorld: NodeEnvironment {
+    let jobs = RecurringJobs()
     let simulatedDisk: SimulatedDisk
     let lane = HeldLane()
     private let time: TestTime

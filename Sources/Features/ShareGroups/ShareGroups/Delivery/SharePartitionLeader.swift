@@ -394,7 +394,7 @@ final class SharePartitionLeader {
         noticeDeletedRecords()
         var result = dispatcher.describe(state, log: partition.offsets, from: offset, rangesMax: rangesMax, at: time)
         result.leaderEpoch = partition.leaderEpoch
-        result.deadLetterError = deadLetters.trouble?.reason
+        result.deadLetterError = deadLetters.trouble
         return (result, result.lag > 0 ? partition.time(at: result.startOffset, maySearch: maySearch) : .known(nil))
     }
 }

@@ -11,7 +11,6 @@ package final class ArchiveStanding: Sendable {
 
     private let currentObstacle = Mutex<String?>(nil)
     private let clusterWriteCount = Mutex(0)
-    private let troublesByKey = Mutex<[String: String]>([:])
     /// nil if the node has no archive.
     package let store: OwnedArchive?
     package let flushes: ArchiveFlushes
@@ -36,11 +35,6 @@ package final class ArchiveStanding: Sendable {
 
     /// nil if the node has no archive.
     package var access: ArchiveAccess? { store.map { ArchiveAccess($0, obstacle: obstacle) } }
-
-    /// Replaces the failure of a job that belongs to no partition. nil clears it.
-    package func note(trouble: String?, of key: String) { troublesByKey.withLock { $0[key] = trouble } }
-
-    package var troubles: [String] { troublesByKey.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value) }
 
     /// Replaces the core's previous report, which drops the partitions whose leadership has moved.
     package func note(_ partitions: Reports, ofCore core: Int) { cores.withLock { $0[core] = partitions } }

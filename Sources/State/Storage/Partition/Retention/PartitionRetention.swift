@@ -94,8 +94,10 @@ package struct PartitionRetention {
     /// - Parameters:
     ///   - time: nil if the clock is in doubt. Only the size limits apply then.
     ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    package func enforce(at time: WallTime?, isPressed: Bool) {
-        guard let leadership = partition.leadership, leadership.commands.areSettled else { return }
+    package func enforce(at time: WallTime?, isPressed: Bool, reportingTo watch: JobWatch) {
+        let subject = JobSubject.group(partition.group)
+        guard let leadership = partition.leadership else { return watch.noteSuccess(of: subject) }
+        guard leadership.commands.areSettled else { return watch.noteFailure(of: subject, "an earlier entry is not committed yet") }
         let now = time ?? WallTime(milliseconds: 0)
         var retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
@@ -104,11 +106,27 @@ package struct PartitionRetention {
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
-            partition.proposeQuietly(RetentionCommand.advanceLogStart(min(start, partition.highWatermark)))
+            proposeDeletion(below: min(start, partition.highWatermark), reportingTo: watch)
+        } else if time == nil, retention.time != nil, partition.logStart < partition.highWatermark {
+            watch.noteFailure(of: subject, "no majority of the nodes confirms this node's clock")
+        } else {
+            watch.noteSuccess(of: subject)
         }
         partition.logArchive?.enforceLocalRetention(in: partition, retention, at: now, isPressed: isPressed)
         if time != nil, let end = log.untimedEnd, end > partition.image.arrivals.endOffset {
             partition.proposeQuietly(RetentionCommand.noteArrival(time: now.milliseconds))
+        }
+    }
+
+    private func proposeDeletion(below offset: Int64, reportingTo watch: JobWatch) {
+        let subject = JobSubject.group(partition.group)
+        watch.noteWork(on: subject)
+        do throws(StorageError) {
+            try partition.propose(RetentionCommand.advanceLogStart(offset)) { result in
+                if case .failure(let error) = result { watch.noteFailure(of: subject, error.cause) } else { watch.noteSuccess(of: subject) }
+            }
+        } catch {
+            watch.noteFailure(of: subject, error.cause)
         }
     }
 

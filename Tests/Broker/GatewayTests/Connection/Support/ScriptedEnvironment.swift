@@ -3,6 +3,7 @@ import Synchronization
 
 /// An environment for one `CoreConnections`: time stands still until told, wakes are counted, nothing else works.
 final class ScriptedEnvironment: NodeEnvironment {
+    let jobs = RecurringJobs()
     let scriptedCores = ScriptedCores()
     private let logged = Mutex<[String]>([])
 

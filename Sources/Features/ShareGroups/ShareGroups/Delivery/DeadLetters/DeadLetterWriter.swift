@@ -17,11 +17,13 @@ final class DeadLetterWriter {
         case paused(until: Instant)
     }
 
-    /// Why the attempts fail, and since when.
-    private(set) var trouble: (reason: String, since: Instant)?
+    /// Why the attempts fail.
+    private(set) var trouble: String?
 
     private unowned let leader: SharePartitionLeader
     private let targets: DeadLetterTargets
+    /// Nil while the attempts succeed.
+    private var watch: JobWatch?
     private var phase = Phase.idle
     private var pause = RetryPause(.milliseconds(20)...Duration.seconds(1))
     /// The id and the last epoch that this leader has used.
@@ -187,11 +189,9 @@ final class DeadLetterWriter {
 
     // MARK: - Health
 
-    private var problemKey: String { "dead letters \(leader.id) \(leader.group.text)" }
-
     /// Also call it when the leader stops.
     func noteSuccess() {
-        if trouble != nil { targets.problems.set(problemKey, nil) }
+        watch = nil
         phase = .idle
         trouble = nil
         pause.reset()
@@ -204,11 +204,10 @@ final class DeadLetterWriter {
     }
 
     private func noteTrouble(_ reason: String, remedy: String) {
-        let now = targets.runtime.now
-        let since = trouble?.since ?? now
-        trouble = (reason, since)
-        guard now - since >= targets.localNode.limits.shares.deadLetterStallMax else { return }
+        trouble = reason
+        watch = watch ?? targets.runtime.environment.watch(.deadLetters, patience: targets.localNode.limits.shares.deadLetterStallMax)
         let text = "the dead letters of \(leader.name) cannot be written: \(reason)"
-        targets.problems.set(problemKey, NodeProblem(.deadLettersStalled, text, remedy: "\(remedy); writing resumes by itself"))
+        let problem = NodeProblem(.deadLettersStalled, text, remedy: "\(remedy); writing resumes by itself")
+        watch?.noteFailure(of: .named(leader.name), reason, as: problem)
     }
 }
