@@ -13,6 +13,9 @@ package struct ClockHistory: Equatable, Sendable {
         package init() {}
     }
 
+    /// A node saves its history at this interval, and when a period begins or ends.
+    package static let saveInterval: Duration = .seconds(600)
+
     private static let tolerance = ClockCorrections.tolerance
     /// A clock that has run for this many milliseconds without a jump is taken to be right.
     private static let suspicionMax: Int64 = 30 * 86_400_000
@@ -24,11 +27,17 @@ package struct ClockHistory: Equatable, Sendable {
     private var suspected: [ClockCorrections.Period]
     /// ``Saved/latestTime`` minus the monotonic time.
     private var latestOffset: Int64
+    private var hasReading = false
+    /// The clock went back while the node was stopped, so it is behind by the unknown downtime too. The jump that ends this shows by how
+    /// much. In every other case a correction is at most what the clock went back by, however far it then jumps.
+    private var isLagUnknown = false
 
     /// The time for which the node was stopped looks like a jump forward.
     package init(_ saved: Saved, at now: Instant) {
         latestOffset = min(max(0, saved.latestTime), 1 << 50) - now.nanoseconds / 1_000_000
         suspected = saved.suspected.filter(\.isPlausible).suffix(Self.suspectedMax)
+        // The readings since the last save are lost.
+        if !suspected.isEmpty { suspected[suspected.count - 1].last += Self.saveInterval.milliseconds }
         for period in saved.corrected { corrections.add(period) }
     }
 
@@ -48,18 +57,26 @@ package struct ClockHistory: Equatable, Sendable {
         let time = time.milliseconds
         let offset = time - now.nanoseconds / 1_000_000
         let lag = latestOffset - offset
+        let expected = suspectedLag ?? 0
+        if !hasReading { isLagUnknown = lag > expected + Self.tolerance }
+        hasReading = true
+        // Nothing expires by such a time, so the history can wait for the majority.
+        if lag < expected - Self.tolerance, !isConfirmed { return }
         if let current = suspected.last {
-            if abs(current.lag - lag) <= Self.tolerance, time - current.first < Self.suspicionMax {
+            if abs(expected - lag) > Self.tolerance {
+                correct(to: lag)
+            } else if time - current.first < Self.suspicionMax {
                 suspected[suspected.count - 1] = .init(first: min(current.first, time), last: max(current.last, time), lag: lag)
                 return
+            } else {
+                latestOffset = offset
             }
-            correct(to: lag)
-            if abs(current.lag - lag) <= Self.tolerance { latestOffset = offset }
         }
         if latestOffset - offset > Self.tolerance {
             suspected = suspected.suffix(Self.suspectedMax - 1) + [.init(first: time, last: time, lag: lag)]
         } else {
             if !suspected.isEmpty { suspected = [] }
+            isLagUnknown = false
             if isConfirmed { latestOffset = offset }
         }
     }
@@ -68,10 +85,11 @@ package struct ClockHistory: Equatable, Sendable {
         for period in periods.suffix(ClockCorrections.periodsMax) { corrections.add(period) }
     }
 
-    /// Each period is widened, because the clocks of the nodes differ a little, and a crash loses the readings since the last save.
+    /// Each period is widened, because the clocks of the nodes differ a little.
     private mutating func correct(to lag: Int64) {
         for period in suspected where period.lag - lag > Self.tolerance {
-            corrections.add(.init(first: period.first - Self.tolerance, last: period.last + Self.tolerance, lag: period.lag - lag))
+            let error = period.lag - (isLagUnknown ? lag : max(0, lag))
+            corrections.add(.init(first: period.first - Self.tolerance, last: period.last + Self.tolerance, lag: error))
         }
     }
 }

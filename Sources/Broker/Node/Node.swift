@@ -38,6 +38,7 @@ package final class Node: Sendable {
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
     let elections: ElectionLog
+    let clockFile: ClockFile?
     let deletedTopics: DeletedTopicTerms
     let shares: NodeShares
     package let features: [any NodeFeature]
@@ -83,7 +84,7 @@ package final class Node: Sendable {
         self.environment = environment
         self.peers = peers
         problems = NodeProblems(jobs: environment.jobs)
-        ClockRecorder.resumeClock(of: environment, hasPeers: !(peers is NoPeers))
+        clockFile = ClockFile(environment, hasPeers: !(peers is NoPeers))
         restoredAt = try RestoreNotice.read(from: environment.disk)
         deletedTopics = DeletedTopicTerms(environment)
         var random = environment.random(for: "node")
@@ -160,6 +161,8 @@ package final class Node: Sendable {
         }
         if let refusal { throw refusal }
         history.ledger.saveOrWarn()
+        // Before the late clock stamps anything.
+        if environment.clock.hasGoneBack { clockFile?.save() }
         shares.manifestReserve.restock(in: environment)
     }
 
@@ -304,8 +307,9 @@ package final class Node: Sendable {
     /// - Parameter deadline: partitions that have not begun by then are left to the journal.
     package func checkpointAll(until deadline: Instant = .distantFuture, _ done: @escaping @Sendable () -> Void) {
         let counter = Counter(open: replicationInboxes.count + 1, done: done)
-        environment.backgroundLane.run { [history, deletedTopics, environment] in
+        environment.backgroundLane.run { [history, deletedTopics, clockFile, environment] in
             history.ledger.saveOrWarn()
+            clockFile?.save()
             deletedTopics.save(environment)
             counter.count()
         }

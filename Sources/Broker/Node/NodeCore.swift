@@ -123,7 +123,7 @@ package final class NodeCore: CoreBody {
                     try DamageLedger(context, repairs: selfRepair.segments, disputes: selfRepair.disputes),
                     featureServices.start(node.features, on: context),
                     MemoryReporter(context, memory: node.gateway.health.memory, budget: node.budget, peers: node.peers),
-                    isHome ? ClockRecorder(context) : nil,
+                    isHome ? node.clockFile.map { ClockRecorder(context, file: $0, at: now) } : nil,
                     isHome ? FirstUserLog(node) : nil,
                     secondCluster,
                     HealthWatch(context, health: node.gateway.health.cores),

@@ -28,7 +28,7 @@ struct SavedTokenKeys: Sendable {
             guard try environment.disk.exists(path), let bytes = try environment.disk.contents(path, max: Self.bytesMax) else { return nil }
             let lines = bytes.split(separator: UInt8(ascii: "\n"), maxSplits: 2).map { String(decoding: $0, as: UTF8.self) }
             guard lines.count == 3, lines[0] == address, let savedAt = Int64(lines[1]),
-                savedAt > environment.clock.wallTime.milliseconds - Self.ageMax.milliseconds
+                abs(Duration.milliseconds(savedAt).milliseconds - environment.clock.wallTime.milliseconds) < Self.ageMax.milliseconds
             else { return nil }
             return lines[2]
         } catch {

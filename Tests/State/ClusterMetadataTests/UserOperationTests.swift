@@ -118,6 +118,11 @@ struct UserOperationTests {
         corrections.add(.init(first: 0, last: 20, lag: 5000))
         for command in image.createToken(Self.token("c", issued: 5050), corrections: corrections).commands { image.replay(command) }
         #expect(image.tokens["b"]?.corrected(by: corrections).expires == WallTime(milliseconds: 5110))
+
+        let now = WallTime(milliseconds: 5060)
+        let expired = image.changeToken(Array("b".utf8), by: Name("User:bob"), at: now, to: now, corrections: corrections)
+        for command in expired.commands { image.replay(command) }
+        #expect(image.tokens["b"]?.corrected(by: corrections).expires == now && image.tokens["b"]?.issued.milliseconds == 10)
     }
 
     @Test func anExpiredTokenCanBeDeleted() {

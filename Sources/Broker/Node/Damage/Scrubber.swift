@@ -32,6 +32,8 @@ final class Scrubber {
     private var current: (group: RaftGroupID, scrub: PartitionScrub)?
     private var passBegan: Instant?
     private var nextPass = Instant.origin
+    /// Nil unless a partition could not be read.
+    private var nextRetry: Instant?
     /// Nil while a step is running.
     private var due: Instant?
 
@@ -45,7 +47,7 @@ final class Scrubber {
     /// The minimum size that a step is charged for, so that many small files are also read at a bounded rate.
     private static let stepBytesMin: Int64 = 64 << 10
     private static let firstDelay: Duration = .seconds(60)
-    /// Between two passes, the partitions that could not be read are tried again at this interval.
+    /// A partition that could not be read is tried again after this time, in which the pass goes on.
     private static let retryInterval: Duration = .seconds(60)
 
     init(_ context: CoreContext, disputes: ReplicaDisputes, at now: Instant) {
@@ -60,8 +62,11 @@ final class Scrubber {
     func turn(at now: Instant) -> Instant? {
         guard let due, due <= now else { return due }
         self.due = nil
-        if passBegan == nil, current == nil, waiting.isEmpty {
-            if now >= nextPass { beginPass(at: now) } else { waiting = watch.failedGroups }
+        if passBegan == nil, now >= nextPass { beginPass(at: now) }
+        if current == nil, let retry = nextRetry, now >= retry {
+            nextRetry = nil
+            watch.forgetGroups { context.engine.partition($0) != nil }
+            waiting += watch.failedGroups
         }
         if let (group, scrub) = current {
             step(scrub, of: group)
@@ -72,14 +77,9 @@ final class Scrubber {
                 passCount += 1
                 nextPass = max(now + .milliseconds(1), began + limits.interval)
             }
-            self.due = nextAttempt(after: now)
+            self.due = min(nextPass, nextRetry ?? nextPass)
         }
         return self.due
-    }
-
-    private func nextAttempt(after now: Instant) -> Instant {
-        watch.forgetGroups { context.engine.partition($0) != nil }
-        return watch.failedGroups.isEmpty ? nextPass : min(nextPass, now + Self.retryInterval)
     }
 
     private func beginPass(at now: Instant) {
@@ -95,6 +95,7 @@ final class Scrubber {
             current = (group, scrub)
             return step(scrub, of: group)
         }
+        watch.noteSuccess(of: .group(group))
         guard let replica = context.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0) }
         let disk = context.environment.disk
         let isTransactions = context.gateway.transactions[group] != nil
@@ -127,7 +128,7 @@ final class Scrubber {
             case .finished:
                 current = nil
                 watch.noteOutcome(of: .group(group), failure: scrub.failure)
-                if passBegan == nil, waiting.isEmpty { return wait(until: nextAttempt(after: context.environment.clock.now)) }
+                if scrub.failure != nil { nextRetry = context.environment.clock.now + Self.retryInterval }
             }
             rest(after: 0)
         }
@@ -140,11 +141,7 @@ final class Scrubber {
 
     private func rest(after bytes: Int64) {
         let time = Duration.seconds(Double(max(bytes, Self.stepBytesMin)) / Double(max(1, limits.bytesPerSecond)))
-        wait(until: context.shares.scrubbing.reserve(time, at: context.environment.clock.now))
-    }
-
-    private func wait(until time: Instant) {
-        due = time
+        due = context.shares.scrubbing.reserve(time, at: context.environment.clock.now)
         context.wake()
     }
 

@@ -101,13 +101,16 @@ extension MetadataImage {
         _ fingerprint: [UInt8], by principal: Name, at now: WallTime, to end: WallTime?, mayShorten: Bool = true,
         corrections: ClockCorrections = ClockCorrections()
     ) -> MetadataDecision<Result<WallTime, OperationError>> {
-        guard var token = tokens.unordered.first(where: { $0.fingerprint == fingerprint })?.corrected(by: corrections) else {
+        guard var token = tokens.unordered.first(where: { $0.fingerprint == fingerprint }) else {
             return MetadataDecision([], .failure(OperationError(.unknownToken)))
         }
         guard token.concerns(principal) else { return MetadataDecision([], .failure(OperationError(.foreignToken))) }
         guard let end else { return MetadataDecision([.setToken(id: token.id, nil)], .success(now)) }
-        guard token.expires >= now else { return MetadataDecision([], .failure(OperationError(.expiredToken))) }
-        token.expires = min(mayShorten ? end : max(end, token.expires), token.expiresAtLatest)
-        return MetadataDecision([.setToken(id: token.id, token)], .success(token.expires))
+        let actual = token.corrected(by: corrections)
+        guard actual.expires >= now else { return MetadataDecision([], .failure(OperationError(.expiredToken))) }
+        let expires = min(mayShorten ? end : max(end, actual.expires), actual.expiresAtLatest)
+        // Every reader applies the corrections again.
+        token.expires.milliseconds = expires.milliseconds - corrections.lag(at: token.issued.milliseconds)
+        return MetadataDecision([.setToken(id: token.id, token)], .success(expires))
     }
 }

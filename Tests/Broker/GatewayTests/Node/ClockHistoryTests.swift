@@ -37,13 +37,19 @@ import Testing
         var random = SeededRandom(seed: seed)
         var machine = Machine()
         machine.run(minutes: 5, error: 0)
+        // No clock tells a node for how long it was stopped.
+        var downtime: Int64 = 0
         for _ in 0..<6 {
-            if Bool.random(using: &random) { machine.restart(downFor: Int64.random(in: 0...10, using: &random)) }
+            if Bool.random(using: &random) {
+                let minutes = Int64.random(in: 0...10, using: &random)
+                machine.restart(downFor: minutes)
+                downtime += minutes + 1
+            }
             let error = Self.errors[Int.random(in: Self.errors.indices, using: &random)]
             machine.run(minutes: Int.random(in: 1...200, using: &random), error: error)
         }
         machine.run(minutes: 1, error: 0)
-        let early = machine.readings.filter { machine.history.corrections.actualTime(of: $0.shown) < $0.actual - 11 * 60_000 }
+        let early = machine.readings.filter { machine.history.corrections.actualTime(of: $0.shown) < $0.actual - downtime * 60_000 }
         #expect(early.isEmpty, "seed \(seed)")
     }
 
@@ -70,6 +76,27 @@ import Testing
         machine.run(minutes: 5, error: 0)
         machine.run(minutes: 5, error: 100 * Self.hour)
         #expect(machine.history.corrections.periods.isEmpty && machine.history.suspectedLag == nil)
+    }
+
+    /// A clock that was 45 s fast is set right. Neither a long downtime nor a clock that is far ahead makes more of that.
+    @Test(arguments: [false, true]) func aCorrectionIsAtMostWhatTheClockWentBackBy(restarts: Bool) {
+        var machine = Machine()
+        machine.run(minutes: 5, error: 45_000)
+        machine.run(minutes: 5, error: 0)
+        machine.run(minutes: 1, error: 1000 * Self.hour, isConfirmed: false)
+        #expect(machine.history.corrections.periods.isEmpty && machine.history.suspectedLag == 45_000)
+        if restarts { machine.restart(downFor: 30_000) }
+        machine.run(minutes: 1, error: restarts ? 0 : 1000 * Self.hour)
+        #expect(machine.history.corrections.periods.map(\.lag) == [45_000])
+    }
+
+    @Test func aStartIn1970AfterALongDowntimeIsCorrectedInFull() {
+        var machine = Machine()
+        machine.run(minutes: 5, error: 0)
+        machine.restart(downFor: 30_000)
+        machine.run(minutes: 2, error: -Self.start)
+        machine.run(minutes: 2, error: 0)
+        #expect(machine.readings.allSatisfy { machine.history.corrections.actualTime(of: $0.shown) == $0.actual })
     }
 
     @Test func anUnconfirmedClockThatIsAheadMakesNoOtherSuspect() {

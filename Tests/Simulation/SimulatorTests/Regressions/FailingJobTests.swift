@@ -58,6 +58,18 @@ import Testing
         #expect(!cluster.problems(on: 1).contains(.jobFailing))
     }
 
+    @Test(arguments: [Job.checkpoint, .scrubbing, .erasure]) func aDeletedTopicEndsTheProblemsOfItsJobs(job: Job) throws {
+        let cluster = try #require(try fail(job)).cluster
+        func isReported() -> Bool {
+            cluster.node(1)?.environment.jobs.overdue.contains { $0.job == job && $0.subject == .group(cluster.partition) } == true
+        }
+        for _ in 0..<400 where !isReported() { try cluster.run(for: .seconds(1)) }
+        try #require(isReported())
+        try cluster.commit(.deleteTopic(id: cluster.world.topics[0].id))
+        try cluster.run(for: .seconds(70))
+        #expect(!isReported())
+    }
+
     /// - Returns: nil for the jobs that need a real machine. `Tests/Clients/monitoring/test_failing_jobs.py` reads them from here.
     private func fail(_ job: Job) throws -> Fault? {
         switch job {

@@ -150,6 +150,18 @@ import Testing
         #expect(try survivors(in: cluster).isEmpty)
     }
 
+    @Test(arguments: [false, true]) func aNodeThatIsKilledSoonAfterItsClockWentBackRemembersThat(startsBehind: Bool) throws {
+        let cluster = try makeCluster(nodes: 1)
+        if startsBehind { cluster.kill(1) }
+        moveClocks(of: [1], days: -30, in: cluster)
+        if startsBehind { cluster.start(1) }
+        try cluster.run(until: "the node is ready") { cluster.node(1)?.isReady == true }
+        try commitOffset(in: cluster)
+        try cluster.run(for: .seconds(1))
+        try setClocks(of: [1], days: 30, restarts: true, in: cluster)
+        #expect(try survivors(in: cluster) == ["record", "offset"])
+    }
+
     @Test func aNodeThatWasDownLearnsThatTheClocksWereBehind() throws {
         let cluster = try makeCluster()
         cluster.kill(1)
