@@ -14,7 +14,7 @@ package struct DirectoryIdentity: Hashable, Sendable {
         _ node: NodeID, disk: any Disk, newDirectoryID: UInt64
     ) throws(StartError) -> DirectoryIdentity {
         let found: DirectoryIdentity??
-        do throws(DiskError) { found = try read(disk) } catch { throw .disk(error) }
+        do throws(DiskError) { found = try read(disk) } catch { throw error.isReadFailure ? .unreadableIdentity(path) : .disk(error) }
         if let found {
             guard let identity = found else { throw .unreadableIdentity(path) }
             guard identity.voter.node == node else { throw .foreignDirectory(owner: identity.voter.node, node: node) }

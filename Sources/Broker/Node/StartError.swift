@@ -21,9 +21,12 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .disk(let error): error.description
+        case .disk(let error), .checkpoint(.disk(let error)): error.isShortage ? error.description : Self.unusable(error.description)
+        case .journal(.disk(let text)): Self.unusable(text)
         case .unreadableIdentity(let path):
-            "the file `\(path)` in the data directory cannot be parsed: is this a Martlet data directory? Choose another with --data-dir"
+            "the file `\(path)` in the data directory cannot be parsed, and has no intact copy. If this is a Martlet data directory, restore "
+                + "that file from a backup, or start this node with an empty directory if other nodes have its data. Otherwise choose "
+                + "another with --data-dir"
         case .unreadableRestoreNotice:
             "the file `\(RestoreNotice.path)` in the data directory is damaged: delete it if the node has served clients since its "
                 + "restore, and otherwise run `martlet cluster recover --execute --restored DATA_DIR` again"
@@ -48,5 +51,12 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
         case .featureLevel(let objection): objection
         case .group(let group, let reason): "Raft group \(group): \(reason)"
         }
+    }
+
+    // [unusable_file] The node cannot read or write a file that it needs. Remedy: Correct the owner, the permissions, the mount or the
+    // disk, and start the node again.
+    static func unusable(_ failure: String) -> String {
+        "\(failure): remove the cause, such as a wrong owner, a read-only file system or a failing disk, and start this node again "
+            + "[unusable_file]"
     }
 }

@@ -80,25 +80,31 @@ public final class Journal: Sendable {
     ///   - lane: where writes and syncs will run.
     ///   - random: generates the generations that invalidate bytes from earlier uses of a file. Use a different seed for each opening.
     ///   - clock: measures how long syncs take.
+    ///   - bridgesDamage: after a loss, keep the flushes that follow the damage if possible. Only for a node whose entries no other leader
+    ///     replaces, because such a replacement may be among the damaged flushes.
     ///   - review: gets the journal's end before any file changes, and returns whether to open in spite of a loss. With it, the journal
     ///     also keeps a ``DurableMark``.
     /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. The journal is then left unchanged.
     public static func open(
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
-        clock: (any Environment.Clock)? = nil, client: any JournalClient, review: ((JournalEnd) -> Bool)? = nil
+        clock: (any Environment.Clock)? = nil, client: any JournalClient, bridgesDamage: Bool = false, review: ((JournalEnd) -> Bool)? = nil
     ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
         var recovery = JournalRecovery(disk: disk, directory: directory)
         let mark = review.map { _ in DurableMark(ofJournalIn: directory, on: disk) }
-        let durable: UInt64
-        do { durable = try mark?.read() ?? 0 } catch { throw JournalError(error) }
-        try recovery.scan(durable: durable)
+        let durable: UInt64?
+        do { durable = try mark?.read() } catch { throw JournalError(error) }
+        try recovery.scan(durable: durable ?? 0)
         let acceptsLoss = review?(recovery.end) ?? false
         var repairs: [JournalBatch] = []
         if let loss = recovery.loss {
             guard acceptsLoss else { throw loss }
-            repairs = [try recovery.salvage()]
-            do { try mark?.remove() } catch { throw JournalError(error) }
+            if bridgesDamage, let repaired = try recovery.bridgeDamage(durable: durable ?? 0) { recovery = repaired }
         }
+        if recovery.loss != nil { repairs = [try recovery.salvage()] }
+        do throws(DiskError) {
+            if recovery.loss == nil { try recovery.dropUnreadableSpace() }
+            if recovery.loss != nil || durable == nil { try mark?.remove() }
+        } catch { throw JournalError(error) }
         let groups = try recovery.groups()
         var writer = try JournalWriter(recovery, limits: limits, random: random)
         writer.mark = mark
@@ -190,6 +196,15 @@ public final class Journal: Sendable {
     }
 
     public var offlineGroups: Set<RaftGroupID> { shared.withLock { $0.offline } }
+
+    /// The path of a segment file that the journal needs, but that has lost its name. What was written to it ends with this process. Blocks.
+    public func findMissingFile() throws(DiskError) -> String? {
+        for path in writer.withLock({ $0.segmentPaths }) where try !disk.exists(path) {
+            // The file may have been recycled meanwhile.
+            if writer.withLock({ $0.segmentPaths.contains(path) }) { return path }
+        }
+        return nil
+    }
 
     /// Times a small write and its sync. The result appears in ``takeActivity()``.
     public func probe() { request { $0.wantsProbe = true } }

@@ -93,9 +93,16 @@ final class Checkpointer {
             core.environment.log(.error, "checkpoint of Raft group \(group) failed and will be retried: \(failure)")
         }
         replica.hasLoggedCheckpoint = outcome.failure != nil
-        guard outcome.isDurable else { return }
+        guard outcome.isDurable else {
+            // A shortage affects the whole node, and has its own handling. A checkpoint without new entries would release nothing.
+            if let failure = outcome.failure, !failure.isShortage, mark.index > replica.checkpointed.index {
+                core.halted.noteFailedCheckpoint(of: replica, failure)
+            }
+            return
+        }
         replica.checkpointed = mark
         core.submissions.release(group, through: mark.position)
+        core.halted.noteDurableCheckpoint(of: replica)
         core.scheduleNextTurn()
     }
 }

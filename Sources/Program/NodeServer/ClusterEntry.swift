@@ -28,6 +28,7 @@ struct ClusterEntry {
         var random = environment.random(for: "cluster")
         // From a generator of its own: SCRAM uses the directory id as a secret.
         var secret = environment.random(for: "directory id")
+        try IdentityCopies(environment).reconcile()
         let own = try DirectoryIdentity.establish(options.node.id, disk: disk, newDirectoryID: secret.next()).voter
         let known = try ClusterIdentity.read(disk)
         guard let address = try options.peerAddresses() else {
@@ -45,7 +46,7 @@ struct ClusterEntry {
                     "\(options.dataDirectory) belongs to a cluster that was bootstrapped by nodes \(founders): give their addresses with --peers"
                 )
             }
-            if known == nil { try cluster.write(to: disk) }
+            if known == nil { try store(cluster, environment) }
             return ClusterEntry(mesh: nil, cluster: cluster, router: nil)
         }
         let peers = options.peers.others(than: options.node.id)
@@ -68,11 +69,16 @@ struct ClusterEntry {
         // A node that joined later is not among the peers, but keeps dialling them. It needs this long to reveal its cluster.
         let quiet = options.node.limits.peers.retryMax * 1.25
         let cluster = try await found(router, number: options.joinsOnly ? nil : random.next(), after: quiet, logger)
-        try cluster.write(to: disk)
+        try store(cluster, environment)
         mesh.introduce(PeerIntroduction(voter: own, cluster: cluster.number, founders: cluster.founders))
         let founders = cluster.founders.map { "\($0.node)" }.joined(separator: ", ")
         logger.info("this node \(cluster.founders.contains(own) ? "bootstraps" : "joins") the cluster of nodes \(founders)")
         return ClusterEntry(mesh: mesh, cluster: cluster, router: router)
+    }
+
+    private static func store(_ cluster: ClusterIdentity, _ environment: any NodeEnvironment) throws(StartError) {
+        try cluster.write(to: environment.disk)
+        try IdentityCopies(environment).reconcile()
     }
 
     /// How long a node that bootstrapped its cluster alone tries to reach the other nodes in its list of peers.

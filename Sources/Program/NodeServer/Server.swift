@@ -148,6 +148,7 @@ package struct Server {
         if let peerTLS { checks.append(CertificateCheck(peerTLS, of: node)) }
         for check in checks { updates.append(Task { await check.run(on: node) }) }
         if entry.mesh != nil { updates.append(Task { await surveyForRecovery(node) }) }
+        if !options.isEphemeral { updates.append(Task { await watchDataDirectory(of: node) }) }
         let connections: @Sendable (Int) -> CoreConnections = { core in
             guard let body = cores.body(of: core) as? NodeCore else { violated("every core runs a NodeCore") }
             return body.gateway.connections
@@ -281,6 +282,21 @@ package struct Server {
     private static let leaderTime: Duration = .seconds(5)
 
     /// Steps the recovery survey once a second, until cancelled.
+    private func watchDataDirectory(of node: Node) async {
+        let watch = DataDirectoryWatch(node)
+        // On a thread of its own, because a check blocks while the disk hangs.
+        let lane = ThreadLane(name: "data-directory")
+        while !Task.isCancelled {
+            await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
+                lane.run {
+                    watch.check()
+                    done.resume()
+                }
+            }
+            await pause(DataDirectoryWatch.interval)
+        }
+    }
+
     private func surveyForRecovery(_ node: Node) async {
         var survey = RecoverySurvey(node)
         var stepTime = Duration.zero

@@ -18,6 +18,12 @@ package struct DiskFaults: Sendable, Equatable {
     package var lacksInodes = false
     /// Opening a file or listing a directory fails with `.tooManyFiles`. Files that are open keep working.
     package var lacksDescriptors = false
+    /// These files cannot be opened for writing, renamed, replaced or removed, and the entries of these directories cannot be changed.
+    package var unwritable: Set<String> = []
+    /// These paths, and all below them, cannot be opened, listed or changed for lack of permission.
+    package var inaccessible: Set<String> = []
+    /// No file can be opened for writing, and no name can be changed. Files that are open keep working.
+    package var isReadOnly = false
     /// How many more changes (writes, syncs, name changes) succeed before the process is killed during one. Of a write, any prefix stays.
     /// Every later call fails, and ``SimulatedDisk/kill()`` returns the disk for the next process.
     package var changesUntilKill: Int?

@@ -22,11 +22,13 @@ package final class SimulatedDisk: Disk {
 
     package func createDirectory(_ path: String) throws(DiskError) {
         try requireResources("mkdir", path, opens: false, creates: true)
+        if hasRestrictions, try !exists(path) { try requirePermission("mkdir", path, .changeName) }
         try image.withLock { image throws(DiskError) in try image.createDirectory(path) }
     }
 
     package func list(_ directory: String) throws(DiskError) -> [String] {
         try requireResources("list", directory, opens: true, creates: false)
+        try requirePermission("list", directory, .read)
         return try image.withLock { image throws(DiskError) in try image.list(directory) }
     }
 
@@ -36,20 +38,28 @@ package final class SimulatedDisk: Disk {
 
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         try requireResources("open", path, opens: true, creates: mode == .create)
-        let node = try image.withLock { image throws(DiskError) in try image.open(path, mode) }
         let writable = if case .read = mode { false } else { true }
+        if hasRestrictions {
+            let isNew = try !exists(path) && mode == .create
+            try requirePermission("open", path, isNew ? .changeName : writable ? .write : .read)
+        }
+        let node = try image.withLock { image throws(DiskError) in try image.open(path, mode) }
         return SimulatedFile(disk: self, node: node, path: path, writable: writable)
     }
 
     package func remove(_ path: String) throws(DiskError) {
+        if hasRestrictions, try exists(path) { try requirePermission("remove", path, .changeName) }
         try image.withLock { image throws(DiskError) in try image.remove(path) }
     }
 
     package func rename(_ from: String, to: String) throws(DiskError) {
+        for path in [from, to] { try requirePermission("rename", path, .changeName) }
         try image.withLock { image throws(DiskError) in try image.rename(from, to: to) }
     }
 
     package func link(_ path: String, as name: String) throws(DiskError) {
+        try requirePermission("link", path, .write)
+        try requirePermission("link", name, .changeName)
         try image.withLock { image throws(DiskError) in try image.link(path, as: name) }
     }
 
@@ -87,6 +97,26 @@ package final class SimulatedDisk: Disk {
         }
     }
 
+    private enum Access { case read, write, changeName }
+
+    private static let permissionDenied: Int32 = 13
+    private static let readOnlyFileSystem: Int32 = 30
+
+    private var hasRestrictions: Bool {
+        image.withLock { $0.faults.isReadOnly || !$0.faults.unwritable.isEmpty || !$0.faults.inaccessible.isEmpty }
+    }
+
+    private func requirePermission(_ operation: String, _ path: String, _ access: Access) throws(DiskError) {
+        guard hasRestrictions else { return }
+        let faults = faults
+        if access != .read, faults.isReadOnly { throw DiskError(.io(Self.readOnlyFileSystem), operation: operation, path: path) }
+        let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? ""
+        let isDenied =
+            faults.inaccessible.contains { path == $0 || path.hasPrefix($0 + "/") }
+            || access != .read && faults.unwritable.contains(path) || access == .changeName && faults.unwritable.contains(directory)
+        if isDenied { throw DiskError(.io(Self.permissionDenied), operation: operation, path: path) }
+    }
+
     /// How many files are open.
     package var openFileCount: Int { image.withLock { $0.files.values.count { $0.handles > 0 } } }
 
@@ -105,6 +135,9 @@ package final class SimulatedDisk: Disk {
 
     /// A snapshot of the volume: what a power loss would leave now. This disk goes on working.
     package func snapshot() -> SimulatedDisk { SimulatedDisk(image.withLock { $0 }).crash() }
+
+    /// A second disk in the state that ``kill()`` would leave now. This disk goes on working.
+    package func clone() -> SimulatedDisk { SimulatedDisk(image.withLock { $0 }).kill() }
 
     /// Schedules a power loss in the middle of a change. The next `count` changes (writes, syncs, name changes) succeed, the one after
     /// fails halfway, and then every call fails. Call ``crash()`` to get the surviving disk. It replaces a scheduled kill.

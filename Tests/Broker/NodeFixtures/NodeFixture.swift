@@ -170,8 +170,12 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     private let time: Mutex<Instant>
     private let wakeCount = Mutex(0)
     private let randomCount = Mutex(UInt64(0))
+    /// Whether the node may stop itself. Otherwise that ends the tests.
+    private let mayStop: Bool
+    private let stopped = Mutex<(reason: String, disk: SimulatedDisk)?>(nil)
 
-    package init(disk: SimulatedDisk, now: Instant, seed: UInt64 = 0, replayWitness: (any ReplayWitness)? = nil) {
+    package init(disk: SimulatedDisk, now: Instant, seed: UInt64 = 0, replayWitness: (any ReplayWitness)? = nil, mayStop: Bool = false) {
+        self.mayStop = mayStop
         self.replayWitness = replayWitness
         self.seed = seed
         simulatedDisk = disk
@@ -195,7 +199,12 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
         }
         return SeededRandom(seed: part.utf8.reduce(count &+ seed << 32) { $0 &* 31 &+ UInt64($1) })
     }
-    package func crash(_ reason: String) { violated(reason) }
+    package func crash(_ reason: String) {
+        guard mayStop else { violated(reason) }
+        stopped.withLock { $0 = $0 ?? (reason, simulatedDisk.clone()) }
+    }
+    /// Why the node has stopped itself, and its disk at that moment.
+    package var stop: (reason: String, disk: SimulatedDisk)? { stopped.withLock { $0 } }
     package func log(_ level: LogLevel, _ message: @autoclosure () -> String) {}
 
     private struct FixtureClock: Environment.Clock {

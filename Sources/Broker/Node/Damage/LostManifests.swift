@@ -11,18 +11,21 @@ import Storage
 /// The replicas on one core that cannot be opened, because their manifest is damaged or missing.
 ///
 /// Each gets another replica's manifest, and is then opened as after a snapshot. Until then it is down. Its Raft state stays in the
-/// journal, so it forgets no vote and no entry that it has acknowledged. A partition's only replica waits for the operator's consent to a
-/// ``ManifestRebuild``.
+/// journal, so it forgets no vote and no entry that it has acknowledged. If no replica can provide a manifest, the one with the best
+/// ``RebuildOffer`` waits for the operator's consent to a ``ManifestRebuild``, and the others copy the result.
 final class LostManifests {
     private struct Lost {
         var topic: String
         var partition: Int32
         var cause: String
-        /// The journal has released the entries through this one.
-        var released: LogPosition
+        var offer: RebuildOffer
+        /// The other replicas whose last response was that they have no manifest to give. Nil for one that only lacks entries.
+        var others: [NodeID: RebuildOffer?] = [:]
+        /// The node that must rebuild the manifest. Nil while a replica may still provide one.
+        var builder: NodeID?
         var canRebuild = false
-        /// Whether the current metadata knows no other replica.
-        var isOnlyReplica = false
+        /// A manifest may have been rebuilt from damaged files, and so lack records that this replica has.
+        var keepsFiles = false
         /// Nil while a request or the installation is running.
         var due: Instant? = .origin
         var attempts = 0
@@ -49,34 +52,46 @@ final class LostManifests {
         if case .notReplayable(let directory, 1, _) = error { cause = "\(directory) or its manifest is missing" }
         context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
-        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause, released: journaled.released)
+        let offer = RebuildOffer(released: journaled.released, last: journaled.last, offsetCount: nil, isDamaged: false)
+        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause, offer: offer)
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
 
     var problem: NodeProblem? {
         let all: [Lost] = lost.sorted { $0.key < $1.key }.map(\.value)
-        guard let first = all.first(where: \.isOnlyReplica) ?? all.first else { return nil }
+        guard let first = all.first(where: { $0.builder != nil }) ?? all.first else { return nil }
         let name = "\(first.topic)-\(first.partition)"
         let others = all.map { "\($0.topic)-\($0.partition)" }.filter { $0 != name }
         return NodeProblem(
-            first.isOnlyReplica ? .replicaOffline : .damagedData,
+            first.builder != nil ? .replicaOffline : .damagedData,
             "the replica of partition \(name) is offline (\(first.cause))" + OfflineReplicas.mention(others), remedy: remedy(for: first))
     }
 
     private func remedy(for entry: Lost) -> String {
-        guard entry.isOnlyReplica else {
+        guard let builder = entry.builder else {
             return "the node repairs this by itself from a running replica that has the same records; if there is none, restore the "
                 + "node's data from a backup, replace its disk, or delete the topic"
         }
+        let lack = entry.others.isEmpty ? "there is no other replica" : "no other replica has a usable manifest"
         guard entry.canRebuild else {
-            return "there is no other replica: restore the node's data from a backup, or delete the topic. That also deletes its "
+            return "\(lack): restore the node's data from a backup, or delete the topic. That also deletes its "
                 + "archived records, so restore those into another cluster first"
         }
+        guard builder == context.nodeID else {
+            return "\(lack): copy the data directory of node \(builder), which has the most records, and restart that node once with "
+                + "--accept-data-loss. It rebuilds the manifest from its segment files, and this node copies it"
+        }
         if context.configuration.acceptsDataLoss { return "wait: the node is rebuilding the partition from its segment files" }
-        return "there is no other replica: put back any files that were moved and restart, or delete the topic. Or copy the data "
+        return "\(lack): put back any files that were moved and restart, or delete the topic. Or copy the data "
             + "directory and restart this node once with --accept-data-loss, which rebuilds all such partitions from their segment files. "
             + "One without files restarts empty and may reuse offsets: then run `martlet groups reset-offsets` for its groups"
+    }
+
+    /// The response to another replica's request, for a partition that is not open here.
+    func respond(to request: RepairRequest, of group: RaftGroupID) -> RepairResponse {
+        guard case .manifest = request, let entry = lost[group] else { return .unavailable }
+        return .manifestLost(entry.offer)
     }
 
     /// - Returns: when the next request is due.
@@ -99,44 +114,91 @@ final class LostManifests {
     private func request(_ group: RaftGroupID) {
         // Deleting the topic takes the group's Raft state, and removes its files.
         guard let entry = lost[group], let journaled = unopened.peek(group) else { return end(group) }
+        if !entry.others.isEmpty, entry.offer.offsetCount == nil { return survey(group, from: journaled) }
         let image = context.gateway.metadata
-        let isOnlyReplica = context.hasCaughtUp && record(of: group)?.replicas == [context.nodeID] && image.moves[group] == nil
-        let settings = isOnlyReplica ? image.topics[entry.topic].map { PartitionSettings(of: $0, in: image, on: context) } : nil
-        let canRebuild = settings.map(ManifestRebuild.isPossible) ?? false
-        lost[group]?.isOnlyReplica = isOnlyReplica
-        lost[group]?.canRebuild = canRebuild
-        if canRebuild, context.configuration.acceptsDataLoss { return rebuild(group, from: journaled) }
         let others = record(of: group)?.replicas.filter { $0 != context.nodeID } ?? []
+        let builder = chooseBuilder(of: group, entry, others: others)
+        let settings = builder != nil ? image.topics[entry.topic].map { PartitionSettings(of: $0, in: image, on: context) } : nil
+        let canRebuild = settings.map(ManifestRebuild.isPossible) ?? false
+        lost[group]?.builder = builder
+        lost[group]?.canRebuild = canRebuild
+        if let builder, entry.others[builder]??.isDamaged == true { lost[group]?.keepsFiles = true }
+        if canRebuild, builder == context.nodeID, context.configuration.acceptsDataLoss {
+            // A node without an offer may have a new disk, so it joins as a new member does. No data directory has the id 0.
+            let voters = others.map { node in
+                entry.others[node]?.flatMap { _ in image.voter(on: node) } ?? VoterID(node: node, directory: 0)
+            }
+            return rebuild(group, from: journaled, voters: (voters + [context.voter]).sorted())
+        }
         let leader = context.liveCluster.leader(of: group)?.node
         let candidates = (leader.map { $0 == context.nodeID ? [] : [$0] } ?? []) + others
         guard !candidates.isEmpty else { return retry(group) }
         lost[group]?.due = nil
-        link.send(.manifest(including: entry.released), of: group, to: candidates[entry.attempts % candidates.count]) {
-            [weak self] response in
+        let peer = candidates[entry.attempts % candidates.count]
+        link.send(.manifest(including: entry.offer.released), of: group, to: peer) { [weak self] response in
             guard let self else { return }
+            switch response {
+            case .manifestLost(let offer): lost[group]?.others[peer] = .some(offer)
+            case .noHealthyCopy: lost[group]?.others[peer] = .some(nil)
+            default: lost[group]?.others.removeValue(forKey: peer)
+            }
             guard case .manifest(let bytes) = response, unopened.contains(group) else { return retry(group) }
             do throws(RecordLogError) {
-                install(try ManifestCopy(bytes), group, released: entry.released)
+                install(try ManifestCopy(bytes), group, released: entry.offer.released)
             } catch {
                 retry(group, after: error.description)
             }
         }
     }
 
+    /// - Returns: nil until all other replicas have responded that they cannot provide a manifest.
+    private func chooseBuilder(of group: RaftGroupID, _ entry: Lost, others: [NodeID]) -> NodeID? {
+        guard context.hasCaughtUp, record(of: group)?.replicas.contains(context.nodeID) == true,
+            context.gateway.metadata.moves[group] == nil
+        else { return nil }
+        if others.isEmpty { return context.nodeID }
+        var offers = [context.nodeID: entry.offer]
+        for node in others {
+            guard let response = entry.others[node] else { return nil }
+            offers[node] = response
+        }
+        return RebuildOffer.best(of: offers)
+    }
+
+    private func survey(_ group: RaftGroupID, from journaled: RecoveredGroup) {
+        lost[group]?.due = nil
+        let rebuild = ManifestRebuild(released: journaled.released, entries: journaled.entries)
+        context.gateway.runtime.runOnLane(context.environment.cleaningLane) { environment -> Result<RebuildOffer, RecordLogError> in
+            Result { () throws(RecordLogError) in try rebuild.survey(on: environment.disk, directory: PartitionHost.directory(of: group)) }
+        } done: { [weak self] result in
+            guard let self else { return }
+            switch result {
+            case .success(let offer): lost[group]?.offer = offer
+            case .failure(let error):
+                // Another replica may have a manifest by the next attempt, so the requests must go on.
+                lost[group]?.others = [:]
+                return retry(group, after: error.description)
+            }
+            retry(group)
+        }
+    }
+
     private func install(_ copy: ManifestCopy, _ group: RaftGroupID, released: LogPosition) {
+        let keepsFiles = lost[group]?.keepsFiles ?? false
         replaceManifest(of: group, on: context.environment.backgroundLane) { disk, directory throws(RecordLogError) in
-            try onDisk { () throws(DiskError) in try copy.install(on: disk, directory: directory, checkpointed: released.index.rawValue) }
+            try onDisk { () throws(DiskError) in
+                try copy.install(on: disk, directory: directory, checkpointed: released.index.rawValue, keepsFiles: keepsFiles)
+            }
             return "replaced the manifest with that of another replica"
         }
     }
 
-    private func rebuild(_ group: RaftGroupID, from journaled: RecoveredGroup) {
+    private func rebuild(_ group: RaftGroupID, from journaled: RecoveredGroup, voters: [VoterID]) {
         lost[group]?.due = nil
-        let rebuild = ManifestRebuild(
-            released: journaled.released, entries: journaled.entries, voter: context.voter,
-            featureLevel: context.gateway.metadata.featureLevel)
+        let rebuild = ManifestRebuild(released: journaled.released, entries: journaled.entries)
+        let featureLevel = context.gateway.metadata.featureLevel
         replaceManifest(of: group, on: context.environment.cleaningLane) { disk, directory throws(RecordLogError) in
-            try rebuild.run(on: disk, directory: directory)
+            try rebuild.run(on: disk, directory: directory, voters: voters, featureLevel: featureLevel)
         }
     }
 
@@ -162,7 +224,9 @@ final class LostManifests {
         end(group)
         context.environment.log(.warning, "partition \(entry.topic)-\(entry.partition): \(outcome)")
         partitions.openRepaired(record, of: entry.topic)
-        if entry.canRebuild, let log = context.engine.partition(group)?.state.log { WritePlanner(log).preserveInheritedBytes() }
+        if entry.canRebuild, entry.builder == context.nodeID, let log = context.engine.partition(group)?.state.log {
+            WritePlanner(log).preserveInheritedBytes()
+        }
     }
 
     private func retry(_ group: RaftGroupID, after failure: String? = nil) {

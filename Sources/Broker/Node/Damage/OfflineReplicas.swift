@@ -98,6 +98,10 @@ final class OfflineReplicas: CoreService {
     }
 
     private static func remedy(for halt: ReplicaHalt) -> String {
+        if halt.awaitsCheckpoint {
+            return "remove the cause, or restart this node if a file is missing. The journal keeps the acknowledged data, and the replica "
+                + "resumes when a checkpoint succeeds"
+        }
         guard halt.isCausedByEntry else { return "remove the cause and restart this node" }
         return "the node copies the state from a replica that has applied the entry, so start all nodes. If none can apply it, upgrade, "
             + "or restart the affected nodes with --accept-data-loss to skip the entry"
@@ -109,7 +113,8 @@ final class OfflineReplicas: CoreService {
         return halted.groups.compactMap { group -> Finding? in
             guard let halt = context.replication.replica(group)?.halt else { return nil }
             let name = context.names(of: [group])
-            let text = "the replica of \(name) is offline (entry \(halt.index) cannot be applied: \(halt.reason))"
+            let cause = halt.awaitsCheckpoint ? "its checkpoints keep failing" : "entry \(halt.index) cannot be applied"
+            let text = "the replica of \(name) is offline (\(cause): \(halt.reason))"
             let remedy = Self.remedy(for: halt) + (group.isPartition ? ", or delete the topic" : "")
             if known[group] != halt { context.environment.log(.error, "\(text): \(remedy)") }
             reportedHalts[group] = halt

@@ -14,7 +14,7 @@ package struct ClusterIdentity: Hashable, Sendable {
         self.founders = founders.sorted()
     }
 
-    private static let path = "cluster"
+    static let path = "cluster"
     private static let formatVersion = "martlet-cluster 1"
 
     /// - Returns: nil if the directory does not belong to a cluster yet.
@@ -24,7 +24,7 @@ package struct ClusterIdentity: Hashable, Sendable {
             guard try disk.exists(path) else { return nil }
             bytes = try disk.contents(path, max: 1 << 16)
         } catch {
-            throw .disk(error)
+            throw error.isReadFailure ? .unreadableIdentity(path) : .disk(error)
         }
         guard let bytes, let identity = ClusterIdentity(text: String(decoding: bytes, as: UTF8.self)) else {
             throw .unreadableIdentity(path)
@@ -42,7 +42,7 @@ package struct ClusterIdentity: Hashable, Sendable {
         return "\(Self.formatVersion)\nnumber \(String(number, radix: 16))\n" + voters.joined()
     }
 
-    private init?(text: String) {
+    init?(text: String) {
         let lines = text.split(separator: "\n").map { $0.split(separator: " ") }
         guard lines.count >= 3, text.hasPrefix(Self.formatVersion + "\n"), lines[1].count == 2, lines[1][0] == "number",
             let number = UInt64(lines[1][1], radix: 16), number != 0

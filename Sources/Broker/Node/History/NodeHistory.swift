@@ -180,11 +180,19 @@ package final class NodeHistory: Sendable {
         }
         environment.backgroundLane.run { [self] in
             guard !isRecovering else { return }
-            do throws(DiskError) { try DamagedJournal(on: environment.disk).remove() } catch {
+            do throws(DiskError) { try disposeOfDamagedJournal() } catch {
                 environment.log(.warning, "cannot remove the damaged part of the journal: \(error)")
             }
             ledger.saveOrWarn()
         }
+    }
+
+    /// Without other nodes, the files may have the only copy of intact records.
+    private func disposeOfDamagedJournal() throws(DiskError) {
+        let journal = DamagedJournal(on: environment.disk)
+        guard isAlone else { return try journal.remove() }
+        guard let place = try journal.move(into: LeftoverCleaner.forgottenDirectory(at: environment.clock.wallTime)) else { return }
+        environment.log(.warning, "the damaged files of the journal are now in \(place), for you to delete")
     }
 }
 

@@ -157,7 +157,9 @@ struct PeerHandlers: Sendable {
 
     private func serveRepair(_ call: RepairCall, from peer: NodeID, respond: @escaping Respond<RepairCall>) {
         cores[owner(of: call.group)].post { core in
-            guard let partition = core.engine.partition(call.group) else { return respond(.unavailable) }
+            guard let partition = core.engine.partition(call.group) else {
+                return respond(core.selfRepair.lostManifests.respond(to: call.request, of: call.group))
+            }
             if case .checksums(let offsets, isDisputed: true) = call.request { core.selfRepair.disputes.open(offsets, of: partition) }
             RepairSource(partition).respond(to: call.request, of: peer, done: respond)
         }

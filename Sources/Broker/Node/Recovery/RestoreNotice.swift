@@ -20,7 +20,7 @@ package enum RestoreNotice {
             guard try disk.exists(path) else { return nil }
             text = String(decoding: try disk.contents(path, max: 256) ?? [], as: UTF8.self)
         } catch {
-            throw .disk(error)
+            throw error.isReadFailure ? .unreadableRestoreNotice : .disk(error)
         }
         guard text.hasPrefix(prefix), text.hasSuffix("\n"), let time = Int64(text.dropFirst(prefix.count).dropLast()) else {
             throw .unreadableRestoreNotice

@@ -74,10 +74,13 @@ final class LeftoverCleaner: CoreService {
         for group in gone { discard(group) }
     }
 
+    /// Where a loss of history leaves the files that the node no longer uses.
+    static func forgottenDirectory(at time: WallTime) -> String { "forgotten/\(time.milliseconds)" }
+
     /// Moves away the partitions that the metadata has forgotten in a loss of history. New topics get their Raft group ids.
     func setAsidePartitions(from next: RaftGroupID) {
         let disk = context.environment.disk
-        let target = "forgotten/\(context.environment.clock.wallTime.milliseconds)"
+        let target = Self.forgottenDirectory(at: context.environment.clock.wallTime)
         for group in Set(unopened.ids + groupsOnDisk()).sorted()
         where group.isPartition && group >= next && context.owns(group) && context.replication.replica(group) == nil {
             _ = unopened.take(group)

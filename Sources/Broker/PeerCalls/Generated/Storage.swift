@@ -192,6 +192,9 @@ extension RepairResponse: PeerValue {
             let batches = try [BatchChecksum](from: &reader)
             let end = try Int64(from: &reader)
             self = .checksums(batches, end: end)
+        case 5:
+            let offer = try RebuildOffer(from: &reader)
+            self = .manifestLost(offer)
         case let number: throw EntryCodingError(unknownKind: number, of: "a repair response")
         }
     }
@@ -213,7 +216,27 @@ extension RepairResponse: PeerValue {
             writer.int(UInt8(4))
             batches.write(to: &writer)
             end.write(to: &writer)
+        case .manifestLost(let offer):
+            writer.int(UInt8(5))
+            offer.write(to: &writer)
         }
+    }
+}
+
+extension RebuildOffer: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let released = try LogPosition(from: &reader)
+        let last = try LogPosition(from: &reader)
+        let offsetCount = try Int64?(from: &reader)
+        let isDamaged = try Bool(from: &reader)
+        self.init(released: released, last: last, offsetCount: offsetCount, isDamaged: isDamaged)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.released.write(to: &writer)
+        self.last.write(to: &writer)
+        self.offsetCount.write(to: &writer)
+        self.isDamaged.write(to: &writer)
     }
 }
 

@@ -17,18 +17,54 @@ public struct JournalEnd: Sendable {
 }
 
 extension JournalRecovery {
+    /// Gives up only the damaged flushes, if that leaves no gap in any group's log.
+    /// - Returns: the recovery of the repaired journal; nil if nothing was changed.
+    func bridgeDamage(durable: UInt64) throws(JournalError) -> JournalRecovery? {
+        var trial = JournalRecovery(disk: disk, directory: directory)
+        try trial.scan(durable: durable, skipsDamage: true)
+        guard trial.loss == nil, !trial.skipped.isEmpty else { return nil }
+        do throws(DiskError) {
+            for segment in Set(trial.skipped.map(\.segment)).sorted() {
+                try DamagedJournal(of: directory, on: disk).keep(path(segment), segment: segment, willBeReplaced: true)
+                var bytes = try disk.readableBytes(of: path(segment))
+                bytes.withUnsafeMutableBytes { file in
+                    for span in trial.skipped where span.segment == segment { span.fill(file) }
+                }
+                try disk.replace(path(segment), with: bytes)
+            }
+        } catch { throw JournalError(error) }
+        var repaired = JournalRecovery(disk: disk, directory: directory)
+        try repaired.scan(durable: durable)
+        return repaired
+    }
+
     /// Moves everything from the damage on aside. Newer files go first, so that an interruption leaves no gap.
     func cutAtDamage() throws(DiskError) {
         let kept = DamagedJournal(of: directory, on: disk)
-        if let tail { try kept.copy(path(tail.segment), segment: tail.segment) }
+        if let tail { try kept.keep(path(tail.segment), segment: tail.segment, willBeReplaced: unreadableInTail != nil) }
         for number in unused.reversed() { try disk.rename(path(number), to: kept.path(number)) }
         // Segment numbers are used again, so a spare's old bytes could pass their checksums.
         for number in spares { try disk.remove(directory + "/" + SegmentName.spare(number)) }
         guard let tail else { return }
         try disk.syncDirectory(directory)
+        guard unreadableInTail == nil else {
+            // The old file stays as it is, because its blocks may become readable again.
+            return try disk.replace(path(tail.segment), with: disk.readableBytes(of: path(tail.segment), below: tail.end))
+        }
         let file = try disk.open(path(tail.segment), .readWrite)
         try file.truncate(to: tail.end)
         try file.sync()
+    }
+}
+
+extension Disk {
+    /// The start of a file, with zeros for the blocks that cannot be read.
+    fileprivate func readableBytes(of path: String, below end: Int64 = .max) throws(DiskError) -> [UInt8] {
+        let window = try ReadWindow(try open(path, .read))
+        guard let bytes = try window.bytes(at: 0, count: Int(min(end, window.size))) else {
+            throw DiskError(.io(0), operation: "read", path: path)
+        }
+        return withExtendedLifetime(window) { Array(bytes) }
     }
 }
 
@@ -45,10 +81,36 @@ public struct DamagedJournal {
     fileprivate func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 
     /// A copy from an earlier, interrupted start is kept, because the file may have been truncated since.
-    fileprivate func copy(_ file: String, segment: UInt64) throws(DiskError) {
+    /// - Parameter willBeReplaced: the journal does not write to the file again, so a second name is enough.
+    fileprivate func keep(_ file: String, segment: UInt64, willBeReplaced: Bool) throws(DiskError) {
         try disk.createDirectory(directory)
-        if try !disk.exists(path(segment)), let bytes = try disk.contents(file, max: .max) { try disk.replace(path(segment), with: bytes) }
+        if try !disk.exists(path(segment)) {
+            let isLinked = willBeReplaced ? try link(file, segment: segment) : false
+            if !isLinked { try disk.replace(path(segment), with: disk.readableBytes(of: file)) }
+        }
         try disk.syncPath(directory)
+    }
+
+    /// - Returns: false if the file system has no hard links.
+    private func link(_ file: String, segment: UInt64) throws(DiskError) -> Bool {
+        do throws(DiskError) {
+            try disk.link(file, as: path(segment))
+            return true
+        } catch {
+            guard case .io = error.kind else { throw error }
+            return false
+        }
+    }
+
+    /// Moves the files into another directory, where they stay.
+    /// - Returns: their new place; nil if there are none.
+    public func move(into parent: String) throws(DiskError) -> String? {
+        guard try disk.exists(directory) else { return nil }
+        let target = parent + "/" + directory.lastPathPart
+        try disk.createDirectory(parent)
+        try disk.rename(directory, to: target)
+        try disk.syncPath(parent)
+        return target
     }
 
     public func remove() throws(DiskError) {

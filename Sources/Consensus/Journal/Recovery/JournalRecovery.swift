@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Raft
 
-/// Reads the journal at startup. Only ``salvage()`` modifies files.
+/// Reads the journal at startup. ``scan(durable:skipsDamage:)`` and ``groups()`` modify no file.
 struct JournalRecovery {
     let disk: any Disk
     let directory: String
@@ -21,6 +21,10 @@ struct JournalRecovery {
     private(set) var tornBytes: Int64 = 0
     /// Whether the log ends with traces of a sealed flush that cannot be read.
     private(set) var isTorn = false
+    /// The first block of the last segment that the device cannot read.
+    private(set) var unreadableInTail: Int64?
+    /// The damage that the scan has skipped.
+    private(set) var skipped: [DamagedSpan] = []
     /// The first proof that synced data is damaged or missing.
     private(set) var loss: JournalError?
 
@@ -33,8 +37,10 @@ struct JournalRecovery {
     func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 
     /// First pass: validates and indexes every record of every segment. Finds the end of the log, which is before any damage.
-    /// - Parameter durable: a flush that is known to have been synced.
-    mutating func scan(durable: UInt64) throws(JournalError) {
+    /// - Parameters:
+    ///   - durable: a flush that is known to have been synced.
+    ///   - skipsDamage: continue after each ``DamagedSpan``.
+    mutating func scan(durable: UInt64, skipsDamage: Bool = false) throws(JournalError) {
         let numbers = try list()
         var expected: UInt64?
         var oldestNeeded: UInt64 = 0
@@ -44,11 +50,10 @@ struct JournalRecovery {
         for (place, number) in numbers.enumerated() {
             var segment = try self.segment(number, expected: expected)
             index.begin(segment: number)
-            let stop = try segment.run { found, end in
-                for record in found {
-                    index.note(record.content, of: record.group, position: record.position, length: record.length)
-                }
-                index.advance(to: end)
+            var stop = try read(&segment, from: 0)
+            while skipsDamage, let span = try segment.skipDamage(at: stop.position) {
+                skipped.append(span)
+                stop = try read(&segment, from: span.bytes.upperBound)
             }
             expected = segment.nextSequence
             if let last = segment.lastFlush { lastFlush = (number, last) }
@@ -61,10 +66,14 @@ struct JournalRecovery {
                 {
                     continue
                 }
+                if try next.isUnreadable(at: 0, count: Int64(FlushHeader.bytes)) {
+                    loss = loss ?? .damaged(file: next.path, offset: 0, reason: SegmentScan.unreadable)
+                }
             }
             if loss == nil, try isDamaged(segment, stop, later: numbers[(place + 1)...]) {
                 loss = .damaged(file: segment.path, offset: stop.position, reason: stop.reason)
             }
+            unreadableInTail = segment.window.firstUnreadable
             isTorn = try segment.hasTrace(ofFlush: expected ?? 1, at: stop.position)
             if !isTorn, place + 1 < numbers.count {
                 isTorn = try self.segment(numbers[place + 1], expected: expected).hasTrace(ofFlush: expected ?? 1, at: 0)
@@ -85,6 +94,13 @@ struct JournalRecovery {
         }
     }
 
+    private mutating func read(_ segment: inout SegmentScan, from start: Int64) throws(JournalError) -> SegmentScan.Stop {
+        try segment.run(from: start) { found, end in
+            for record in found { index.note(record.content, of: record.group, position: record.position, length: record.length) }
+            index.advance(to: end)
+        }
+    }
+
     var end: JournalEnd { JournalEnd(condition: loss.map { .lost($0) } ?? (isTorn ? .torn : .intact), lastFlush: nextSequence - 1) }
 
     private var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
@@ -98,6 +114,14 @@ struct JournalRecovery {
         var batch = JournalBatch(core: 0, id: nil, priority: .control)
         for places in groupsWithGaps { batch.restart(places.group, after: places.released?.position ?? .zero) }
         return batch
+    }
+
+    /// Cuts the last segment before an unreadable block past its last flush. A later write to a part of that block would fail.
+    func dropUnreadableSpace() throws(DiskError) {
+        guard let tail, let unreadableInTail else { return }
+        let file = try disk.open(path(tail.segment), .readWrite)
+        try file.truncate(to: max(tail.end, unreadableInTail))
+        try file.sync()
     }
 
     private mutating func list() throws(JournalError) -> [UInt64] {
@@ -124,7 +148,7 @@ struct JournalRecovery {
 
     /// Distinguishes damage from a torn tail. If a newer flush follows the unreadable bytes, they were durable, so they are damaged.
     private func isDamaged(_ scan: SegmentScan, _ stop: SegmentScan.Stop, later: ArraySlice<UInt64>) throws(JournalError) -> Bool {
-        if try scan.youngerFlush(from: stop.position) != nil { return true }
+        if try scan.youngerFlush(from: stop.position) != nil || stop.isUnreadable { return true }
         for number in later {
             // If no flush could be read so far, any flush counts as newer.
             if try segment(number, expected: scan.nextSequence ?? 0).youngerFlush(from: 0) != nil { return true }

@@ -6,6 +6,8 @@ struct SegmentScan {
     struct Stop {
         var position: Int64
         var reason: String
+        /// The device cannot read the bytes that would tell whether a flush was synced here.
+        var isUnreadable = false
     }
 
     /// A record of an intact flush.
@@ -54,11 +56,17 @@ struct SegmentScan {
     }
 
     /// Reads up to the first invalid flush, and passes the records of each intact flush to `note`.
-    mutating func run(_ note: (_ found: [Found], _ end: Int64) -> Void) throws(JournalError) -> Stop {
-        var position: Int64 = 0
+    mutating func run(from start: Int64 = 0, _ note: (_ found: [Found], _ end: Int64) -> Void) throws(JournalError) -> Stop {
+        var position = start
         var found: [Found] = []
         while true {
-            guard let header = try header(at: position) else { return Stop(position: position, reason: "no flush header") }
+            let header = try header(at: position)
+            if try isUnreadable(at: position, count: header?.length ?? Int64(FlushHeader.bytes)),
+                header == nil || nextSequence == nil || header?.sequence == nextSequence
+            {
+                return Stop(position: position, reason: Self.unreadable, isUnreadable: true)
+            }
+            guard let header else { return Stop(position: position, reason: "no flush header") }
             if let nextSequence, header.sequence != nextSequence {
                 return Stop(position: position, reason: "found flush \(header.sequence), expected flush \(nextSequence)")
             }
@@ -73,6 +81,26 @@ struct SegmentScan {
             lastFlush = position..<end
             position = end
         }
+    }
+
+    /// Prepares to continue with the next flush after the damage at `position`.
+    /// - Returns: nil if this segment has none.
+    mutating func skipDamage(at position: Int64) throws(JournalError) -> DamagedSpan? {
+        guard let (header, end) = try youngerFlush(from: position),
+            let span = DamagedSpan(segment: segment, bytes: position..<end, first: nextSequence, before: header)
+        else { return nil }
+        nextSequence = header.sequence
+        return span
+    }
+
+    static let unreadable = "the disk cannot read a block"
+
+    /// Whether the device cannot read some of these bytes. False if the file is too short for them.
+    func isUnreadable(at position: Int64, count: Int64) throws(JournalError) -> Bool {
+        guard let count = Int(exactly: count) else { return false }
+        do {
+            return try window.bytes(at: position, count: count) != nil && window.isUnreadable(at: position, count: count)
+        } catch { throw JournalError(error) }
     }
 
     /// Reads the records of one flush.

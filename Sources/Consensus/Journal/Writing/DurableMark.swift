@@ -15,9 +15,16 @@ struct DurableMark: Sendable {
         path = directory + ".durable"
     }
 
-    /// - Returns: 0 if the file is missing or torn.
-    func read() throws(DiskError) -> UInt64 {
-        guard try disk.exists(path), let bytes = try disk.contents(path, max: Self.bytes), bytes.count == Self.bytes else { return 0 }
+    /// - Returns: 0 if the file is missing or torn; nil if the device cannot read it. It cannot be overwritten then, and must be removed.
+    func read() throws(DiskError) -> UInt64? {
+        let bytes: [UInt8]?
+        do throws(DiskError) {
+            bytes = try disk.exists(path) ? disk.contents(path, max: Self.bytes) : nil
+        } catch {
+            guard error.isReadFailure else { throw error }
+            return nil
+        }
+        guard let bytes, bytes.count == Self.bytes else { return 0 }
         return bytes.withUnsafeBytes { raw in
             let flush: UInt64 = raw.integer(at: 0)
             return raw.integer(at: 8) == Self.checksum(flush) ? flush : 0

@@ -259,6 +259,8 @@ struct JournalWriter: Sendable {
 
     // MARK: Segments
 
+    var segmentPaths: [String] { index.segments.map { directory + "/" + SegmentName.segment($0.number) } }
+
     /// Only a full disk uses the headroom at the end of a segment.
     private func needsSegment(for length: Int64) throws(DiskError) -> Bool {
         let left = limits.segmentBytes - end - length

@@ -1,4 +1,5 @@
 public import Environment
+import Journal
 public import Raft
 
 /// Why a replica applies no more entries.
@@ -8,13 +9,19 @@ public struct ReplicaHalt: Equatable, Sendable {
     public var reason: String
     /// False if the cause is this node's files. Such an entry is never skipped.
     public var isCausedByEntry: Bool
+    /// The replica could apply the entry, but its checkpoints keep failing. It resumes when one succeeds.
+    public var awaitsCheckpoint = false
 }
 
-/// The replicas of one core that have met an entry which they cannot apply. Confined to its core. See the README, "Halted replicas".
+/// The replicas of one core that have met an entry which they cannot apply, or whose checkpoints keep failing. Confined to its core. See
+/// the README, "Halted replicas".
 public final class HaltedReplicas {
     private static let interval: Duration = .milliseconds(200)
     /// A replica that can apply the entry would have been elected within this time.
     private static let leaderlessMin: Duration = .seconds(5)
+    /// A replica halts when this many of its checkpoints have failed in a row.
+    private static let checkpointFailuresMax = 3
+    private static let checkpointRetry: Duration = .seconds(1)
 
     private unowned let core: ReplicationCore
     private var due: Instant?
@@ -25,6 +32,8 @@ public final class HaltedReplicas {
     /// Those that have given their whole log to all voters.
     private var replicated: Set<RaftGroupID> = []
     private var snapshotRequests: [RaftGroupID: Int] = [:]
+    /// The replicas whose last checkpoints have failed: how many, and when the next one is due.
+    private var failing: [RaftGroupID: (count: Int, retry: Instant)] = [:]
     /// Sorted.
     public private(set) var groups: [RaftGroupID] = []
     /// Whether the operator has agreed to skip such entries. That covers only those which a replica had when it was opened.
@@ -38,6 +47,30 @@ public final class HaltedReplicas {
         due = .origin
     }
 
+    /// Halts a replica whose checkpoints keep failing, because its entries would keep all later ones in the journal. The metadata cannot
+    /// halt, so the journal only moves its entries out of the way.
+    func noteFailedCheckpoint(of replica: Replica, _ failure: DiskError) {
+        let group = replica.group
+        let count = (failing[group]?.count ?? 0) + 1
+        failing[group] = (count, core.environment.clock.now + Self.checkpointRetry)
+        due = due ?? .origin
+        core.scheduleNextTurn()
+        guard count >= Self.checkpointFailuresMax, replica.halt == nil else { return }
+        guard group != .metadata else { return core.journal.setOffline(group, true) }
+        replica.halt = ReplicaHalt(index: replica.applied.next, reason: "\(failure)", isCausedByEntry: false, awaitsCheckpoint: true)
+        add(group)
+    }
+
+    func noteDurableCheckpoint(of replica: Replica) {
+        guard failing.removeValue(forKey: replica.group) != nil else { return }
+        if replica.group == .metadata { core.journal.setOffline(.metadata, false) }
+        guard replica.halt?.awaitsCheckpoint == true else { return }
+        core.environment.log(.info, "Raft group \(replica.group): a checkpoint has succeeded, and the replica is online again")
+        let waiting = exchange(&replica.stalled, with: [])
+        resume(replica)
+        if !waiting.isEmpty { core.apply(waiting, to: replica, at: core.environment.clock.now) }
+    }
+
     /// - Returns: when the next turn is due; nil if no replica is halted.
     public func turn(at now: Instant) -> Instant? {
         guard let next = due, next <= now else { return due }
@@ -47,9 +80,18 @@ public final class HaltedReplicas {
         }
         groups.removeAll { core.replica($0)?.halt == nil }
         skipped = skipped.filter { group, index in core.replica(group).map { $0.checkpointed.index < index } ?? false }
+        // A snapshot makes the checkpoint unnecessary.
+        for group in failing.keys.sorted() {
+            guard let replica = core.replica(group) else {
+                failing[group] = nil
+                continue
+            }
+            if replica.applied <= replica.checkpointed.index { noteDurableCheckpoint(of: replica) }
+        }
         // The journal then needs only the entries from a halt on.
-        core.checkpoint(groups + skipped.keys.sorted())
-        if groups.isEmpty, skipped.isEmpty { due = nil }
+        let wanted = Set(groups).union(skipped.keys).union(failing.keys)
+        core.checkpoint(wanted.filter { failing[$0]?.retry ?? now <= now }.sorted())
+        if wanted.isEmpty { due = nil }
         return due.map { max($0, now) }
     }
 

@@ -28,6 +28,21 @@ extension Disk {
         return try open(file.path, .create)
     }
 
+    /// Gives a segment file a second name, which the log never uses. The caller must then remove or replace the first name: otherwise the
+    /// log would write to the kept file.
+    /// - Returns: the new path.
+    @discardableResult
+    func keepDamagedFile(_ path: String) throws(DiskError) -> String {
+        var kept = path + ".damaged"
+        var number = 1
+        while try exists(kept) {
+            number += 1
+            kept = "\(path).\(number).damaged"
+        }
+        try link(path, as: kept)
+        return kept
+    }
+
     /// Removes a log's directory and its files. The manifest is removed first, so that a crash cannot leave a log that lacks some files.
     func removeAll(of directory: String) throws(DiskError) {
         guard let names = try listIfThere(directory) else { return }

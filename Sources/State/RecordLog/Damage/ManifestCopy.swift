@@ -15,8 +15,10 @@ package struct ManifestCopy: Sendable {
     package var applied: AppliedPosition { manifest.applied }
 
     /// Blocks. After a crash in the middle, the old manifest is still there, and the copy starts again.
-    /// - Parameter checkpointed: a Raft index that the lost manifest covered.
-    package func install(on disk: any Disk, directory: String, checkpointed: UInt64) throws(DiskError) {
+    /// - Parameters:
+    ///   - checkpointed: a Raft index that the lost manifest covered.
+    ///   - keepsFiles: the other replica may lack records, so the segment files that the log cannot use are set aside instead of deleted.
+    package func install(on disk: any Disk, directory: String, checkpointed: UInt64, keepsFiles: Bool) throws(DiskError) {
         try disk.createDirectory(directory)
         let names = try disk.list(directory)
         let reusable = try reusableFiles(among: names, on: disk, directory: directory, checkpointed: checkpointed)
@@ -24,6 +26,7 @@ package struct ManifestCopy: Sendable {
         for name in names where SegmentFiles.isOurs(name) {
             let path = "\(directory)/\(name)"
             if !kept.contains(name) {
+                if keepsFiles, SegmentFiles.id(ofLog: name) != nil { try disk.keepDamagedFile(path) }
                 try disk.remove(path)
             } else if name != SegmentFiles.manifest {
                 // The new manifest may cover bytes that no checkpoint of this replica has synced.

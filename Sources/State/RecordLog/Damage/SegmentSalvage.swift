@@ -2,16 +2,15 @@ package import Environment
 package import KafkaRecords
 package import NIOCore
 
-/// Builds a manifest from a log's segment files, for a partition that has no other replica. Blocks.
+/// Builds a manifest from a log's segment files, for a partition of which no replica has one. Blocks.
 package struct SegmentSalvage {
     /// Gets the header of each batch in order, and the bytes of a control batch.
     package typealias Visitor = (RecordBatchHeader, ByteBuffer?) -> Void
 
     private let disk: any Disk
     private let directory: String
-    /// The files whose later records are lost, because a header is invalid. ``install(applied:ownerState:)`` gives each a second name.
-    package private(set) var damaged: [String] = []
-    package static let damagedSuffix = ".damaged"
+    /// The files that have an invalid header, with the ranges of bytes that hold their other batches.
+    private var damaged: [(path: String, batches: [Range<Int64>])] = []
     private var manifest = Manifest(
         applied: .none, startOffset: 0, endOffset: 0, segments: [], epochs: EpochTable(), marks: AppliedMarks(), ownerState: [])
 
@@ -37,45 +36,87 @@ package struct SegmentSalvage {
 
     package var offsets: Range<Int64> { manifest.startOffset..<manifest.endOffset }
 
-    /// Durably replaces the log's manifest.
-    package func install(applied: AppliedPosition, ownerState: ByteBuffer) throws(DiskError) {
+    /// Whether batches had to be left out.
+    package var isDamaged: Bool { !damaged.isEmpty }
+
+    /// Durably replaces the log's manifest, and each damaged file with a new one that has its other batches.
+    /// - Returns: the paths under which the damaged files are kept.
+    package func install(applied: AppliedPosition, ownerState: ByteBuffer) throws(DiskError) -> [String] {
         var manifest = manifest
         manifest.applied = applied
         manifest.ownerState = Array(ownerState.readableBytesView)
         try disk.createDirectory(directory)
-        for path in damaged where try !disk.exists(path + Self.damagedSuffix) { try disk.link(path, as: path + Self.damagedSuffix) }
+        var kept: [String] = []
+        for (path, batches) in damaged { kept.append(try replace(path, with: batches)) }
         for segment in manifest.segments {
             try disk.open("\(directory)/\(SegmentFiles.log(segment.id))", .readWrite).sync()
             // An index may cover more of the file than the new manifest does.
             for name in SegmentFiles.indexes(segment.id) { try disk.removeIfThere("\(directory)/\(name)") }
         }
+        try disk.syncDirectory(directory)
         try disk.replace("\(directory)/\(SegmentFiles.manifest)", with: manifest.encoded())
         try disk.syncPath(directory)
+        return kept
     }
 
-    /// The segment ends before its first invalid header.
+    /// - Returns: the path under which the old file is kept.
+    private func replace(_ path: String, with batches: [Range<Int64>]) throws(DiskError) -> String {
+        // The log removes a leftover with this suffix when it opens.
+        let temporary = "\(directory)/salvage\(SegmentFiles.logSuffix)"
+        let copy = try disk.ensureEmpty(disk.open(temporary, .create))
+        try DamagedFile(disk.open(path, .read)).copy(batches, to: copy)
+        try copy.sync()
+        let kept = try disk.keepDamagedFile(path)
+        try disk.rename(temporary, to: path)
+        return kept
+    }
+
+    /// After an invalid header, the segment continues with the next batch whose checksum is valid.
     private mutating func scan(_ id: SegmentID, below end: Int64, _ visit: Visitor) throws(RecordLogError) {
         let path = "\(directory)/\(SegmentFiles.log(id))"
         let file = try onDisk { [disk] () throws(DiskError) in try disk.open(path, .read) }
         let size = try onDisk { () throws(DiskError) in try file.size() }
-        var scanner = BatchScanner(file, from: 0, offset: id.baseOffset, limit: size, endOffset: end)
         var entry = Manifest.SegmentEntry(id)
+        var batches: [Range<Int64>] = []
+        var isDamaged = false
+        var next: Int64? = 0
+        while let start = next {
+            let sizeBefore = entry.size
+            let scanner = BatchScanner(file, from: start, offset: entry.endOffset, limit: size, endOffset: end)
+            let isComplete = try append(from: scanner, in: file, to: &entry, visit)
+            let stop = start + entry.size - sizeBefore
+            batches.append(start..<stop)
+            guard !isComplete, entry.endOffset < end else { break }
+            isDamaged = true
+            // The remains of a deposed leader's batches have an earlier epoch than the batches that were written over them.
+            let epoch = manifest.epochs.entries.last?.epoch ?? -1
+            next = try DamagedFile(file).findBatch(in: stop + 1..<max(stop + 1, size), offsets: entry.endOffset..<end, epochMin: epoch)
+        }
+        if isDamaged { damaged.append((path, batches)) }
+        guard entry.size > 0 else { return }
+        manifest.segments.append(entry)
+        manifest.endOffset = entry.endOffset
+    }
+
+    /// - Returns: false if it has stopped at an invalid header.
+    private mutating func append(from scanner: BatchScanner, in file: any DiskFile, to entry: inout Manifest.SegmentEntry, _ visit: Visitor)
+        throws(RecordLogError) -> Bool
+    {
+        var scanner = scanner
         do throws(RecordLogError) {
             while let frame = try scanner.next() {
                 let header = frame.header
                 visit(
                     header, header.isControl ? try SegmentRegion(file: file, position: frame.position, count: frame.size).readBytes() : nil)
                 let expected = entry.size > 0 || manifest.segments.isEmpty ? entry.endOffset : manifest.endOffset
-                if header.baseOffset > expected || id.generation > 0 { manifest.hasHoles = true }
+                if header.baseOffset > expected || entry.id.generation > 0 { manifest.hasHoles = true }
                 manifest.epochs.begin(header.partitionLeaderEpoch, at: header.baseOffset)
                 entry.append(header)
             }
+            return true
         } catch {
-            guard case .corrupt = error else { throw error }
-            if entry.endOffset < end { damaged.append(path) }
+            guard error.damagedFile != nil else { throw error }
+            return false
         }
-        guard entry.size > 0 else { return }
-        manifest.segments.append(entry)
-        manifest.endOffset = entry.endOffset
     }
 }

@@ -40,7 +40,7 @@ struct HealthyCopies {
             switch response {
             case .records: done(Outcome(response: response, source: node))
             case .noHealthyCopy: ask(nodes.dropFirst(), request, soFar, done: done)
-            case .manifest, .checksums, .unavailable:
+            case .manifest, .manifestLost, .checksums, .unavailable:
                 ask(nodes.dropFirst(), request, Outcome(response: .unavailable, undecided: soFar.undecided + [node]), done: done)
             }
         }

@@ -53,6 +53,8 @@ package struct RepairSource {
     private func manifest(including position: LogPosition, for node: NodeID) -> RepairResponse {
         // After a restart, and without a leader, this replica may have the entry and not know that it is committed.
         partition.replica.noteCommitted(position)
+        // Only a leader could send the entry.
+        if partition.leader == nil, partition.replica.last < max(position.index, LogIndex(1)) { return .noHealthyCopy }
         guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }

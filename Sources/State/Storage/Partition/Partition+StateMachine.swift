@@ -152,7 +152,9 @@ extension Partition: StateMachine {
     package func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { snapshotter.beginCheckpoint(mark) }
 
     package func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {
-        guard let result = outcome.detail as? CheckpointResult else { violated("a partition's checkpoint must carry the log's result") }
+        guard let result = outcome.detail as? CheckpointResult else {
+            return invariant(!outcome.isDurable, "only a checkpoint that could not start may lack the log's result")
+        }
         state.log.finishCheckpoint(result)
         EntryPlacer(partition: state).trim()
         compactionAgreement.proposeCleanedOffset()

@@ -304,6 +304,10 @@ import TransactionCoordinator
         let responses: [(RepairResponse, String)] = [
             (.records(ByteBuffer(string: "ab"), end: 258), "00" + "0000000000000102" + "00000002" + "6162"),
             (.manifest(ByteBuffer(string: "ab")), "01" + "00000002" + "6162"), (.noHealthyCopy, "02"), (.unavailable, "03"),
+            (
+                .manifestLost(RebuildOffer(released: .zero, last: .zero, offsetCount: nil, isDamaged: true)),
+                "05" + String(repeating: "0", count: 64) + "00" + "01"
+            ),
         ]
         for (response, bytes) in responses { try expectResponse(of: RepairCall.self, response, "97", bytes) }
     }

@@ -38,7 +38,13 @@ final class ClusterFixture {
     /// What each node knows of its earlier crashes when it starts.
     var witnesses: [Int32: any ReplayWitness] = [:]
     /// The disks of the nodes that were stopped.
-    private(set) var disks: [Int32: SimulatedDisk] = [:]
+    var disks: [Int32: SimulatedDisk] = [:]
+    /// False starts a single node as one without `--peers`.
+    var hasPeers = true
+    /// Whether the nodes that start from now on may stop themselves.
+    var allowsStops = false
+    /// Why nodes have stopped themselves, until they start again.
+    private(set) var stopReasons: [Int32: String] = [:]
     /// How many empty frames were sent to each node, whether it got them or not.
     private(set) var heartbeatsSent: [Int32: Int] = [:]
     private let voters: [VoterID]
@@ -46,7 +52,7 @@ final class ClusterFixture {
     private let network = Network()
     /// The pairs of nodes of which neither has the other's address.
     private var strangers: Set<Set<Int32>> = []
-    private var now = Instant.origin
+    private(set) var now = Instant.origin
 
     init(nodes: Int32, configure: @escaping (inout NodeConfiguration) -> Void = { _ in }) throws {
         voters = (1...nodes).map { VoterID(node: NodeID($0), directory: UInt64($0)) }
@@ -57,6 +63,14 @@ final class ClusterFixture {
         try run(until: "all nodes are ready") {
             members.values.allSatisfy { $0.node.isReady && $0.cores[0].gateway.metadata.featureLevel == configuration.features.upperBound }
         }
+    }
+
+    /// A stopped cluster with these disks.
+    init(disks: [Int32: SimulatedDisk], at now: Instant, configure: @escaping (inout NodeConfiguration) -> Void) {
+        voters = disks.keys.sorted().map { VoterID(node: NodeID($0), directory: UInt64($0)) }
+        self.disks = disks
+        self.now = now
+        self.configure = configure
     }
 
     deinit { for member in members.values { member.node.close() } }
@@ -77,10 +91,13 @@ final class ClusterFixture {
         configuration.limits.raft.commitNoticeInterval = .zero
         configuration.acceptsDataLoss = acceptingLoss.contains(id)
         configure(&configuration)
-        let environment = NodeFixtureEnvironment(disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now, replayWitness: witnesses[id])
+        stopReasons[id] = nil
+        let environment = NodeFixtureEnvironment(
+            disk: disks[id] ?? SimulatedDisk(seed: UInt64(id)), now: now, replayWitness: witnesses[id], mayStop: allowsStops)
         // Each call advances the seed. Without this, all nodes would draw the same election timeouts.
         for _ in 0..<100 * id { _ = environment.random(for: "") }
-        let node = try Node(configuration, features: allFeatures, environment: environment, peers: Links(network: network, sender: id))
+        let peers: any PeerLinks = hasPeers ? Links(network: network, sender: id) : NoPeers()
+        let node = try Node(configuration, features: allFeatures, environment: environment, peers: peers)
         for (otherID, other) in members {
             if contact ?? otherID == otherID { connect(node, other.node) } else { strangers.insert([id, otherID]) }
         }
@@ -97,9 +114,13 @@ final class ClusterFixture {
         let member = try #require(members[id])
         if checkpoints { member.node.checkpointAll {} }
         settle()
+        if members[id] != nil { remove(id, member, leaving: member.environment.simulatedDisk.kill()) }
+    }
+
+    private func remove(_ id: Int32, _ member: Member, leaving disk: SimulatedDisk) {
         member.node.close()
         members[id] = nil
-        disks[id] = member.environment.simulatedDisk.kill()
+        disks[id] = disk
         for other in members.values { other.node.disconnected(from: NodeID(id)) }
     }
 
@@ -109,6 +130,10 @@ final class ClusterFixture {
         for _ in 0..<1000 {
             let wakes = member.environment.wakes
             for core in member.cores { _ = core.turn(at: now) }
+            if let stop = member.environment.stop {
+                stopReasons[id] = stop.reason
+                return remove(id, member, leaving: stop.disk)
+            }
             if member.environment.wakes == wakes { return }
         }
         Issue.record("node \(id) never becomes idle")
@@ -157,9 +182,9 @@ final class ClusterFixture {
         try run(until: "time passes") { now >= end }
     }
 
-    /// Sends a request with a flexible version to node 1, and waits for the response.
-    func send<Response: ResponseMessage>(_ request: some RequestMessage, version: Int16) throws -> Response {
-        try response(from: try submit(request, version: version), version: version)
+    /// Sends a request with a flexible version, and waits for the response.
+    func send<Response: ResponseMessage>(_ request: some RequestMessage, version: Int16, to id: Int32 = 1) throws -> Response {
+        try response(from: try submit(request, version: version, to: id), version: version)
     }
 
     /// Whether node 1 closes the connection instead of responding.
@@ -169,9 +194,9 @@ final class ClusterFixture {
         return !output.closes.isEmpty && output.takeFrame() == nil
     }
 
-    private func submit(_ request: some RequestMessage, version: Int16) throws -> ScriptedOutput {
+    private func submit(_ request: some RequestMessage, version: Int16, to id: Int32 = 1) throws -> ScriptedOutput {
         let output = ScriptedOutput(highWatermark: 1 << 20)
-        let connection = try #require(members[1]).cores[0].gateway.connections.open(
+        let connection = try #require(members[id]).cores[0].gateway.connections.open(
             remote: "198.51.100.7:4242", listener: ListenerName("PLAINTEXT"), output: output, at: now)
         output.connection = connection
         var writer = WireWriter()

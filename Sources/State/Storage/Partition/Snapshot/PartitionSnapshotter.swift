@@ -22,8 +22,20 @@ struct PartitionSnapshotter {
                 applied: AppliedPosition(mark.position), ownerState: ownerState(mark.configuration, partition.image))
             return Self.steps(of: job)
         } catch {
+            if let failure = Self.lastingFailure(error) {
+                return Checkpoint(work: { CheckpointOutcome(isDurable: false, failure: failure) })
+            }
             partition.environment.log(.error, "checkpoint of Raft group \(partition.group) cannot start: \(error)")
             return nil
+        }
+    }
+
+    /// - Returns: nil for a shortage, which ends by itself.
+    private static func lastingFailure(_ error: RecordLogError) -> DiskError? {
+        switch error {
+        case .disk(let failure): failure.isShortage ? nil : failure
+        case .segmentMissing(let file, _): DiskError(.notFound, operation: "open", path: file)
+        default: nil
         }
     }
 
