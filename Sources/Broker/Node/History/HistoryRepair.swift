@@ -26,6 +26,8 @@ final class HistoryRepair: CoreService {
     private var problem: NodeProblem?
     /// Before this time, a node that has not responded may still be connecting.
     private var blameFrom: Instant?
+    /// No node has a checkpoint of the metadata, so an unclean election would be rejected.
+    private var isMetadataGone = false
 
     private var history: NodeHistory { node.history }
 
@@ -44,7 +46,8 @@ final class HistoryRepair: CoreService {
         if context.isHome, handled.metadata != losses { checkMetadata(after: losses) }
         if let poll {
             guard poll.isComplete || now >= poll.deadline else { return poll.deadline }
-            poll.finish(quarantine)
+            let others = poll.finish(quarantine)
+            if poll.groups.contains(.metadata) { isMetadataGone = isGone(others[.metadata] ?? []) }
             self.poll = nil
             if history.recoversAlone { recover(poll.groups) }
         }
@@ -105,6 +108,12 @@ final class HistoryRepair: CoreService {
         }
     }
 
+    /// A replica that has lost its checkpoint opens empty.
+    private func isGone(_ others: [ReplicaHistory]) -> Bool {
+        history.ledger.current.emptiedGroups.contains { $0.group == .metadata } && quarantine.history(of: .metadata)?.last == .zero
+            && others.allSatisfy { $0.last == .zero }
+    }
+
     private func describe(_ groups: ArraySlice<RaftGroupID>, namesAbsent: Bool) -> NodeProblem? {
         guard !groups.isEmpty else { return nil }
         var awaited = Set<NodeID>()
@@ -118,6 +127,8 @@ final class HistoryRepair: CoreService {
         let remedy =
             if !awaited.isEmpty {
                 "start node \(names), which may have the only copy; if its disk is lost, start it with an empty data directory"
+            } else if needsRecovery, isMetadataGone {
+                "no node has an intact checkpoint of the metadata: restore a backup, or restore from the archive"
             } else if needsRecovery {
                 "no other replica is sure to have the data: run `martlet cluster recover --execute` to continue with what is left. "
                     + "If this node has served clients from a backup, keep a copy of its data directory and start it empty instead"

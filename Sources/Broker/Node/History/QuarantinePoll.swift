@@ -36,11 +36,13 @@ struct QuarantinePoll {
     var isComplete: Bool { responses.byNode.withLock { $0.count } == cancellations.count }
 
     /// Stops waiting, and passes what has arrived to the quarantine.
-    func finish(_ quarantine: Quarantine) {
+    /// - Returns: what the other nodes have of each group.
+    func finish(_ quarantine: Quarantine) -> [RaftGroupID: [ReplicaHistory]] {
         for cancel in cancellations { cancel() }
         let received = responses.byNode.withLock { $0 }.filter { $0.histories != nil }
         let histories = Dictionary(grouping: received.flatMap { $0.histories ?? [] }, by: \.group)
         let responded = Set(received.map(\.node))
         for group in groups { quarantine.decide(group, others: histories[group] ?? [], responded: responded) }
+        return histories
     }
 }

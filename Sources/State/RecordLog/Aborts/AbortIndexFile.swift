@@ -21,13 +21,13 @@ package struct AbortIndexFile: Sendable {
     package func isServed(by index: AbortIndex, markersBelow limit: Int64) -> Bool { index.covers(offsets, markersBelow: limit) }
 
     /// Blocks.
-    /// - Returns: nil if the file is missing, damaged or outdated.
+    /// - Returns: nil if the file is missing, damaged, outdated or may not be read.
     package func load(markersBelow limit: Int64) throws(RecordLogError) -> AbortIndex? {
         do throws(DiskError) {
             let index = try disk.contents(path, max: AbortIndex.fileBytesMax).flatMap { AbortIndex(decoding: $0, for: path) }
             return index.flatMap { isServed(by: $0, markersBelow: limit) ? $0 : nil }
         } catch {
-            if error.kind == .notFound || error.isReadFailure { return nil }
+            if error.kind == .notFound || error.isReadFailure || error.isDenied { return nil }
             throw .disk(error)
         }
     }

@@ -190,7 +190,7 @@ struct SegmentReader: Sendable {
         return index
     }
 
-    /// - Returns: nil if the index file is missing or damaged.
+    /// - Returns: nil if the index file is missing, damaged or may not be read.
     mutating func readIndexFile() throws(RecordLogError) -> SegmentIndex? {
         guard mayHaveIndexFile else { return nil }
         var index: SegmentIndex?
@@ -198,7 +198,7 @@ struct SegmentReader: Sendable {
             let bytes = try disk.contents(indexPath, max: SegmentIndex.fileBytesMax)
             index = bytes.flatMap { SegmentIndex(decoding: $0, baseOffset: baseOffset) }
         } catch {
-            if error.kind != .notFound, !error.isReadFailure { throw .disk(error) }
+            if error.kind != .notFound, !error.isReadFailure, !error.isDenied { throw .disk(error) }
         }
         mayHaveIndexFile = index != nil
         index?.cut(to: size)
