@@ -51,7 +51,10 @@ struct DeleteAclsHandler: RequestHandler {
                         guard filter != nil, let acls = next.next() else {
                             return Self.failure(.invalidRequest, "Unknown patternFilter or entryFilter: no ACL can match it")
                         }
-                        return .with { $0.matchingAcls = acls.map(Self.describe) }
+                        return .with {
+                            $0.errorMessage = nil
+                            $0.matchingAcls = acls.map(Self.describe)
+                        }
                     })
             }
         }
@@ -59,6 +62,7 @@ struct DeleteAclsHandler: RequestHandler {
 
     private static func describe(_ rule: AccessRule) -> DeleteAclsResponse.DeleteAclsMatchingAcl {
         .with {
+            $0.errorMessage = nil
             $0.resourceType = rule.resource.type.rawValue
             $0.resourceName = rule.resource.name.text
             $0.patternType = rule.resource.names.rawValue

@@ -7,6 +7,10 @@ package import NIOCore
 /// Bytes arrive through ``received(_:at:)``. Complete requests go to the ``RequestServer`` at once, in order. Responses may be produced in
 /// any order, but are sent in request order. At a limit of `ConnectionLimits` the connection stops reading and starting requests, and it
 /// resumes at half of that limit. So a client that does not read its responses uses bounded memory and delays no other connection.
+///
+/// Kafka promises that a request sees the effects of the earlier ones on its connection. The requests of producers and consumers get that
+/// order from their partition or coordinator. An administrative write runs alone: it starts when all earlier requests have their
+/// responses, and the next request starts when it has its own.
 package final class Connection {
     package let id: ConnectionID
     /// The client's address, for logs and DescribeGroups.
@@ -51,6 +55,8 @@ package final class Connection {
     let establishedAt: Instant
     private(set) var lastReceived: Instant
     private var clientID = KnownClientID()
+    /// Whether the request that started last is an administrative write.
+    private var followsWrite = false
     /// This connection's part of ``CoreConnections/answerBytes``.
     private var responseBytesCounted = 0
 
@@ -235,12 +241,23 @@ extension Connection {
                 return
             case .invalidLength(let length): return close(.frameLength(length))
             case .frame(let frame):
+                let isWrite = RequestHead.isAdministrativeWrite(frame)
+                if isWrite || followsWrite, responses.count > 0 { return awaitEarlierResponses(before: frame) }
+                followsWrite = isWrite
                 memory.take(frame.readableBytes)
                 serve(frame, bytes: frame.readableBytes, at: now)
                 coreConnections.turnBudget.charge()
                 isShareSpent = coreConnections.turnBudget.isSpent && input.mayHoldRequest
             }
         }
+    }
+
+    private func awaitEarlierResponses(before frame: ByteBuffer) {
+        input.putBack(frame)
+        pause()
+        // Neither a long poll nor a held heartbeat may delay the request.
+        fetches.noteOtherRequest(in: ResponseSlot(responses.first + UInt64(responses.count)))
+        coreConnections.server.endWaits(of: self)
     }
 
     private func serve(_ frame: ByteBuffer, bytes: Int, at now: Instant) {
@@ -318,7 +335,7 @@ extension Connection {
     /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
     private var isRelieved: Bool {
         !isThrottled && !authentication.isVerifying && output.isWritable && responses.isRelieved(coreConnections.limits)
-            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty
+            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty && (input.deferred == nil || responses.count == 0)
     }
 
     /// Serves what an unauthenticated client has sent. See ``CoreConnections/serveUnauthenticatedSoon(_:)``.

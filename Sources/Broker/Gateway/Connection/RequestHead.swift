@@ -42,6 +42,18 @@ struct RequestHead {
         self.body = body
     }
 
+    /// Whether the request belongs to an API that the audit log records, and that producers and consumers do not use.
+    static func isAdministrativeWrite(_ frame: ByteBuffer) -> Bool {
+        switch frame.getInteger(at: frame.readerIndex, as: Int16.self).flatMap(ApiKey.init(rawValue:)) {
+        case .createTopics, .deleteTopics, .createPartitions, .deleteRecords, .alterConfigs, .incrementalAlterConfigs, .createAcls,
+            .deleteAcls, .alterClientQuotas, .alterUserScramCredentials, .createDelegationToken, .renewDelegationToken,
+            .expireDelegationToken, .deleteGroups, .offsetDelete, .alterShareGroupOffsets, .deleteShareGroupOffsets, .writeTxnMarkers,
+            .electLeaders, .alterPartitionReassignments, .alterReplicaLogDirs, .updateFeatures, .unregisterBroker:
+            true
+        default: false
+        }
+    }
+
     /// Kafka defines no tagged field for the header.
     private static let taggedFieldsMax = 1000
 

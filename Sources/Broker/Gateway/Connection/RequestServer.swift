@@ -16,8 +16,8 @@ package protocol RequestServer: AnyObject {
     /// Called for a new connection, before its first request.
     func connectionOpened(_ connection: Connection)
 
-    /// Asks for early responses to the requests that wait for records or for a rebalance, because the client has hung up. It may be called
-    /// several times.
+    /// Asks for early responses to the requests that wait for records or for a rebalance, because the client has hung up, or its next
+    /// request waits for them. It may be called several times.
     func endWaits(of connection: Connection)
 
     /// Called once when a connection has closed. Its pending requests need no response. ``CloseReason/peer`` means that the client closed

@@ -13,6 +13,8 @@ struct RequestStream {
     private var splitter = FrameSplitter()
     /// Received bytes, length prefixes included, that belong to no request that has started.
     private var unstartedBytes = 0
+    /// The next request, if it waits for the responses to all earlier ones.
+    private(set) var deferred: ByteBuffer?
     /// The latest request that a group's coordinator may keep waiting for a long time.
     private var latestGroupWait: ResponseSlot?
 
@@ -48,13 +50,20 @@ struct RequestStream {
     }
 
     mutating func next(frameBytesMax: Int) -> FrameSplitter.Step {
-        let step = splitter.next(frameBytesMax: frameBytesMax, trustsLength: false)
+        let step = deferred.take().map(FrameSplitter.Step.frame) ?? splitter.next(frameBytesMax: frameBytesMax, trustsLength: false)
         if case .frame(let frame) = step { unstartedBytes -= 4 + frame.readableBytes }
         return step
     }
 
+    /// Undoes ``next(frameBytesMax:)``.
+    mutating func putBack(_ frame: ByteBuffer) {
+        deferred = frame
+        unstartedBytes += 4 + frame.readableBytes
+    }
+
     /// Drops the received bytes.
     mutating func clear() {
+        deferred = nil
         splitter.clear()
         unstartedBytes = 0
     }
