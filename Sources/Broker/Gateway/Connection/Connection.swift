@@ -29,7 +29,7 @@ package final class Connection {
     package var fetches = ConnectionFetches()
     var produces = ConnectionProduces()
     /// By coordinator shard.
-    var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool) -> Void>] = [:]
+    var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool, _ hasMoved: Bool) -> Void>] = [:]
     var workerResponses = WorkerResponses()
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?

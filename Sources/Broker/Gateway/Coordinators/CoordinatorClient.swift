@@ -78,9 +78,7 @@ package final class CoordinatorClient: CorePart {
     ) {
         guard let shard = cluster.metadata.shards?.group(for: group) else { return done(.failure(.notCoordinator(leader: nil))) }
         let call = CoordinatorCall(shard: shard, bytes: bytes, onFullDisk: onFullDisk, operation: operation, again: again)
-        guard let request, let relay = request.context.relay else { return ask(call, for: request, until: nil, done) }
-        let askHere: (@escaping Reply<Value>) -> Void = { [unowned self] reply in ask(call, for: request, until: nil, reply) }
-        relay.serve(request, of: group, in: shard, ask: askHere, done: done)
+        ask(call, for: request, until: nil, done)
     }
 
     /// Lets a shard of the transaction coordinator decide on an operation for which no client waits.
@@ -119,36 +117,58 @@ package final class CoordinatorClient: CorePart {
         _ call: CoordinatorCall<Logic, Value>, _ number: Int, for request: Request?, until deadline: Instant?,
         _ done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
+        if let request, let relay = request.context.relay, relay.isForwarding(to: call.shard) {
+            if !relay.takesOver(request) { done(.failure(.notCoordinator(leader: nil))) }
+            return
+        }
         on(
             localNode.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
-                guard case .failure(.notCoordinator(let leader)) = result else {
-                    if case .failure = result { request?.context.isInDoubt = true }
+                guard case .failure(let error) = result else {
+                    request?.context.relay?.noteServed()
                     return done(result)
                 }
-                if let leader, leader != localNode.id { return done(result) }
-                let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
-                guard runtime.now < deadline, request?.connection.isAwaited ?? true else { return done(result) }
-                var call = call
-                call.operation = call.again ?? call.operation
-                retry(call, number, for: request, until: deadline, done)
+                if case .notCoordinator(let leader) = error {
+                    let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
+                    if leader == nil || leader == localNode.id, runtime.now < deadline, request?.connection.isAwaited ?? true {
+                        var call = call
+                        call.operation = call.again ?? call.operation
+                        return retry(call, number, for: request, until: deadline, done)
+                    }
+                } else {
+                    request?.context.isInDoubt = true
+                }
+                guard let request, request.context.relay?.mayRepeat(request, in: call.shard, after: error) == true else {
+                    return done(result)
+                }
+                retry(call, number, for: request, until: deadline, relayingAfter: error, done)
             })
     }
 
+    /// - Parameter miss: the error after which the request's relay is to repeat it; nil: this node's coordinator gets it again.
     @_semantics("optimize.sil.specialize.generic.never")
     private func retry<Logic, Value: Sendable>(
         _ call: CoordinatorCall<Logic, Value>, _ number: Int, for request: Request?, until deadline: Instant?,
-        _ done: @escaping (Result<Value, CoordinatorError>) -> Void
+        relayingAfter miss: CoordinatorError? = nil, _ done: @escaping (Result<Value, CoordinatorError>) -> Void
     ) {
-        let resume: (Bool) -> Void = { [weak self] isOvertaken in
-            guard !isOvertaken else { return done(.failure(.notCoordinator(leader: nil))) }
-            self?.send(call, number, for: request, until: deadline, done)
+        let resume: (Bool, Bool) -> Void = { [weak self] isOvertaken, hasMoved in
+            guard isOvertaken || hasMoved || miss != nil else {
+                self?.send(call, number, for: request, until: deadline, done)
+                return
+            }
+            if let request, request.context.relay?.takesOver(request, isOvertaken: isOvertaken) == true { return }
+            done(.failure(miss ?? .notCoordinator(leader: nil)))
         }
-        guard request?.connection.coordinatorRetries[call.shard]?.add(resume, as: number) ?? true else { return }
-        _ = runtime.setTimer(at: runtime.now + Self.electionRetry) {
-            guard let due = request?.connection.coordinatorRetries[call.shard]?.takeAll() else { return resume(false) }
-            for (operation, isOvertaken) in due { operation(isOvertaken) }
+        let release: (_ hasMoved: Bool) -> Void = { hasMoved in
+            guard let due = request?.connection.coordinatorRetries[call.shard]?.takeAll() else { return resume(false, hasMoved) }
+            for (operation, isOvertaken) in due { operation(isOvertaken, hasMoved) }
         }
+        let isFirst = request?.connection.coordinatorRetries[call.shard]?.add(resume, as: number) ?? true
+        // A relayed operation waits only until the later ones have missed the coordinator too.
+        if miss != nil, request?.connection.coordinatorRetries[call.shard]?.isComplete == true { return release(true) }
+        guard isFirst else { return }
+        let pause = miss == nil ? Self.electionRetry : localNode.limits.groups.electionWaitMax
+        _ = runtime.setTimer(at: runtime.now + pause) { release(false) }
     }
 
     /// Runs an operation that may give a transactional producer a new id. It is retried while the coordinator waits for the controller to

@@ -1,5 +1,5 @@
-/// Keeps the operations of one connection on one coordinator shard in order while they wait for an election. Otherwise an older commit
-/// could replace a newer one, or arrive after the heartbeat that gives its partition away.
+/// Keeps the operations of one connection on one coordinator shard in order while they wait for an election or for a
+/// ``CoordinatorRelay``. Otherwise an older commit could replace a newer one, or arrive after the heartbeat that gives its partition away.
 struct CoordinatorRetries<Operation> {
     private var issued = 0
     private var waiting: [(number: Int, operation: Operation)] = []
@@ -15,6 +15,9 @@ struct CoordinatorRetries<Operation> {
         waiting.append((number, operation))
         return waiting.count == 1
     }
+
+    /// Whether no waiting operation is overtaken.
+    var isComplete: Bool { waiting.allSatisfy { issued - $0.number < waiting.count } }
 
     /// Takes the waiting operations, in order. One is overtaken if a later one is not waiting, and so may have taken effect.
     mutating func takeAll() -> [(operation: Operation, isOvertaken: Bool)] {

@@ -101,8 +101,8 @@ package struct CoordinatorPlans {
 
     func offsetCommit(_ message: OffsetCommitRequest) -> Whole<OffsetCommitRequest>? {
         OffsetCommitHandler.refreshStaleMetadata(of: request, message, metadata)
-        // On a direct listener, a commit takes effect at most once. But librdkafka would repeat it by itself, after later ones.
-        let isRepeated = request.connection.forwarding != nil || ProvenClients.isLibrdkafka(request.connection.clientSoftware)
+        // On a direct listener, a member's commit takes effect at most once. Another client would repeat its commit after later ones.
+        let isRepeated = request.connection.forwarding != nil || message.memberId.isEmpty
         let retry: RetryRule = isRepeated ? .inOrder : .ifRejected
         return .whole(message, to: group(message.groupId), retry) { response in
             Self.code(of: response.topics.flatMap { $0.partitions.map(\.errorCode) })

@@ -84,6 +84,8 @@ final class DestinationQueues {
         advance(touched, isPauseOver: false)
     }
 
+    func hasParts(for shard: RaftGroupID) -> Bool { queues[.group(shard)] != nil }
+
     /// Drops all parts, because the connection has closed.
     func removeAll() {
         for queue in queues.values {

@@ -9,6 +9,7 @@ import Testing
         let startsTimer = [retries.add("second", as: second.number), retries.add("first", as: first.number)]
         let third = retries.issue()
         _ = retries.add("third", as: third.number)
+        #expect(retries.isComplete)
         let due = retries.takeAll()
         #expect(!second.mustWait && third.mustWait && startsTimer == [true, false])
         #expect(due.map { $0.operation } == ["first", "second", "third"])
@@ -20,6 +21,7 @@ import Testing
         let (first, _, third) = (retries.issue(), retries.issue(), retries.issue())
         _ = retries.add("first", as: first.number)
         _ = retries.add("third", as: third.number)
+        #expect(!retries.isComplete)
         let due = retries.takeAll()
         #expect(due.map { $0.isOvertaken } == [true, false])
     }

@@ -46,6 +46,8 @@ struct DeleteGroupsHandler: RequestHandler {
             for position in names.indices { collector.set(position, .policyViolation) }
             return
         }
+        // A relay repeats the whole request, and would not find a group that this node has deleted.
+        if names.count > 1 { request.context.relay = nil }
         let client = request.groupSession.client
         for (position, group) in names.enumerated() {
             coordinatorClient.onGroup(group, for: request) { groups, reply, decision in
