@@ -8,6 +8,8 @@ import time
 from harness.waiting import DEADLINE
 
 REQUEST_TIMED_OUT, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, TOPIC_ALREADY_EXISTS, NOT_CONTROLLER = 7, 14, 15, 16, 36, 41
+OBSERVER = "kafka-python-wire"
+"""The client id of a known library gets a node's own view: no request is relayed, and an unresponsive node is omitted early."""
 
 
 class CoordinatorMoved(AssertionError):
@@ -96,8 +98,8 @@ class Wire:
         self.correlation += 1
         return struct.pack(">hhi", key, version, self.correlation) + string(client_id)
 
-    def send(self, key: int, version: int, body: bytes) -> int:
-        self.frame(self.header(key, version) + body)
+    def send(self, key: int, version: int, body: bytes, client_id: str = "wire") -> int:
+        self.frame(self.header(key, version, client_id) + body)
         return self.correlation
 
     def read_exactly(self, count: int) -> bytes:
@@ -117,8 +119,8 @@ class Wire:
         body = self.read_exactly(size)
         return struct.unpack(">i", body[:4])[0], Reader(body[4:])
 
-    def call(self, key: int, version: int, body: bytes) -> Reader:
-        sent = self.send(key, version, body)
+    def call(self, key: int, version: int, body: bytes, client_id: str = "wire") -> Reader:
+        sent = self.send(key, version, body, client_id)
         got, reader = self.receive()
         assert got == sent, f"answer {got} to request {sent}"
         return reader
@@ -148,7 +150,7 @@ class Wire:
     def metadata(self, topics: list[str] | None) -> dict:
         """Metadata v4 without auto-creation; None asks for all topics."""
         names = b"\xff\xff\xff\xff" if topics is None else struct.pack(">i", len(topics)) + b"".join(map(string, topics))
-        r = self.call(3, 4, names + b"\0")
+        r = self.call(3, 4, names + b"\0", OBSERVER)
         r.i32()
         brokers = r.array(lambda: (r.i32(), r.string(), r.i32(), r.string()))
         cluster, controller = r.string(), r.i32()
@@ -227,7 +229,7 @@ class Wire:
     def list_offset(self, topic: str, partition: int, timestamp: int) -> tuple[int, int, int]:
         """ListOffsets v1: error code, timestamp and offset; timestamp -1 asks for the end, -2 for the beginning."""
         body = struct.pack(">i", -1) + struct.pack(">i", 1) + string(topic) + struct.pack(">iiq", 1, partition, timestamp)
-        r = self.call(2, 1, body)
+        r = self.call(2, 1, body, OBSERVER)
         return r.array(lambda: (r.string(), r.array(lambda: (r.i32(), r.i16(), r.i64(), r.i64()))))[0][1][0][1:]
 
     def init_producer_id(self) -> tuple[int, int]:

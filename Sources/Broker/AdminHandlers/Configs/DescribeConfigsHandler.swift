@@ -105,7 +105,7 @@ struct DescribeConfigsHandler: RequestHandler, Unaudited {
         case .broker:
             guard let id = Int32(name) else { throw OperationError(.invalidRequest, "Broker id must be an integer, but it is: \(name)") }
             // Only the node itself knows its static settings.
-            guard NodeID(id) == node || BrokerListing.singleAddressIDs.contains(NodeID(id)) && localNode.hasSingleAddressListeners else {
+            guard NodeID(id) == node || ClusterState.singleAddressIDs.contains(NodeID(id)) && localNode.hasSingleAddressListeners else {
                 throw OperationError(
                     .invalidRequest, "Unexpected broker id, expected \(node), but received \(id): send the request to that node")
             }

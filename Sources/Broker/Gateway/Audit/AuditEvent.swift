@@ -1,5 +1,6 @@
 import DisplayText
 import Environment
+import GroupCoordinator
 
 /// One entry of the audit log: who has tried what on which resources, and with which outcome. docs/reference/audit-log.md has the format.
 ///
@@ -39,23 +40,6 @@ package struct AuditEvent: Sendable {
         }
     }
 
-    /// What a client's id says about a request that both operators and applications send.
-    enum Sender: Sendable {
-        /// Java's `Admin` with its default id, Kafka Connect's, or Martlet's client.
-        case tool
-        /// Web UIs have "admin" in their ids, but so may an application.
-        case likelyTool
-        case application
-
-        init(clientID: String) {
-            if clientID.contains("adminclient") || clientID.hasPrefix("martlet") {
-                self = .tool
-            } else {
-                self = clientID.contains("admin") || clientID.contains("Admin") ? .likelyTool : .application
-            }
-        }
-    }
-
     /// The events of one kind that the log lacks since the previous one.
     struct Gap: Sendable {
         /// Omitted or lost.
@@ -83,7 +67,7 @@ package struct AuditEvent: Sendable {
     package let kind: Kind
     package var action: String
     /// Set if applications send such a change in their ordinary work. It then has a rate limit, and a limited list of resources.
-    var routineSender: Sender?
+    var routineSender: ClientRole?
     let client: Client
     private var resources: [Resource] = []
     private var omitted = 0

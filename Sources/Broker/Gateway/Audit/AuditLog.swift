@@ -1,4 +1,5 @@
 package import Environment
+import GroupCoordinator
 import Synchronization
 
 /// A node's audit log. Any thread may record an event, and none waits for the output: a worker thread formats and writes the lines.
@@ -21,7 +22,7 @@ package final class AuditLog: Sendable {
         var hasSucceeded: Bool
         /// Routine changes have a budget for each action and sender, so that an application's requests do not displace an operator's.
         var action: String?
-        var sender: AuditEvent.Sender?
+        var sender: ClientRole?
         var client: [String] = []
     }
 

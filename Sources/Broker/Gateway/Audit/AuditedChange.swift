@@ -1,5 +1,6 @@
 package import ClusterMetadata
 import Environment
+import GroupCoordinator
 package import KafkaProtocol
 
 /// Declares that a ``RequestHandler`` or an ``AdminHandler`` has no audit event, because it makes no administrative change.
@@ -38,10 +39,7 @@ package struct AuditScope {
     fileprivate let clientID: String
     fileprivate let log: AuditLog
 
-    fileprivate var sender: AuditEvent.Sender { AuditEvent.Sender(clientID: clientID) }
-
-    /// Martlet's commands share their id with the consumers of its library, and need no exemption: each run has a new connection.
-    private var mayResetRepeatedly: Bool { clientID.hasPrefix("martlet") ? clientID == "martlet-console" : sender != .application }
+    fileprivate var sender: ClientRole { ClientRole(clientID: clientID) }
 
     /// A commit by a non-member. The protocol does not tell a reset from the commit of a consumer that assigns its own partitions, but such
     /// a consumer commits again and again on one connection.
@@ -50,7 +48,7 @@ package struct AuditScope {
         let committer = Committer(connection: connection.id, group: Name(group).hashValue)
         let now = connection.coreConnections.environment.clock.now
         // With a full table, `admit` would reject a first commit too.
-        if log.commits.isExhausted(committer, at: now), !mayResetRepeatedly {
+        if log.commits.isExhausted(committer, at: now), !ClientRole.mayResetRepeatedly(clientID) {
             log.skipRepetition()
             return nil
         }

@@ -1,4 +1,5 @@
 package import Environment
+import GroupCoordinator
 package import KafkaProtocol
 package import NIOCore
 
@@ -21,7 +22,7 @@ package final class Connection {
     /// Set by authentication.
     package var principal: Principal = .anonymous { didSet { identifyClient() } }
     /// Set by ApiVersions v3 and later (KIP-511); nil for older clients.
-    package var clientSoftware: ClientSoftware?
+    package var clientSoftware: ClientSoftware? { didSet { clientID.traits = nil } }
     package private(set) var counters = ConnectionCounters()
 
     var authentication = ConnectionAuthentication()
@@ -94,6 +95,14 @@ package final class Connection {
 
     /// The client id of the latest request, if any.
     package var latestClientID: String? { clientID.clientID }
+
+    /// What the client's library is known to tolerate.
+    var traits: ClientTraits {
+        if let known = clientID.traits { return known }
+        let traits = ClientTraits(software: clientSoftware.map { ($0.name, $0.version) }, clientID: latestClientID ?? "")
+        clientID.traits = traits
+        return traits
+    }
 
     /// Requests started and not yet answered.
     package var requestsInFlight: Int { responses.count }

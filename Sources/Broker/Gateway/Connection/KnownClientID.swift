@@ -1,3 +1,4 @@
+import GroupCoordinator
 import KafkaProtocol
 import NIOCore
 
@@ -18,12 +19,15 @@ struct KnownClientID {
     private(set) var clientID: String?
     /// The encoded client id, with its length prefix. Empty before the first request.
     private var bytes: [UInt8] = []
+    /// Nil until they are needed, and after the client id or the software has changed.
+    var traits: ClientTraits?
 
     mutating func remember(_ clientID: String?, from frame: ByteBuffer) {
         let length = 2 + (clientID?.utf8.count ?? 0)
         guard let slice = frame.getBytes(at: frame.readerIndex + Self.fixedBytes, length: length) else { return }
         self.clientID = clientID
         bytes = slice
+        traits = nil
     }
 
     /// Parses a header that has the known client id and no tagged fields. Nil means that the full parser must read it.

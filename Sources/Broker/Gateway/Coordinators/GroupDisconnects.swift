@@ -11,6 +11,7 @@ package final class GroupDisconnects {
         var connection: ConnectionID
         var members: [GroupSession.Member]
         var client: ClientPlace
+        var traits: ClientTraits
         var closedAt: Instant
         /// Whether the client also fetched over this connection, in which case it may have had no other.
         var wasForAll: Bool
@@ -65,9 +66,8 @@ package final class GroupDisconnects {
     /// Responses are sent in request order, so a held heartbeat must not delay a later request.
     func releaseHeldHeartbeat(before request: Request) {
         guard let session = request.connection.groupSession, session.held != nil else { return }
-        if session.client.holding == .timesOut, request.apiKey == .heartbeat || request.apiKey == .consumerGroupHeartbeat {
-            session.client.hasRepeatedHeartbeat = true
-        }
+        let isHeartbeat = request.apiKey == .heartbeat || request.apiKey == .consumerGroupHeartbeat
+        if isHeartbeat, !session.client.traits.contains(.toleratesShortIntervals) { session.client.hasRepeatedHeartbeat = true }
         releaseHeldHeartbeat(on: request.connection)
     }
 
@@ -98,8 +98,8 @@ package final class GroupDisconnects {
         closedInWindow += 1
         unreported.append(
             Disconnect(
-                connection: connection.id, members: session.members, client: ClientPlace(connection), closedAt: now,
-                wasForAll: connection.fetches.hasFetched))
+                connection: connection.id, members: session.members, client: ClientPlace(connection), traits: session.client.traits,
+                closedAt: now, wasForAll: connection.fetches.hasFetched))
         guard unreported.count == 1 else { return }
         _ = runtime.setTimer(at: now + Self.disconnectDelay) { [weak self] in self?.reportDisconnects() }
     }
@@ -147,7 +147,7 @@ package final class GroupDisconnects {
         let now = runtime.now
         clientTracer.search(for: disconnects.map { LostClient($0.client, ago: now - $0.closedAt) }) { [weak self] traces in
             for (disconnect, trace) in zip(disconnects, traces) where trace.hasLostOthers || disconnect.wasForAll {
-                let isBack = trace.isBack && !ProvenClients.connectsAllTheTime(clientID: disconnect.client.clientID)
+                let isBack = trace.isBack && !disconnect.traits.contains(.connectsAllTheTime)
                 if !isBack { self?.report(disconnect, isGone: true) }
             }
         }

@@ -46,10 +46,9 @@ final class CoordinatorRelay {
         guard !connection.isForwarded else { return false }
         var hasMembers: Bool { connection.groupSession?.relay?.hasMembers == true }
         // A consumer with assigned partitions looks the same.
-        var isAdmin: Bool { connection.groupSession?.members.isEmpty != false && ProvenClients.isLibrdkafka(connection.clientSoftware) }
+        var isAdmin: Bool { connection.groupSession?.members.isEmpty != false && !connection.traits.contains(.retriesElsewhere) }
         return switch request.apiKey {
-        case .joinGroup, .syncGroup, .heartbeat:
-            hasMembers || !ProvenClients.followsCoordinator(request.groupSession.client, software: connection.clientSoftware)
+        case .joinGroup, .syncGroup, .heartbeat: hasMembers || !connection.traits.contains(.membersFollowCoordinator)
         case .leaveGroup: hasMembers
         case .offsetCommit, .offsetFetch: hasMembers || isAdmin
         case .describeGroups, .consumerGroupDescribe, .deleteGroups, .offsetDelete, .listOffsets: !hasMembers && isAdmin
@@ -60,7 +59,8 @@ final class CoordinatorRelay {
     private func forward(_ request: Request) -> Bool {
         if request.apiKey == .joinGroup || request.apiKey == .syncGroup || request.apiKey == .heartbeat { hasMembers = true }
         // No request, not even a leave while the node stops, may overtake a commit.
-        if forwardsMembers, !isPending(localCommit, beside: request), forwarder.relaysMembers || isPending(forwardedCommit, beside: request),
+        if forwardsMembers, !isPending(localCommit, beside: request),
+            forwarder.relaysMembers || isPending(forwardedCommit, beside: request),
             let session, forwarder.forwardByRule(request, in: session)
         {
             if request.apiKey == .offsetCommit { forwardedCommit = request.slot }
@@ -116,7 +116,7 @@ final class CoordinatorRelay {
 
     /// Nil if the request must not be forwarded.
     private func openSession(for request: Request) -> ForwardingSession? {
-        guard request.connection.isOpen, forwarder.cluster.expects(.forwarding) else { return nil }
+        guard request.connection.isOpen, forwarder.cluster.nodeCount > 1, forwarder.cluster.expects(.forwarding) else { return nil }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         if hasMembers {
             guard hasServed, forwarder.relaysMembers, !session.wasPaused else { return nil }

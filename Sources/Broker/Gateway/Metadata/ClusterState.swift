@@ -6,6 +6,10 @@ package import Replication
 
 /// What one core knows of the cluster: the newest metadata, its topics' settings, and which nodes clients can reach. Confined to its core.
 package final class ClusterState {
+    /// The ids under which a single-address listener presents the cluster. Only the first leads and coordinates. A client
+    /// connects to two or three others while it recovers from a failure, and some must remain unused.
+    package static let singleAddressIDs = (0..<8 as Range<Int32>).map { NodeID(NodeID.singleAddress.rawValue + $0) }
+
     private let localNode: LocalNode
     private let liveCluster: LiveCluster
     private let metadataCell: MetadataCell
@@ -107,11 +111,12 @@ package final class ClusterState {
     /// The nodes that responses must not list: those that have long been unresponsive, and those that serve no client.
     var unlistedNodes: Set<NodeID> { metadata.nodesServingNoClient.union(liveCluster.absent) }
 
-    /// The same for one client. See ``BrokerListing``.
+    /// The same for one client. A consumer of any library tolerates early unlisting, which makes librdkafka look for its coordinator.
     func nodes(unlistedFor request: Request, keepsSilent: Bool = false) -> Set<NodeID> {
-        let isEarly = !keepsSilent && BrokerListing.omitsSilentNodesEarly(on: request.connection)
+        let traits = request.connection.traits
+        let isEarly = !keepsSilent && (request.connection.fetches.hasFetched || traits.contains(.toleratesEarlyUnlisting))
         let absent = isEarly ? unlistedNodes : metadata.nodesServingNoClient.union(liveCluster.longAbsent)
-        return BrokerListing.omitsStoppedNodesAtOnce(for: request) ? absent.union(presence.gone) : absent
+        return traits.contains(.skipsStoppedNodes) ? absent.union(presence.gone) : absent
     }
 
     /// The controller's id for a response; -1 if there is no controller among the listed nodes.
@@ -122,10 +127,10 @@ package final class ClusterState {
         return node.rawValue
     }
 
-    /// Whether the client sees all of ``BrokerListing/singleAddressIDs``. Fewer than three nodes survive no failure anyway.
+    /// Whether the client sees all of ``singleAddressIDs``. Fewer than three nodes survive no failure anyway.
     package func listsSpareBrokers(for request: Request) -> Bool {
         localNode.isSingleAddress(request.context.listener) && metadata.nodes.count >= 3
-            && BrokerListing.needsSpareBrokers(request.connection.clientSoftware)
+            && request.connection.traits.contains(.needsSpareBrokers)
     }
 
     /// Whether a client that wants this broker has reached the right node.
@@ -134,7 +139,7 @@ package final class ClusterState {
     /// Whether these are all brokers of the request's single-address listener. An assignment to them lets the cluster choose.
     package func meansWholeCluster(_ brokers: [NodeID], in request: Request) -> Bool {
         localNode.isSingleAddress(request.context.listener) && !brokers.isEmpty && Set(brokers).count == brokers.count
-            && brokers.allSatisfy { BrokerListing.singleAddressIDs.contains($0) && metadata.nodes[$0] == nil }
+            && brokers.allSatisfy { Self.singleAddressIDs.contains($0) && metadata.nodes[$0] == nil }
     }
 
     /// The broker that leads and coordinates everything on a single-address listener, at this node's advertised address.
@@ -155,7 +160,7 @@ package final class ClusterState {
     package func nodes(listedFor request: Request, withAbsent: Bool = false, keepsSilent: Bool = false) -> [ListedNode] {
         if let broker = singleBroker(for: request) {
             guard listsSpareBrokers(for: request) else { return [broker] }
-            return BrokerListing.singleAddressIDs.map { id in
+            return Self.singleAddressIDs.map { id in
                 var listed = broker
                 listed.record.id = id
                 return listed

@@ -55,7 +55,7 @@ struct AddressVisitor: Sendable {
         _ address: BrokerAddress, expecting node: NodeID, _ options: ClientOptions, _ loops: MultiThreadedEventLoopGroup
     ) async -> Arrival {
         let image = metadata()
-        let shared = BrokerListing.singleAddressIDs.first { image.nodes[$0] == nil }
+        let shared = ClusterState.singleAddressIDs.first { image.nodes[$0] == nil }
         let others = image.nodes.keys.filter { $0 != node && $0 != own }.sorted()
         let examination = Examination(addresses: [], options: options, loops: loops)
         for broker in [node, shared, own].compactMap(\.self) + others {

@@ -31,6 +31,8 @@ final class GroupHistory {
     let places: [PartitionPlace]
     /// Whether the members rejoin when they lose their coordinator.
     var hasRejoiningMembers = false
+    /// Whether clients commit without joining. A former coordinator repeats their commits.
+    var hasNonMembers = false
     /// Whether the group has a committed offset. If so, it cannot expire, which would restart its generations.
     private(set) var isAnchored = false
     /// The newest generation that any client has seen.

@@ -70,6 +70,7 @@ struct GroupTraffic: Sendable {
         }
         for number in 0..<committers {
             let history = Self.history(of: "simple-\(number / 2)", in: world)
+            history.hasNonMembers = true
             world.add { OffsetCommitter(index: $0, history: history, traffic: self, nodes: nodes, random: $1) }
         }
         for _ in 0..<keepers {

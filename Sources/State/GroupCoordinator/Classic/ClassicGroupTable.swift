@@ -65,7 +65,7 @@ final class ClassicGroupTable {
     /// Records a request from the member, which restarts its session.
     func touch(_ member: LiveMember, in group: LiveGroup, from client: GroupClient, for purpose: LiveMember.Purpose, at now: Instant) {
         // A relayed member never lost its own connection, so it says nothing about how long the others need.
-        let isRelayed = client.isForwarded && !client.isProven
+        let isRelayed = client.isForwarded && !client.traits.contains(.toleratesHeldHeartbeats)
         if member.connection == nil, !isRelayed { noteReconnection(of: client, to: group, at: now) }
         member.touch(from: client, for: purpose, at: now)
     }
@@ -99,8 +99,8 @@ final class ClassicGroupTable {
         guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
         for member in group.inOrder where member.connection == nil {
             var deadline = now + member.sessionTimeout
-            // The image has no library names. Sarama shows in its default client id, or in the library of the member that has reconnected.
-            if client.mayBeSarama || member.info.clientID == "sarama" { deadline = max(deadline, wait.promptUntil) }
+            // The image has no library names. The member that has reconnected stands for the others.
+            if !client.traits.contains(.reconnectsPromptly) { deadline = max(deadline, wait.promptUntil) }
             member.sessionDeadline = min(member.sessionDeadline, deadline)
             deadlines.watchSession(of: member, in: group, at: now)
         }

@@ -135,7 +135,8 @@ final class ConsumerGroupTable: MemberTable {
         noteReconnection(to: group, at: now) { other, wait in
             let info = group.logged(other).info
             let deadline = now + sessionTimeout(of: info, in: group)
-            return info.classic != nil && info.clientID == "sarama" ? max(deadline, wait.promptUntil) : deadline
+            // The image does not say which library a classic member uses.
+            return info.classic != nil ? max(deadline, wait.promptUntil) : deadline
         }
     }
 

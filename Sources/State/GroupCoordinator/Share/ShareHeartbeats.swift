@@ -83,7 +83,7 @@ package struct ShareHeartbeats {
         }
         let (group, member) = try enroll(request, from: client, &decision)
         member.pace.noteHeartbeat(
-            of: client.holding, isReconnected: member.connection.map { $0 != client.connection } ?? false,
+            of: client.traits, isReconnected: member.connection.map { $0 != client.connection } ?? false,
             crowd: table.load.members(sharingWithGroupOf: group.members.count), settings.timing, state.limits)
         member.connection = client.connection
         table.renew(member, in: group, session: settings.timing.sessionTimeout, interval: member.pace.interval, at: decision.now)

@@ -3,6 +3,7 @@ import Authentication
 import Authorization
 import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
@@ -90,7 +91,7 @@ import Testing
     private func routine(_ action: String, of clientID: String) -> AuditEvent {
         var event = event(.change, .succeeded)
         event.action = action
-        event.routineSender = AuditEvent.Sender(clientID: clientID)
+        event.routineSender = ClientRole(clientID: clientID)
         return event
     }
 

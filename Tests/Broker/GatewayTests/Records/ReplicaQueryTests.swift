@@ -1,4 +1,5 @@
 import Environment
+import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
@@ -25,6 +26,8 @@ struct ReplicaQueryTests {
     @Test func aFollowerChecksTheEpochAndListsOffsetsOnlyForDebugging() throws {
         try awaitEnd(1)
         let client = try ClusterConnection(to: 2, of: script.cluster)
+        // A query of an unknown library would be relayed to the leader.
+        client.connection.clientSoftware = ClientSoftware(name: "apache-kafka-java", version: "4.3.0")
         func listEnd(epoch: Int32, replica: Int32 = -1) throws -> ListOffsetsResponse.ListOffsetsPartitionResponse {
             var request = ListOffsetsRequest.with { $0.replicaId = replica }
             let partition = ListOffsetsRequest.ListOffsetsPartition.with { ($0.timestamp, $0.currentLeaderEpoch) = (-1, epoch) }

@@ -29,17 +29,17 @@ import Testing
 
     @Test func aSilentNodeStaysListedAsLongAsInKafkaForClientsThatCacheCoordinators() throws {
         let cluster = try ClusterFixture(nodes: 3)
-        let clients = try ["some-wrapper", "librdkafka", "apache-kafka-java"].map { name in
+        let clients = try ["some-wrapper", "librdkafka", "apache-kafka-java", nil].map { (name: String?) in
             let client = try ClusterConnection(to: 1, of: cluster)
-            _ = try client.send(hello(name), version: 3)
+            if let name { _ = try client.send(hello(name), version: 3) }
             return client
         }
         _ = try clients[1].send(NodeFixture.fetch(from: 0), version: 12)
         cluster.paused = [3]
         try cluster.advance(by: .seconds(4))
-        #expect(try clients.map { try metadata($0).brokers.count } == [3, 2, 2])
+        #expect(try clients.map { try metadata($0).brokers.count } == [3, 2, 2, 3])
         try cluster.advance(by: .seconds(7))
-        #expect(try clients.map { try metadata($0).brokers.count } == [2, 2, 2])
+        #expect(try clients.map { try metadata($0).brokers.count } == [2, 2, 2, 2])
     }
 
     @Test func aConsumerRefreshesAgainWhenNoConnectionListsTheSilentNode() throws {

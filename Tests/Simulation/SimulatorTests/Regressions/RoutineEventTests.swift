@@ -39,10 +39,10 @@ import Testing
     }
 
     /// The pause is long enough to end all other forwarding on the connection.
-    @Test func aPausedCoordinatorRelaysLibrdkafkasAdminCalls() throws {
+    @Test(arguments: ["librdkafka", "ClickHouse", nil]) func aPausedCoordinatorRelaysLibrdkafkasAdminCalls(software: String?) throws {
         let coordinator = try leadingNode(of: RaftGroupID(1))
         let link = try cluster.connect(to: coordinator)
-        link.introduce(as: "librdkafka", version: "2.16.0", cluster.world)
+        if let software { link.introduce(as: software, version: "2.16.0", cluster.world) }
         var commit = OffsetCommitRequest.with { $0.groupId = "g" }
         commit.topics = [.with { ($0.name, $0.partitions) = (cluster.world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
         _ = try send(commit, version: 8, on: link)
@@ -169,7 +169,8 @@ import Testing
         #expect(succeeded.allSatisfy { $0 == true })
     }
 
-    @Test(arguments: ["librdkafka", "apache-kafka-java"]) func aPausedLeaderRelaysOnlyLibrdkafkasOffsetQueries(software: String) throws {
+    @Test(arguments: ["librdkafka", "ClickHouse", "apache-kafka-java"])
+    func aPausedLeaderRelaysOffsetQueriesUnlessTheClientRetriesThem(software: String) throws {
         let before = try #require(leader(of: cluster.partition))
         let link = try cluster.connect(to: 1)
         link.introduce(as: software, version: "2.16.0", cluster.world)
@@ -181,10 +182,10 @@ import Testing
         func succeeds() throws -> Bool { try send(query, version: 7, on: link).topics[0].partitions[0].errorCode.isNone }
         try #require(try succeeds())
         pause(1, seconds: 4)
-        #expect(try succeeds() == (software == "librdkafka"))
+        #expect(try succeeds() == (software != "apache-kafka-java"))
         try cluster.run(until: "node 1 leads again") { leader(of: cluster.partition)?.node == NodeID(1) }
         try #require(leader(of: cluster.partition) != before)
-        #expect(try succeeds() == (software == "librdkafka"))
+        #expect(try succeeds() == (software != "apache-kafka-java"))
     }
 
     @Test func aStoppedNodeIsOmittedAtOnceOnlyForJavaAndSarama() throws {

@@ -55,7 +55,7 @@ struct ConsumerLifeTests {
         }
 
         private func add() {
-            let consumer = TestConsumer(coordinator, "m\(serial)", holding: serial % 3 == 0 ? .untested : .waits)
+            let consumer = TestConsumer(coordinator, "m\(serial)", traits: serial % 3 == 0 ? [] : .toleratesShortIntervals)
             consumer.assignor = "uniform"
             if serial % 2 == 0 { consumer.expression = "t.*" }
             consumers.append(consumer)

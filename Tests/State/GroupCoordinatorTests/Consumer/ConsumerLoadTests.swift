@@ -10,7 +10,7 @@ import Testing
 struct ConsumerLoadTests {
     private static func interval(crowd: Int) -> Int32 {
         var pace = HeartbeatPace()
-        pace.noteHeartbeat(of: .waits, isReconnected: false, crowd: crowd, TestCatalog().timing, GroupLimits())
+        pace.noteHeartbeat(of: .toleratesShortIntervals, isReconnected: false, crowd: crowd, TestCatalog().timing, GroupLimits())
         return pace.advertise()
     }
 
@@ -20,7 +20,7 @@ struct ConsumerLoadTests {
 
     @Test func librdkafkaHasTheWholeConfiguredIntervalToReceiveAResponse() {
         let coordinator = TestCoordinator.withTopic()
-        let member = coordinator.stableConsumers("a", holding: .timesOut)[0]
+        let member = coordinator.stableConsumers("a")[0]
         #expect(member.send().value?.heartbeatIntervalMs == 5000)
     }
 
@@ -29,9 +29,9 @@ struct ConsumerLoadTests {
         limits.heartbeatRateMax = 20
         let coordinator = TestCoordinator.withTopic(limits: limits)
         coordinator.comparesImages = false
-        let members = (0..<40).map { TestConsumer(coordinator, "m\($0)", holding: .waits) }
+        let members = (0..<40).map { TestConsumer(coordinator, "m\($0)", traits: .toleratesShortIntervals) }
         let intervals = members.map { $0.join().value?.heartbeatIntervalMs }
-        let small = TestConsumer(coordinator, "small", holding: .waits).sendFull { $0.groupId = "other" }
+        let small = TestConsumer(coordinator, "small", traits: .toleratesShortIntervals).sendFull { $0.groupId = "other" }
         #expect(intervals.first == 300 && intervals.last == 4800 && small.value?.heartbeatIntervalMs == 300)
         let load = coordinator.logic.consumer.table.load
         for member in members.suffix(10) { member.leave() }
@@ -44,7 +44,7 @@ struct ConsumerLoadTests {
     @Test(arguments: [30, 150]) func javaGetsPartitionsThatAreFreedTogetherInOneResponse(gap: Int) {
         let coordinator = TestCoordinator.withTopic(partitions: 6)
         let owners = coordinator.stableConsumers("a", "b")
-        let newcomer = TestConsumer(coordinator, "c", holding: .waits)
+        let newcomer = TestConsumer(coordinator, "c", traits: .toleratesShortIntervals)
         // With this assignor, each owner gives up one partition.
         newcomer.assignor = "uniform"
         newcomer.join()
@@ -66,7 +66,7 @@ struct ConsumerLoadTests {
         let count = measures ? 10_000 : 300
         let coordinator = TestCoordinator.withTopic(partitions: Int32(count * 10))
         coordinator.comparesImages = false
-        let members = (0..<count).map { TestConsumer(coordinator, "m\($0)", holding: .timesOut) }
+        let members = (0..<count).map { TestConsumer(coordinator, "m\($0)") }
         for member in members { member.join() }
         // The first result is for the first member alone, and is dropped.
         coordinator.runJobs()

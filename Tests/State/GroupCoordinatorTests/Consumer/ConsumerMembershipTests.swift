@@ -102,14 +102,14 @@ struct ConsumerMembershipTests {
         #expect(a.partitions == [0, 1])
     }
 
-    @Test(arguments: [false, true]) func onlyANamedLibraryMustAcknowledgeBeforeItsStepOnANewConnection(isNamed: Bool) {
+    @Test(arguments: [false, true]) func onlyALibraryMustAcknowledgeBeforeItsStepOnANewConnection(isLibrary: Bool) {
         let a = TestConsumer(coordinator, "a")
-        a.client.isNamed = isNamed
+        a.client.reusesConnections = isLibrary
         a.join()
         TestConsumer(coordinator, "b").join()
         a.reconnect()
         a.send()
-        #expect(a.partitions.count == (isNamed ? 4 : 2))
+        #expect(a.partitions.count == (isLibrary ? 4 : 2))
     }
 
     @Test func aRepeatedAcknowledgementGetsTheGainThatWasLost() {
@@ -324,7 +324,7 @@ struct ConsumerMembershipTests {
     }
 
     @Test func theRestartOfACrashedStaticMemberWaitsAndThenTakesOver() {
-        let a = coordinator.stableConsumers("a", holding: .waits, isStatic: true)[0]
+        let a = coordinator.stableConsumers("a", traits: .toleratesShortIntervals, isStatic: true)[0]
         let restarted = TestConsumer(coordinator, "b", instance: "i-a")
         a.sendFull()
         a.disconnect(isGone: true)

@@ -206,7 +206,7 @@ struct ConsumerTargetTests {
     // MARK: - Held heartbeats
 
     @Test func aHoldEndsWithinTheIntervalThatTheClientKnows() {
-        let a = TestConsumer(coordinator, "a", holding: .waits)
+        let a = TestConsumer(coordinator, "a", traits: .toleratesShortIntervals)
         #expect(a.join().value?.heartbeatIntervalMs == 300)
         let held = a.acknowledge()
         coordinator.advance(.milliseconds(199))
@@ -216,8 +216,8 @@ struct ConsumerTargetTests {
     }
 
     @Test func heldMembersHearOfAJoinAndALeaveWithoutDelay() {
-        let a = coordinator.stableConsumers("a", holding: .waits)[0]
-        let b = TestConsumer(coordinator, "b", holding: .waits)
+        let a = coordinator.stableConsumers("a", traits: .toleratesShortIntervals)[0]
+        let b = TestConsumer(coordinator, "b", traits: .toleratesShortIntervals)
         a.send()
         b.join()
         let held = b.acknowledge()
@@ -233,7 +233,7 @@ struct ConsumerTargetTests {
     }
 
     @Test func aMemberThatOwesAnAcknowledgementIsNotHeld() {
-        let a = TestConsumer(coordinator, "a", holding: .waits)
+        let a = TestConsumer(coordinator, "a", traits: .toleratesShortIntervals)
         a.join()
         #expect(!a.send().isOpen && a.acknowledge().isOpen)
         TestConsumer(coordinator, "b").join()
@@ -242,7 +242,7 @@ struct ConsumerTargetTests {
     }
 
     @Test func aReleasedHeartbeatKeepsTheEpochOfTheCommitBehindIt() {
-        let a = coordinator.stableConsumers("a", holding: .waits)[0]
+        let a = coordinator.stableConsumers("a", traits: .toleratesShortIntervals)[0]
         let held = a.send()
         TestConsumer(coordinator, "b").sendFull { $0.subscribedTopicNames = ["other"] }
         coordinator.perform { $0.releaseHeartbeat(of: "a", in: "g", &$1) }
@@ -252,7 +252,7 @@ struct ConsumerTargetTests {
     // MARK: - Closed connections
 
     @Test(arguments: [(true, 3), (false, 12)]) func aDisconnectedMemberIsReplacedEarly(isGone: Bool, seconds: Int) {
-        let members = coordinator.stableConsumers("a", "b", holding: .waits)
+        let members = coordinator.stableConsumers("a", "b", traits: .toleratesShortIntervals)
         members[0].sendFull()
         members[0].disconnect(isGone: isGone)
         coordinator.advance(.seconds(seconds) - .milliseconds(100))

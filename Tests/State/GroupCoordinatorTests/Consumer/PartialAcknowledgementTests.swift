@@ -10,8 +10,8 @@ import Testing
 @Suite struct PartialAcknowledgementTests {
     private let coordinator = TestCoordinator.withTopic()
 
-    private func joinTwo(first holding: HeartbeatHolding) throws -> (TestConsumer, TestConsumer) {
-        let (a, b) = (TestConsumer(coordinator, "a", holding: holding), TestConsumer(coordinator, "b"))
+    private func joinTwo(first traits: ClientTraits) throws -> (TestConsumer, TestConsumer) {
+        let (a, b) = (TestConsumer(coordinator, "a", traits: traits), TestConsumer(coordinator, "b"))
         a.join()
         try #require(a.partitions == [0, 1, 2, 3])
         b.join()
@@ -19,7 +19,7 @@ import Testing
     }
 
     @Test func javaMustRevokeThePartitionsThatItIsAboutToTake() throws {
-        let (a, b) = try joinTwo(first: .waits)
+        let (a, b) = try joinTwo(first: .toleratesShortIntervals)
         let epoch = a.epoch
         a.send { $0.topicPartitions = [] }
         #expect(a.partitions == [0, 1] && a.epoch == epoch)
@@ -37,7 +37,7 @@ import Testing
 
     /// It may never have received those partitions, and would then see nothing to acknowledge.
     @Test func aFullHeartbeatOfJavaFreesThemAtOnce() throws {
-        let (a, b) = try joinTwo(first: .waits)
+        let (a, b) = try joinTwo(first: .toleratesShortIntervals)
         a.sendFull { $0.topicPartitions = [] }
         b.send()
         #expect(b.partitions == [2, 3])
@@ -45,7 +45,7 @@ import Testing
 
     /// A heartbeat without a list comes from a member that has accepted its assignment, and waits for its application.
     @Test(arguments: [false, true]) func aStartingLibrdkafkaMemberFreesThemOnlyWhenItListsNoPartitionsAgain(listsNone: Bool) throws {
-        let (a, b) = try joinTwo(first: .timesOut)
+        let (a, b) = try joinTwo(first: [])
         a.sendFull { $0.topicPartitions = [] }
         b.send()
         #expect(a.partitions == [0, 1] && b.partitions.isEmpty)
@@ -54,9 +54,8 @@ import Testing
         #expect(b.partitions == (listsNone ? [2, 3] : []))
     }
 
-    @Test(arguments: [HeartbeatHolding.timesOut, .untested])
-    func otherClientsFreeThemAtOnce(holding: HeartbeatHolding) throws {
-        let (a, b) = try joinTwo(first: holding)
+    @Test func otherClientsFreeThemAtOnce() throws {
+        let (a, b) = try joinTwo(first: [])
         a.send { $0.topicPartitions = [] }
         b.send()
         #expect(b.partitions == [2, 3])

@@ -95,9 +95,9 @@ import Testing
     }
 
     /// A Sarama member that commits finds its coordinator at once, and an idle one only after nearly its whole session timeout.
-    @Test(arguments: [false, true]) func aSaramaMemberHas21SecondsEvenIfAnotherHasReconnected(hasDefaultClientID: Bool) {
+    @Test func aMemberOfAnUnknownLibraryHas21SecondsEvenIfAnotherHasReconnected() {
         let all = members(2)
-        if hasDefaultClientID { all[1].client.clientID = "sarama" } else { all[0].client.mayBeSarama = true }
+        all[0].client.traits = []
         coordinator.stable(all)
         coordinator.changeLeader()
         #expect(secondsUntilRebalance(of: all[0]) == 22)
@@ -105,7 +105,7 @@ import Testing
 
     @Test func aMemberThatHasFoundItsCoordinatorHasItsOwnSessionTimeoutAgain() {
         let all = members(2)
-        for member in all { member.client.mayBeSarama = true }
+        for member in all { member.client.traits = [] }
         coordinator.stable(all)
         coordinator.changeLeader()
         #expect(all[1].beat() == ErrorCode.none)

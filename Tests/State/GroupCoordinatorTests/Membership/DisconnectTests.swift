@@ -77,7 +77,7 @@ import Testing
     @Test func aDeadClientWithAnUnknownHeartbeatIntervalIsReplacedAfterTheGracePeriod() {
         let all = members(2)
         coordinator.stable(all)
-        all[0].client.isProven = true
+        all[0].client.traits.insert(.toleratesHeldHeartbeats)
         _ = all[0].heartbeat(holdFor: .seconds(2))
         _ = all[1].beat()
         all[1].disconnect()

@@ -12,7 +12,7 @@ import Testing
 
     private func classicMembers() -> [TestMember] {
         let members = (1...2).map { TestMember(coordinator, client: "c\($0)", connection: UInt64($0)) }
-        for member in members { member.client.isProven = true }
+        for member in members { member.client.traits.insert(.toleratesHeldHeartbeats) }
         coordinator.stable(members)
         return members
     }
@@ -70,7 +70,7 @@ import Testing
 
     @Test(arguments: [true, false]) func noLaterCoordinatorHoldsAConsumerThatHasTimedOut(keepsConnection: Bool) {
         coordinator.featureLevel = .impatientMembers
-        let member = coordinator.stableConsumers("a", holding: .waits)[0]
+        let member = coordinator.stableConsumers("a", traits: .toleratesShortIntervals)[0]
         #expect(member.send().isOpen)
         if keepsConnection { member.client.hasRepeatedHeartbeat = true } else { member.reconnect() }
         #expect(!member.acknowledge().isOpen)
@@ -134,7 +134,7 @@ import Testing
 
     @Test(arguments: [(50, true), (50, false), (100, true), (190, true), (190, false)])
     func aConsumerThatHangsUpIsNeverHeldAgainAndKeepsItsPartitions(hangUp: (timeout: Int, isSeen: Bool)) {
-        let member = coordinator.stableConsumers("a", holding: .waits)[0]
+        let member = coordinator.stableConsumers("a", traits: .toleratesShortIntervals)[0]
         let (epoch, held) = (member.epoch, member.send())
         coordinator.advance(.milliseconds(hangUp.timeout))
         #expect(held.isOpen)
@@ -149,7 +149,7 @@ import Testing
 
     @Test func aConsumerThatHangsUpWhileJoiningGetsItsPartitions() {
         let owner = coordinator.stableConsumers("a")[0]
-        let newcomer = TestConsumer(coordinator, "b", holding: .waits)
+        let newcomer = TestConsumer(coordinator, "b", traits: .toleratesShortIntervals)
         newcomer.join()
         #expect(newcomer.acknowledge().isOpen)
         newcomer.isDeaf = true

@@ -117,7 +117,7 @@ import Testing
         switch sign {
         case "heartbeat": #expect(leader.beat() == ErrorCode.none)
         case "subscription": leader.protocols = [("range", Self.subscription(to: ["t", "u"]))]
-        case "proven client": leader.client.isProven = true
+        case "proven client": leader.client.traits.insert(.toleratesHeldHeartbeats)
         case "second rejoin": #expect(rejoinKeepsGeneration() && sync(share([0, 1]), share([2]))?.errorCode == ErrorCode.none)
         default: leader.client.connection = ConnectionID(core: 0, serial: 3)
         }

@@ -96,13 +96,13 @@ struct StreamsGroupTests {
     }
 
     @Test(arguments: [false, true])
-    func onlyANamedLibraryMustNameItsTasksBeforeItsStepOnANewConnection(isNamed: Bool) {
+    func onlyALibraryMustNameItsTasksBeforeItsStepOnANewConnection(isLibrary: Bool) {
         let a = coordinator.stableStreamsMembers("a")[0]
         TestStreamsMember(coordinator, "b").beat()
-        a.client.isNamed = isNamed
+        a.client.reusesConnections = isLibrary
         a.reconnect()
         a.beat { ($0.activeTasks, $0.standbyTasks, $0.warmupTasks) = (nil, nil, nil) }
-        #expect(a.told.count == (isNamed ? 4 : 2))
+        #expect(a.told.count == (isLibrary ? 4 : 2))
     }
 
     @Test func aMemberThatDoesNotRevokeIsRemoved() {

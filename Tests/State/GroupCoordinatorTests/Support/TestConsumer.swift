@@ -76,13 +76,13 @@ final class TestConsumer {
     /// Responses do not reach it.
     var isDeaf = false
 
-    init(_ coordinator: TestCoordinator, _ id: String, instance: String? = nil, holding: HeartbeatHolding = .untested) {
+    init(_ coordinator: TestCoordinator, _ id: String, instance: String? = nil, traits: ClientTraits = []) {
         self.coordinator = coordinator
         self.id = id
         self.instance = instance
         let serial = id.utf8.reduce(UInt64(0)) { $0 &* 257 &+ UInt64($1) }
         client = GroupClient(connection: ConnectionID(core: 1, serial: serial), clientID: "client-\(id)", host: "/127.0.0.1")
-        client.holding = holding
+        client.traits = traits
     }
 
     var partitions: [Int32] { assigned.map(\.partition) }
@@ -165,11 +165,11 @@ extension TestCoordinator {
     var consumerGroup: ConsumerMembership? { committed.groups["g"]?.membership.consumer }
 
     /// Members that have joined, and have their targets.
-    func stableConsumers(_ ids: String..., holding: HeartbeatHolding = .untested, isStatic: Bool = false) -> [TestConsumer] {
+    func stableConsumers(_ ids: String..., traits: ClientTraits = [], isStatic: Bool = false) -> [TestConsumer] {
         let members = ids.map { TestConsumer(self, $0, instance: isStatic ? "i-\($0)" : nil) }
         for member in members { member.join() }
         settle(members)
-        for member in members { member.client.holding = holding }
+        for member in members { member.client.traits = traits }
         return members
     }
 

@@ -27,6 +27,7 @@ final class TestMember {
         self.group = group
         self.instance = instance
         self.client = GroupClient(connection: ConnectionID(core: 0, serial: connection), clientID: client, host: "/127.0.0.1")
+        self.client.traits = .reconnectsPromptly
     }
 
     /// Sends JoinGroup as it is.

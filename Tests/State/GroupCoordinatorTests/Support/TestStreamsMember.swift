@@ -30,7 +30,7 @@ final class TestStreamsMember {
         self.process = process ?? id
         let serial = id.utf8.reduce(UInt64(0)) { $0 &* 257 &+ UInt64($1) }
         client = GroupClient(connection: ConnectionID(core: 1, serial: serial), clientID: "client-\(id)", host: "/127.0.0.1")
-        client.holding = .waits
+        client.traits = .toleratesShortIntervals
     }
 
     var active: [Int32] { running.filter { !$0.isStandby }.map(\.partition).sorted() }

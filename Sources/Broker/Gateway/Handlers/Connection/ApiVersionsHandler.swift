@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
@@ -47,7 +48,7 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
     }
 
     func handle(_ message: ApiVersionsRequest, _ request: Request) {
-        let isMartlet = message.clientSoftwareName.hasPrefix("martlet")
+        var isMartlet: Bool { request.version >= 3 && request.connection.traits.contains(.knowsMartletAdmin) }
         var response = ApiVersionsResponse()
         if request.version >= 3 {
             guard Self.isValid(message.clientSoftwareName), Self.isValid(message.clientSoftwareVersion) else {

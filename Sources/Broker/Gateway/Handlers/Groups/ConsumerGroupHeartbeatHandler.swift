@@ -6,7 +6,7 @@ import KafkaMessages
 import KafkaProtocol
 import PeerCalls
 
-/// ConsumerGroupHeartbeat, v0-v1 (KIP-848). For clients that tolerate it (``ProvenClients``) the response is held back until the member's
+/// ConsumerGroupHeartbeat, v0-v1 (KIP-848). For clients that tolerate it (`ClientTraits`) the response is held back until the member's
 /// assignment changes.
 ///
 /// Clients treat most error codes as fatal. A passing problem is always COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE or

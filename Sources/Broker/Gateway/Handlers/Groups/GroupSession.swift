@@ -25,7 +25,6 @@ package final class GroupSession {
     static let memberBytesMax = 2048
 
     package internal(set) var client: GroupClient
-    private var software: ClientSoftware?
     /// Set if NOT_COORDINATOR would harm the client of a direct connection.
     var relay: CoordinatorRelay?
     /// The members that have used this connection, the latest last. The length is bounded.
@@ -37,13 +36,10 @@ package final class GroupSession {
     var hasSilentEntryNode = false
 
     init(_ connection: Connection, clientID: String?) {
-        software = connection.clientSoftware
-        client = GroupClient(
-            connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote),
-            isProven: ProvenClients.contain(software, clientID: clientID))
-        client.holding = ProvenClients.holding(of: software)
-        client.isNamed = software != nil
-        client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
+        client = GroupClient(connection: connection.id, clientID: clientID ?? "", host: "/" + Self.address(connection.remote))
+        client.traits = connection.traits
+        // A channel's first request is not the first of the client's connection.
+        client.reusesConnections = connection.counters.requests > 1 || connection.clientSoftware != nil
         client.connectedAt = connection.openedAt
         client.isForwarded = connection.isForwarded
     }
@@ -54,14 +50,9 @@ package final class GroupSession {
         client.user = user
     }
 
-    func note(clientID: String?, _ software: ClientSoftware?) {
-        guard !client.clientID.hasSameBytes(as: clientID ?? "") || self.software != software else { return }
-        client.clientID = clientID ?? ""
-        self.software = software
-        client.isProven = ProvenClients.contain(software, clientID: clientID)
-        client.holding = ProvenClients.holding(of: software)
-        client.isNamed = software != nil
-        client.mayBeSarama = ProvenClients.mayBeSarama(client, software: software)
+    func note(clientID: String?, _ traits: ClientTraits) {
+        if !client.clientID.hasSameBytes(as: clientID ?? "") { client.clientID = clientID ?? "" }
+        client.traits = traits
     }
 
     /// Records that a member has used the connection. The id is empty for a member that has not been assigned one yet.
@@ -94,7 +85,7 @@ extension Request {
     /// The connection's session, created on first use.
     package var groupSession: GroupSession {
         if let session = connection.groupSession {
-            session.note(clientID: clientID, connection.clientSoftware)
+            session.note(clientID: clientID, connection.traits)
             return session
         }
         let session = GroupSession(connection, clientID: clientID)

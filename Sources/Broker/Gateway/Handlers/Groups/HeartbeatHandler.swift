@@ -1,7 +1,8 @@
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
-/// Heartbeat, v0-v4. For clients that tolerate it (``ProvenClients``) the response is held back, so that they learn of a rebalance when it
+/// Heartbeat, v0-v4. For clients that tolerate it (`ClientTraits`) the response is held back, so that they learn of a rebalance when it
 /// begins and not at their next heartbeat.
 ///
 /// - v1: throttle time. v3: static members. v4: flexible.
@@ -22,8 +23,8 @@ struct HeartbeatHandler: RequestHandler, Unaudited {
         // Hold it only if no other request is in flight. Responses are sent in order, so earlier requests would delay its response, and it
         // would delay later ones.
         let isAlone = request.connection.requestsInFlight == 1
-        let isAwaited = message.groupInstanceId != nil && ProvenClients.staticMembersAwaitHeartbeats(request.connection.clientSoftware)
-        let holdFor = isAlone && client.isProven && !isAwaited ? localNode.limits.groups.heartbeatHoldMax : nil
+        let mayHold = client.traits.contains(message.groupInstanceId == nil ? .toleratesHeldHeartbeats : .toleratesHeldStaticHeartbeats)
+        let holdFor = isAlone && mayHold ? localNode.limits.groups.heartbeatHoldMax : nil
         if holdFor != nil {
             request.groupSession.held = GroupSession.Held(
                 slot: request.slot, member: GroupSession.Member(group: message.groupId, id: message.memberId))

@@ -105,7 +105,7 @@ struct OffsetFetchHandler: RequestHandler, Unaudited {
     private static func code(for error: CoordinatorError, of group: String, _ request: Request) -> ErrorCode {
         let code = ErrorCode(error, to: request.apiKey)
         guard code == .notCoordinator || code == .coordinatorNotAvailable, !request.connection.isForwarded,
-            let session = request.connection.groupSession, session.client.holding == .timesOut,
+            let session = request.connection.groupSession, !session.client.traits.contains(.retriesElsewhere),
             request.receivedAt < session.lastMemberRequest + memberSilenceMax,
             session.members.contains(where: { $0.group.hasSameBytes(as: group) })
         else { return code }

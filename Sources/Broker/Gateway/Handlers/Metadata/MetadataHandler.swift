@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
@@ -213,7 +214,7 @@ struct MetadataHandler: RequestHandler, Unaudited {
 
     private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
         // Java's admin client requests no topics before it lists transactions, and must then ask a paused node too (`ShardHomes`).
-        let keepsSilent = message.topics?.isEmpty == true && ProvenClients.isJava(request.connection.clientSoftware)
+        let keepsSilent = message.topics?.isEmpty == true && !request.connection.traits.contains(.toleratesDuplicateListings)
         return .with {
             $0.clusterId = "\(cluster.metadata.clusterID)"
             $0.controllerId = cluster.controller(listedFor: request)

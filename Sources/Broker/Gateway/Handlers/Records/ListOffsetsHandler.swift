@@ -64,7 +64,7 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
             Self.look(engine, group, item, committedOnly: isolation == 1, mayFollow: mayFollow, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             // librdkafka passes these errors to an application that reads watermarks, so each pause would fail a reader of lag.
-            if outcomes.contains(where: Self.hasMissedLeader), request.context.relay?.takesOver(request) == true { return }
+            if !mayFollow, outcomes.contains(where: Self.hasMissedLeader), request.context.relay?.takesOver(request) == true { return }
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
                 if response.topics.last?.name.hasSameBytes(as: item.topic) != true {

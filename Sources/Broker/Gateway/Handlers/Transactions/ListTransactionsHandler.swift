@@ -1,4 +1,5 @@
 import Coordination
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import PeerCalls
@@ -30,7 +31,7 @@ struct ListTransactionsHandler: RequestHandler, Unaudited {
         let states = message.stateFilters.isEmpty ? known : known.filter(message.stateFilters.contains)
         let producers = Set(message.producerIdFilters)
         // The entry node of a single-address listener removes duplicates itself.
-        let keepsDuplicates = ProvenClients.isJava(request.connection.clientSoftware) && !request.connection.isForwarded
+        let keepsDuplicates = !request.connection.traits.contains(.toleratesDuplicateListings) && !request.connection.isForwarded
         shardLister.list(cluster.metadata.transactionShards, byHomesOn: keepsDuplicates ? request.context.listener : nil) {
             ListTransactionsCall(shard: $0, states: states, duration: message.durationFilter)
         } done: { transactions, error in

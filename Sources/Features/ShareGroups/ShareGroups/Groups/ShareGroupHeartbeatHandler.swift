@@ -6,7 +6,7 @@ import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 
-/// ShareGroupHeartbeat, v1 (KIP-932). Clients that are known to tolerate it (``ProvenClients``) get a short interval.
+/// ShareGroupHeartbeat, v1 (KIP-932). Clients that are known to tolerate it (`ClientTraits`) get a short interval.
 struct ShareGroupHeartbeatHandler: RequestHandler, Unaudited {
     static let versions: ClosedRange<Int16> = 1...1
     /// A retry is safe, because the coordinator repeats an assignment that is newer than the request's epoch.

@@ -59,6 +59,8 @@ final class GroupAdmin: SimulatedClient {
         links.step(world, mayHangUp: !finishing)
         guard !isRequesting, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
+        // Java gets no relay, which could repeat a deletion and then find no group.
+        link.introduce(as: "apache-kafka-java", version: "4.3.0", world)
         if finishing { return expire(link, world) }
         guard operationsLeft > 0 else { return }
         operationsLeft -= 1

@@ -65,7 +65,8 @@ struct OffsetFetch {
                     guard let offset = offset ?? (asksAll ? RegisterHistory.initial : nil) else {
                         throw history.failure("\(place.topic)-\(place.partition) was asked for and is not answered")
                     }
-                    history.fetched(offset, number, invoked: invoked, at: world.queue.now, writesRepeat: world.profile.hasSingleAddress)
+                    let writesRepeat = world.profile.hasSingleAddress || history.hasNonMembers
+                    history.fetched(offset, number, invoked: invoked, at: world.queue.now, writesRepeat: writesRepeat)
                 }
                 world.saw(.offsetsFetched)
             } else if !code.isOfCoordinator, !rejections.contains(code) {

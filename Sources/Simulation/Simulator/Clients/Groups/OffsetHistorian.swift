@@ -62,6 +62,8 @@ final class OffsetHistorian: SimulatedClient {
         links.step(world, mayHangUp: !finishing)
         guard !isRequesting, !finishing, operationsLeft > 0, let link = links.toCoordinator(world) else { return }
         defer { link.flush(world) }
+        // Java gets no relay, which could repeat a deletion and then find no group.
+        link.introduce(as: "apache-kafka-java", version: "4.3.0", world)
         operationsLeft -= 1
         if events.isEmpty { return reset(link, world) }
         switch isAnchored ? Int.random(in: 0..<10, using: &random) : 9 {

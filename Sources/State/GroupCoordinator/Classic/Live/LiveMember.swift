@@ -38,7 +38,7 @@ final class LiveMember {
     private var lastStep: Instant
     /// Whether the member's heartbeats can be held open, so it learns of a rebalance at once rather than at its next heartbeat.
     private(set) var hearsAtOnce = false
-    private var isProven = false
+    private var toleratesHolds = false
     var holdTolerance = HoldTolerance()
     /// The time between the member's last two heartbeats in one generation, as measured by this leader; nil if not known yet.
     private(set) var heartbeatInterval: Duration?
@@ -88,8 +88,8 @@ final class LiveMember {
         if purpose == .working, self.purpose == .joining { keepsConnection = client.connection == connection }
         if purpose == .joining { lastStep = now }
         holdTolerance.noteRequest(from: client, replacesHold: false)
-        isProven = client.isProven
-        hearsAtOnce = isProven && holdTolerance.allowsHold
+        toleratesHolds = client.traits.contains(.toleratesHeldHeartbeats)
+        hearsAtOnce = toleratesHolds && holdTolerance.allowsHold
         self.purpose = purpose
         connection = client.connection
         connectedAt = client.connectedAt
@@ -108,7 +108,7 @@ final class LiveMember {
 
     /// Whether a close of ``connection`` suggests that the client is gone. Some clients (kafka-go before 0.4) use one connection for each
     /// rebalance step and another for heartbeats, and are silent for one heartbeat interval in between.
-    var livesOnItsConnection: Bool { purpose == .working || keepsConnection || isProven || join != nil || sync != nil }
+    var livesOnItsConnection: Bool { purpose == .working || keepsConnection || toleratesHolds || join != nil || sync != nil }
 
     /// Nil without an open connection. A member with a parked request cannot send another, so it counts as seen.
     func witness(at now: Instant) -> ConnectionLoss.Witness? {

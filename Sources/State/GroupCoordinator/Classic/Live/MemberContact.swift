@@ -25,9 +25,9 @@ struct MemberContact {
     /// Notes a JoinGroup, SyncGroup or Heartbeat request.
     mutating func noteRequest(from client: GroupClient) { path = client.isForwarded ? .forwarded(client.connection) : .direct }
 
-    /// Whether the member may have lost its coordinator just before this request. Proven clients do not rejoin for that reason.
+    /// Whether the member may have lost its coordinator just before this request. Libraries with held heartbeats do not rejoin then.
     func wasInterrupted(before client: GroupClient) -> Bool {
-        guard !client.isProven else { return false }
+        guard !client.traits.contains(.toleratesHeldHeartbeats) else { return false }
         return switch path {
         case .formerCoordinator: true
         case .forwarded(let connection): connection != client.connection

@@ -1,23 +1,15 @@
 import Environment
 
-/// What a client library does when its ConsumerGroupHeartbeat is held open for longer than the interval that it was last told.
-package enum HeartbeatHolding: Sendable {
-    /// Not known. Its heartbeats are not held, and it gets the configured interval.
-    case untested
-    /// It keeps waiting, as Java does. But Java then polls its sockets in a busy loop.
-    case waits
-    /// It closes the connection and fails the calls on it, as librdkafka does. A shorter interval or a hold would thus shorten the pause
-    /// that the member survives, so it gets neither.
-    case timesOut
-}
-
 /// Chooses a member's heartbeat interval, and how long its heartbeats are held open.
 ///
 /// A member learns of a change only from a response. A hold must end within the interval, and after an early response the client is silent
 /// for the rest of it. Both call for a short interval. It must also be steady, because Java logs each change and restarts its timer. It
 /// therefore grows only by doubling, when the core's heartbeats would exceed `GroupLimits.heartbeatRateMax`.
+///
+/// librdkafka closes its connection if a response takes longer than the interval. A shorter interval or a hold would thus shorten the pause
+/// that it survives, so a client gets them only with ``ClientTraits/toleratesShortIntervals``.
 struct HeartbeatPace {
-    private var holding = HeartbeatHolding.untested
+    private var isQuick = false
     /// The interval for the next response.
     private(set) var interval = Duration.zero
     /// The interval in the last response; nil if this coordinator has sent none.
@@ -27,14 +19,14 @@ struct HeartbeatPace {
     ///   - isReconnected: the member's last heartbeat came on another connection.
     ///   - crowd: the members that share half of the core's heartbeat rate (``HeartbeatLoad``).
     mutating func noteHeartbeat(
-        of holding: HeartbeatHolding, isReconnected: Bool, crowd: Int, _ timing: ConsumerTiming, _ limits: GroupLimits
+        of traits: ClientTraits, isReconnected: Bool, crowd: Int, _ timing: ConsumerTiming, _ limits: GroupLimits
     ) {
-        self.holding = holding
+        isQuick = traits.contains(.toleratesShortIntervals)
         // The last response may have been lost.
         if isReconnected { advertised = nil }
         // A session must outlast several intervals, even if a group has lowered only its session timeout.
         let configured = timing.heartbeatInterval < timing.sessionTimeout ? timing.heartbeatInterval : timing.sessionTimeout / 3
-        guard holding == .waits else { return interval = configured }
+        guard isQuick else { return interval = configured }
         let needed = min(configured, .milliseconds(2000 * crowd / max(1, limits.heartbeatRateMax)))
         var paced = max(limits.heartbeatPause, .milliseconds(1)) * 3
         while paced < needed { paced *= 2 }
@@ -43,7 +35,7 @@ struct HeartbeatPace {
 
     /// Whether the member should get partitions that become free within a moment of each other in one response. Java needs a poll for each
     /// assignment, and cannot hear of the next one before it.
-    var gathersGains: Bool { holding == .waits }
+    var gathersGains: Bool { isQuick }
 
     /// The interval for a response, in milliseconds.
     mutating func advertise() -> Int32 {
@@ -58,9 +50,9 @@ struct HeartbeatPace {
     func hold(isJoin: Bool, isAssigning: Bool, _ limits: GroupLimits) -> Duration? {
         let known = min(advertised ?? limits.heartbeatPause * 3, interval)
         let hold: Duration =
-            switch holding {
-            case .untested, .timesOut: isJoin && isAssigning ? known / 3 * 2 : .zero
-            case .waits: isJoin && !isAssigning ? .zero : known / 10 * 9
+            switch isQuick {
+            case false: isJoin && isAssigning ? known / 3 * 2 : .zero
+            case true: isJoin && !isAssigning ? .zero : known / 10 * 9
             }
         // A shorter hold is not worth a timer.
         return min(hold, limits.heartbeatHoldMax) >= .milliseconds(20) ? min(hold, limits.heartbeatHoldMax) : nil

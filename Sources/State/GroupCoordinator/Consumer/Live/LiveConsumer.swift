@@ -123,8 +123,8 @@ struct OpenHeartbeat {
     /// Whether the member has received its assignment, and may yet take the part of it that ``owned`` lacks.
     ///
     /// Java acknowledges an assignment without the topics whose names it has not resolved yet, and takes those right afterwards. The
-    /// coordinator must revoke them explicitly. librdkafka counts only while it is starting, because later it does not acknowledge the
-    /// revocation of partitions that it does not own.
+    /// coordinator must revoke them explicitly. Other clients count only while they are starting, because later librdkafka does not
+    /// acknowledge the revocation of partitions that it does not own.
     var mayTakeAssignmentLater = false
     /// Nil if the response may not be held.
     var holdUntil: Instant?

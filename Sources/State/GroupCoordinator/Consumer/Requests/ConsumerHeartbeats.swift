@@ -182,8 +182,8 @@ package final class ConsumerHeartbeats {
         let isOnOtherConnection = former?.id != client.connection
         // Such a request may have been overtaken by a later one, so what it says about the member's partitions may be outdated.
         let isFromOlderConnection = isOnOtherConnection && former.map { client.connectedAt < $0.openedAt } ?? false
-        // A client without a name may use a new connection for each heartbeat, and must still move on.
-        let mayLackAssignment = isOnOtherConnection && !member.isAcknowledged && client.isNamed
+        // A client that is no library may use a new connection for each heartbeat, and must still move on.
+        let mayLackAssignment = isOnOtherConnection && !member.isAcknowledged && client.reusesConnections
         // librdkafka repeats a request that timed out as it was, often without its partitions. It never acknowledges a missed step.
         let hasMissedResponse = epoch != 0 && (epoch != group.logged(member).progress.epoch || (mayLackAssignment && owned == nil))
         let isRepeat = hasMissedResponse || (isFromOlderConnection && !group.logged(member).isAway)
@@ -191,14 +191,14 @@ package final class ConsumerHeartbeats {
         let timing = state.catalog.timing(of: group.name)
         table.touch(member, in: group, from: client, session: timing.sessionTimeout, at: now)
         member.pace.noteHeartbeat(
-            of: client.holding, isReconnected: isOnOtherConnection && former != nil,
+            of: client.traits, isReconnected: isOnOtherConnection && former != nil,
             crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, state.limits)
         var open = OpenHeartbeat(
             reply: reply, epoch: epoch, owned: owned, wantsAssignment: contents.isFull || isRepeat || mayLackAssignment)
         // librdkafka lists no partitions while it looks up the names of its first assignment, and repeats that until it has one.
         member.isStarting = open.isJoin || (member.isStarting && contents.isFull && owned?.isEmpty == true)
-        let isStartingLibrdkafka = client.holding == .timesOut && member.isStarting && !isOnOtherConnection
-        open.mayTakeAssignmentLater = !open.isJoin && (isStartingLibrdkafka || (client.holding == .waits && !open.wantsAssignment))
+        let isQuick = client.traits.contains(.toleratesShortIntervals)
+        open.mayTakeAssignmentLater = !open.isJoin && (isQuick ? !open.wantsAssignment : member.isStarting && !isOnOtherConnection)
         guard !isRepeat else {
             member.isAcknowledged = false
             return respond(to: open, of: member, in: group, isChanged: false, &decision)

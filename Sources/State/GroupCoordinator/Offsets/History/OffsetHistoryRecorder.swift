@@ -24,7 +24,6 @@ final class OffsetHistoryRecorder {
     private static let sampleBytesPerOffset = 35
     /// What a group's events may use even without spare memory.
     private static let eventBytesMin = 1024
-    private static let consoleClientID = "martlet-console"
     /// Removals of one kind that follow each other within this time are one event.
     private static let removalMilliseconds: Int64 = 10_000
 
@@ -103,8 +102,7 @@ final class OffsetHistoryRecorder {
             case .recognised(let entries)?: return relabel(entries, of: group, &decision)
             case .unknown?: break
             case nil:
-                // The default ids of Java's admin client, and the id of the web console.
-                isReset = client.clientID.utf8.starts(with: "adminclient-".utf8) || client.clientID == Self.consoleClientID
+                isReset = ClientRole.onlyResets(client.clientID)
                 if !isReset { consumers.beginStreak(of: client.connection, in: group, at: decision.now, decision.wallTime) }
             }
         }
@@ -117,7 +115,7 @@ final class OffsetHistoryRecorder {
         guard !moves.isEmpty else { return }
         let id = record(isReset ? .reset : .forwardReset, moves, continuing: continued, of: group, by: client, &decision)
         // Each commit of the console is a separate action of its user.
-        guard client.clientID != Self.consoleClientID else { return }
+        guard !ClientRole.isConsole(client.clientID) else { return }
         pieces.note(moves.map(\.partition), in: id, of: group, on: client.connection, at: decision.now)
     }
 

@@ -75,11 +75,11 @@ struct StreamsExchange {
         if isJoin { return .current }
         if request.memberEpoch != progress.epoch { return namesAssignment ? .outdated : .mayHaveMissedTasks }
         if namesAssignment { return .current }
-        if isOnOtherConnection { return client.isNamed ? .mayHaveMissedTasks : .reconnected }
+        if isOnOtherConnection { return client.reusesConnections ? .mayHaveMissedTasks : .reconnected }
         guard let owned else { return .current }
         // Kafka Streams names its tasks only after a change or an error. It would never acknowledge a step that it has missed, nor one
         // that undoes such a step.
-        if client.holding != .untested { return .mayHaveMissedTasks }
+        if client.traits.contains(.toleratesShortIntervals) { return .mayHaveMissedTasks }
         return progress.assigned.allSatisfy { owned.contains($0.item) } ? .current : .mayHaveMissedTasks
     }
 
@@ -142,11 +142,11 @@ struct StreamsExchange {
     private func interval(with statuses: [StreamsStatus], isReconnected: Bool) -> Int32 {
         var timing = timing
         let isBrief = statuses.allSatisfy { $0 == .assignmentDelayed || ($0 == .missingInternalTopics && group.creationFailure == nil) }
-        if isBrief, !statuses.isEmpty, client.holding == .waits {
+        if isBrief, !statuses.isEmpty, client.traits.contains(.toleratesShortIntervals) {
             timing.heartbeatInterval = min(timing.heartbeatInterval, Self.waitingInterval)
         }
         member.pace.noteHeartbeat(
-            of: statuses.isEmpty ? client.holding : .untested, isReconnected: isReconnected,
+            of: statuses.isEmpty ? client.traits : [], isReconnected: isReconnected,
             crowd: table.load.members(sharingWithGroupOf: group.members.count), timing, table.state.limits)
         return member.pace.advertise()
     }

@@ -1,0 +1,39 @@
+import Testing
+
+@testable import GroupCoordinator
+
+@Suite struct ClientLibrariesTests {
+    private func traits(_ name: String, _ version: String, clientID: String = "app") -> ClientTraits {
+        ClientTraits(software: (name, version), clientID: clientID)
+    }
+
+    @Test func anUnknownOrMissingNameSelectsNothing() {
+        #expect(traits("ClickHouse", "v25.8.1").isEmpty)
+        #expect(traits("ClickHouse", "v25.8.1", clientID: "sarama").isEmpty)
+        #expect(ClientTraits(software: nil, clientID: "app").isEmpty)
+        #expect(ClientTraits(software: nil, clientID: "").isEmpty)
+        #expect(traits("karafka", "v2.5.0-rdkafka-ruby-v0.22.0-librdkafka-v2.12.1").isEmpty)
+    }
+
+    @Test func noNameOfLibrdkafkaLiftsItsProtections() {
+        let known = [traits("librdkafka", "2.16.0"), traits("node-rdkafka", "3.6.0"), ClientTraits(software: nil, clientID: "rdkafka")]
+        for traits in known {
+            #expect(traits.contains(.membersFollowCoordinator))
+            #expect(traits.isDisjoint(with: [.retriesElsewhere, .toleratesEarlyUnlisting, .skipsStoppedNodes, .toleratesShortIntervals]))
+        }
+    }
+
+    @Test func heartbeatsAreHeldFromTheOldestTestedVersion() {
+        #expect(traits("librdkafka", "2.0.2-RC1").contains([.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats]))
+        #expect(!traits("librdkafka", "1.9.2").contains(.toleratesHeldHeartbeats))
+        #expect(ClientTraits(software: nil, clientID: "aiokafka-0.14.0").contains(.toleratesHeldHeartbeats))
+        #expect(!ClientTraits(software: nil, clientID: "aiokafka-0.12.0").contains(.toleratesHeldHeartbeats))
+        let java = traits("apache-kafka-java", "4.3.0")
+        #expect(java.contains(.toleratesHeldHeartbeats) && !java.contains(.toleratesHeldStaticHeartbeats))
+        #expect(!traits("apache-kafka-java", "4.3.0", clientID: "app-StreamThread-1-consumer").contains(.toleratesHeldHeartbeats))
+    }
+
+    @Test func aWrapperOfAnyNameShowsItsLibrdkafkaInItsVersion() {
+        #expect(traits("karafka", "v2.5.0-rdkafka-ruby-v0.22.0-librdkafka-v2.16.1") == .needsSpareBrokers)
+    }
+}
