@@ -20,6 +20,7 @@ from harness import health, jvm
 from harness.admin import ask
 from harness.cluster import Cluster
 from harness.contents import read_to_end
+from harness.name_hiding import NameHidingProxy
 from harness.processors import starved
 from harness.records import fresh
 from harness.waiting import DEADLINE, until
@@ -33,6 +34,7 @@ IDLE_GROUPS = {f"idle-{number}" for number in range(6)}
 JAVA_PROGRAM = pathlib.Path(__file__).parents[1] / "java/standalone/RoutineApplication.java"
 JAVA_CLIENTS = ["producer", "transactions", "classic", "consumer", "queue", "admin", "groups", "transactional ids", "lag"]
 JAVA_CLIENTS += ["scratch producer", "scratch classic", "scratch consumer", "scratch committer"]
+LIBRDKAFKA_NAMES = ["librdkafka", "renamed", "nameless"]
 OUTAGES = {"no_controller", "no_coordinator", "no_leader", "no_majority"}
 
 DISCONNECTED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
@@ -42,6 +44,19 @@ NO_COORDINATOR = {KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILAB
 DUPLICATES_SECONDS = 6
 """For this long after a node has started, two nodes may list a transactional id. Kafka's brokers also hand over their coordinators
 one by one in a restart (BrokerMetadataPublisher.updateCoordinator), and Java joins their lists."""
+
+
+@contextlib.contextmanager
+def named(library: str, cluster: Cluster) -> Iterator[dict[str, object]]:
+    """The settings of a librdkafka client that the nodes see under its own name, an unknown one, or none."""
+    if library == "librdkafka":
+        yield {"bootstrap.servers": cluster.address}
+    elif library == "renamed":
+        yield {"bootstrap.servers": cluster.address, "client.id": "app", "client.software.name": "ClickHouse", "client.software.version": "v25.8.1"}
+    else:
+        with contextlib.closing(NameHidingProxy(cluster.nodes[0].host, [node.port for node in cluster.nodes])) as proxy:
+            yield {"bootstrap.servers": proxy.address, "client.id": "app"}
+            assert proxy.hidden_names
 
 
 class Applications(contextlib.ExitStack):
@@ -113,14 +128,15 @@ class Applications(contextlib.ExitStack):
         threading.Thread(target=read, daemon=True).start()
         assert started.wait(DEADLINE), "the Java program starts"
 
-    def start_librdkafka(self) -> None:
-        producer = Producer(self.settings)
-        admin = self.admin = AdminClient(self.settings)
-        transactional = Producer({**self.settings, "transactional.id": "librdkafka"})
-        reader = self.enter_context(Consumer({**self.settings, "group.id": "lag"}))
+    def start_librdkafka(self, library: str) -> None:
+        settings = {**self.settings, **self.enter_context(named(library, self.cluster))}
+        producer = Producer(settings)
+        admin = self.admin = AdminClient(settings)
+        transactional = Producer({**settings, "transactional.id": library})
+        reader = self.enter_context(Consumer({**settings, "group.id": "lag"}))
 
         def transact() -> None:
-            if not self.steps["transactions"]:
+            if not self.steps[f"{library} transactions"]:
                 transactional.init_transactions(DEADLINE)
                 self.has_topics.wait(DEADLINE)
             transactional.begin_transaction()
@@ -140,36 +156,37 @@ class Applications(contextlib.ExitStack):
             assert expected <= {group.group_id for group in listed.valid}
 
         def reset_offsets() -> None:
-            set_offsets(admin, "reset", [self.steps["resets"], self.steps["resets"] + 1])
+            offset = self.steps[f"{library} resets"]
+            set_offsets(admin, f"{library}-reset", [offset, offset + 1])
 
         def read_lag() -> None:
             assert all(partition.leader > 0 for partition in reader.list_topics(timeout=DEADLINE).topics["orders"].partitions.values())
             for partition in PARTITIONS:
                 reader.get_watermark_offsets(TopicPartition("orders", partition), timeout=10)
 
-        self.repeat("producer", lambda: write(producer, "orders"), needs_topics=True)
-        self.repeat("transactions", transact)
-        self.repeat("admin", administer, in_restarts=DISCONNECTED)
-        self.repeat("lists", list_groups, in_restarts=DISCONNECTED)
-        self.repeat("resets", reset_offsets, in_restarts=DISCONNECTED | NO_COORDINATOR, needs_topics=True)
-        self.repeat("lag", read_lag, in_restarts=DISCONNECTED, needs_topics=True)
+        self.repeat(f"{library} producer", lambda: write(producer, "orders"), needs_topics=True)
+        self.repeat(f"{library} transactions", transact)
+        self.repeat(f"{library} admin", administer, in_restarts=DISCONNECTED)
+        self.repeat(f"{library} lists", list_groups, in_restarts=DISCONNECTED)
+        self.repeat(f"{library} resets", reset_offsets, in_restarts=DISCONNECTED | NO_COORDINATOR, needs_topics=True)
+        self.repeat(f"{library} lag", read_lag, in_restarts=DISCONNECTED, needs_topics=True)
         for protocol in ("classic", "consumer"):
-            self.start_member(protocol)
-        self.start_worker()
+            self.start_member(f"{library}-{protocol}", {**settings, "group.protocol": protocol})
+        self.start_worker(f"{library}-queue", settings)
 
-    def start_member(self, protocol: str) -> None:
-        consumer = self.enter_context(Consumer({**self.settings, "group.id": protocol, "group.protocol": protocol}))
-        self.subscriptions.append(lambda: consumer.subscribe(["orders"], on_lost=lambda *_: self.errors.append(f"{protocol}: lost its partitions")))
+    def start_member(self, group: str, settings: dict[str, object]) -> None:
+        consumer = self.enter_context(Consumer({**settings, "group.id": group}))
+        self.subscriptions.append(lambda: consumer.subscribe(["orders"], on_lost=lambda *_: self.errors.append(f"{group}: lost its partitions")))
 
         def consume() -> bool:
             records = consumer.consume(1000, 0.1)
             assert not [record.error() for record in records if record.error()]
             return bool(records)
 
-        self.repeat(protocol, consume, needs_topics=True)
+        self.repeat(group, consume, needs_topics=True)
 
-    def start_worker(self) -> None:
-        worker = self.enter_context(ShareConsumer({**self.settings, "group.id": "queue"}))
+    def start_worker(self, group: str, settings: dict[str, object]) -> None:
+        worker = self.enter_context(ShareConsumer({**settings, "group.id": group}))
         self.subscriptions.append(lambda: worker.subscribe(["orders"]))
 
         def work() -> bool:
@@ -177,7 +194,7 @@ class Applications(contextlib.ExitStack):
             assert not [record.error() for record in records if record.error()]
             return bool(records)
 
-        self.repeat("queue", work, needs_topics=True)
+        self.repeat(group, work, needs_topics=True)
 
     def create_topics_and_groups(self) -> None:
         admin = AdminClient(self.settings)
@@ -277,12 +294,14 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
             until("another node may stop", lambda: ask(node, "/ready?in-sync")[0] == 200)
 
 
-def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster]) -> None:
+@pytest.mark.parametrize("library", LIBRDKAFKA_NAMES)
+def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster], library: str) -> None:
     cluster = new_cluster(config={"limits.groups.shards": len(IDLE_GROUPS), "auto.create.topics.enable": False}, start=False)
     with Applications(cluster) as applications:
         with applications.during("the first start"):
-            applications.start_java()
-            applications.start_librdkafka()
+            if library == "librdkafka":  # One run is enough for Java.
+                applications.start_java()
+            applications.start_librdkafka(library)
             time.sleep(0.6)  # Each client has begun its first step.
             for node in cluster.nodes:
                 node.launch()
@@ -296,20 +315,22 @@ def test_clients_notice_no_routine_event(new_cluster: Callable[..., Cluster]) ->
             turn += 1
 
 
-def test_librdkafka_administers_a_group_through_its_former_coordinator(new_cluster: Callable[..., Cluster]) -> None:
+@pytest.mark.parametrize("library", LIBRDKAFKA_NAMES)
+def test_librdkafka_administers_a_group_through_its_former_coordinator(new_cluster: Callable[..., Cluster], library: str) -> None:
     cluster = new_cluster(config={"limits.groups.shards": 1})
     cluster.nodes[0].martlet("topics", "create", "orders")
-    admin = AdminClient({"bootstrap.servers": cluster.address})
     with Consumer({"bootstrap.servers": cluster.address, "group.id": "idle"}) as consumer:
         consumer.commit(offsets=[TopicPartition("orders", 0, 7)], asynchronous=False)
-    former = admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id
-    health.change(cluster.nodes[0], "cluster", "drain", str(former))
-    until("the coordinator moves", lambda: cluster.coordinator("idle") is not cluster.nodes[former - 1])
-    assert admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id == former, "librdkafka keeps its coordinator"
-    set_offsets(admin, "idle", [8])
-    assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 8
-    admin.delete_consumer_groups(["idle"])["idle"].result()
-    assert not admin.list_consumer_groups().result().valid
+    with named(library, cluster) as settings:
+        admin = AdminClient(settings)
+        former = admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id
+        health.change(cluster.nodes[0], "cluster", "drain", str(former))
+        until("the coordinator moves", lambda: cluster.coordinator("idle") is not cluster.nodes[former - 1])
+        assert admin.describe_consumer_groups(["idle"])["idle"].result().coordinator.id == former, "librdkafka keeps its coordinator"
+        set_offsets(admin, "idle", [8])
+        assert admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("idle")])["idle"].result().topic_partitions[0].offset == 8
+        admin.delete_consumer_groups(["idle"])["idle"].result()
+        assert not admin.list_consumer_groups().result().valid
 
 
 def test_java_tools_do_not_see_a_stopped_node(new_cluster: Callable[..., Cluster]) -> None:
