@@ -1,6 +1,6 @@
 /// A deliberate bug that a test can enable, to prove that its checkers catch it. Production code never enables one.
 ///
-/// Only consensus and a partition's exactly-once rules have switches for them. The others are patches in `Tests/mutant-patches.txt`.
+/// The product has no switches for them. They are patches in `Tests/mutant-patches.txt`.
 ///
 /// The names are values of `martlet simulate --mutant`. Add none for a single bug: write a scripted test, and state the invariant.
 public enum Mutant: String, CaseIterable, Sendable {

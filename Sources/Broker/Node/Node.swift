@@ -142,7 +142,7 @@ package final class Node: Sendable {
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
-                mutant: configuration.mutant, clock: environment.clock, client: client
+                clock: environment.clock, client: client
             ) { end in
                 do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint, restoredAt: restoredAt) } catch {
                     refusal = error

@@ -52,8 +52,6 @@ package struct NodeConfiguration: Sendable {
     package var hostLookup: HostLookup?
     /// The first epoch of a transactional producer. Only simulations raise it, to reach the last epoch quickly.
     package var firstProducerEpoch: Int16 = 0
-    /// A deliberately injected bug, for tests.
-    package var mutant: Mutant?
 
     package init() {}
 }

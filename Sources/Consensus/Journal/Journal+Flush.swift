@@ -26,13 +26,12 @@ extension Journal {
                 let couldLink = writer.bypass.linkFailure == nil
                 let written = try writer.write(batches, erasing: step, clock: clock)
                 if couldLink, let failure = writer.bypass.linkFailure { client.linkFailed(failure.description) }
-                if mutant == .answerBeforeSync { complete(batches) }
                 if let written { try writer.sync(written, clock: clock) }
                 if let start, let clock { writer.bypass.noteFlush(bytes: bytes, from: start, to: clock.now) }
                 return written != nil
             }
         } catch { return stop(error) }
-        if mutant != .answerBeforeSync { complete(batches) }
+        complete(batches)
 
         var probed = false
         do throws(JournalError) {

@@ -53,12 +53,11 @@ public final class Journal: Sendable {
     let lane: any Lane
     let limits: JournalLimits
     let client: any JournalClient
-    let mutant: Mutant?
     /// Used only to measure how long writes take.
     let clock: (any Environment.Clock)?
 
     private init(
-        _ writer: JournalWriter, freeBytes: Int64, disk: any Disk, lane: any Lane, limits: JournalLimits, mutant: Mutant?,
+        _ writer: JournalWriter, freeBytes: Int64, disk: any Disk, lane: any Lane, limits: JournalLimits,
         clock: (any Environment.Clock)?, client: any JournalClient
     ) {
         let statistics = writer.statistics
@@ -69,7 +68,6 @@ public final class Journal: Sendable {
         self.lane = lane
         self.limits = limits
         self.client = client
-        self.mutant = mutant
         self.clock = clock
     }
 
@@ -84,7 +82,7 @@ public final class Journal: Sendable {
     ///     also keeps a ``DurableMark``.
     /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. The journal is then left unchanged.
     public static func open(
-        disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom, mutant: Mutant? = nil,
+        disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom,
         clock: (any Environment.Clock)? = nil, client: any JournalClient, review: ((JournalEnd) -> Bool)? = nil
     ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
         var recovery = JournalRecovery(disk: disk, directory: directory)
@@ -107,7 +105,7 @@ public final class Journal: Sendable {
         do { freeBytes = try disk.freeBytes() } catch { throw JournalError(error) }
         try writer.noteFree(freeBytes)
         let journal = Journal(
-            writer, freeBytes: freeBytes, disk: disk, lane: lane, limits: limits, mutant: mutant, clock: clock, client: client)
+            writer, freeBytes: freeBytes, disk: disk, lane: lane, limits: limits, clock: clock, client: client)
         return (journal, groups)
     }
 

@@ -35,7 +35,6 @@ public final class ReplicationCore {
     /// The cluster's feature level, set by the code that reads the metadata.
     public var featureLevel = FeatureLevel.first
     let limits: Limits
-    let mutant: Mutant?
     public let voter: VoterID
     let journal: Journal
     private let peers: any PeerLinks
@@ -89,7 +88,7 @@ public final class ReplicationCore {
     ///   - entries: the memory for entries that all cores share; nil for a node with one core.
     public init(
         index: Int, voter: VoterID, environment: any NodeEnvironment, inbox: Inbox<ReplicationCore>, journal: Journal,
-        peers: any PeerLinks, leaders: LeaderTable, nodes: PeerTable = PeerTable(), limits: Limits, mutant: Mutant? = nil,
+        peers: any PeerLinks, leaders: LeaderTable, nodes: PeerTable = PeerTable(), limits: Limits,
         fetched: ByteDebt = ByteDebt(), entries: SharedLimit? = nil
     ) {
         self.index = index
@@ -101,7 +100,6 @@ public final class ReplicationCore {
         self.nodes = nodes
         self.presence = nodes.presence(seenBy: voter.node)
         self.limits = limits
-        self.mutant = mutant
         self.inbox = inbox
         self.random = environment.random(for: "replication-\(index)")
         self.outbound = Outbound(limits.raft)
@@ -124,7 +122,7 @@ public final class ReplicationCore {
         _ group: RaftGroupID, machine: any StateMachine, recovered: Recovered, restartsJournal: Bool = false
     ) throws(RecoveryError) -> Replica {
         invariant(replicas[group] == nil, "a Raft group must be added only once")
-        let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork(), mutant: mutant)
+        let raft = try RaftGroup(id: voter, recovered: recovered, limits: limits.raft, random: random.fork())
         let replica = Replica(group: group, machine: machine, raft: raft, checkpointed: recovered.mark, core: self)
         replicas[group] = replica
         sortedGroups = nil
@@ -249,8 +247,7 @@ public final class ReplicationCore {
             replica.stalled += entries
             return
         }
-        var count = replayGuard.replay(entries, on: replica, at: now)
-        if mutant == .stalledEntriesDropped { count = entries.count }
+        let count = replayGuard.replay(entries, on: replica, at: now)
         if let observer, count > 0 { observer.applied(entries[..<count], of: replica.group) }
         if count > 0 { didApply(through: entries[count - 1].position, replica) }
         if count < entries.count {

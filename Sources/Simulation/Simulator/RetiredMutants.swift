@@ -8,13 +8,8 @@ package enum RetiredMutants {
     /// Whether the bug exists only as a patch, in the build of `scripts/mutants`.
     package static func needsPatch(_ mutant: Mutant) -> Bool { !switches.contains(mutant) }
 
-    private static let switches: Set<Mutant> = [
-        .voteNotSynced, .answerBeforeSync, .commitOlderTerm, .newcomerVotes, .doubleVote, .conflictKept, .readUnconfirmed,
-        .refusedBeginningForgotten, .dedupTableForgotten, .answerBeforeQuorum, .coordinatorUnconfirmed, .producersNotRestored,
-        .stalledEntriesDropped, .caretakerTellsEnd, .undecidedRead, .lateTransactionalBatchTaken, .beginningAtFormerLeaderForgotten,
-        .overtakenBatchForgotten, .outcomeOvertaken, .openTransactionHidden, .plainBatchInsideTransaction, .producersEvictedByTimestamp,
-        .reusedSequenceAcknowledged,
-    ]
+    /// The simulator's own reader puts this bug back, so that every build can show a failure.
+    private static let switches: Set<Mutant> = [.undecidedRead]
 
     private static let namesBySuite: [String: [String]] = [
         "ArchiveBackupTests": ["archiveMarkIgnored", "newerManifestOverwritten"],

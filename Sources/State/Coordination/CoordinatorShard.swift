@@ -26,7 +26,6 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @usableFromInline let environment: any NodeEnvironment
     @usableFromInline let cluster: any ClusterContext
     @usableFromInline let performer: any EffectPerformer<Logic>
-    @usableFromInline let mutant: Mutant?
     @usableFromInline var leadership: Leadership?
     /// The index of the last entry applied to ``image``.
     @usableFromInline var replayed = LogIndex.zero
@@ -60,7 +59,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable
     public init(
         group: RaftGroupID, logic: Logic, image: Logic.Image = Logic.Image(), cluster: any ClusterContext,
-        performer: any EffectPerformer<Logic>, environment: any NodeEnvironment, mutant: Mutant? = nil
+        performer: any EffectPerformer<Logic>, environment: any NodeEnvironment
     ) {
         self.group = group
         self.logic = logic
@@ -68,7 +67,6 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         self.cluster = cluster
         self.performer = performer
         self.environment = environment
-        self.mutant = mutant
     }
 
     @inlinable public var isLeading: Bool { leadership != nil }
@@ -144,7 +142,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         }
         let responses = decision.emitted.isEmpty ? decision.answers : responsesAndEffects(of: decision)
         guard !responses.isEmpty else { return }
-        guard decision.confirmsLeadership, mutant != .coordinatorUnconfirmed else { return hold(responses, until: seen) }
+        guard decision.confirmsLeadership else { return hold(responses, until: seen) }
         replica.confirmLeadership { [weak self, seen, term = leadership?.term] confirmed in
             guard confirmed, let self, let leadership, leadership.term == term else {
                 return responses.forEach { $0(.outcomeUnknown) }
@@ -161,10 +159,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     }
 
     /// The feature level of a decision made now.
-    @inlinable var featureLevel: FeatureLevel {
-        mutant == .openTransactionHidden
-            ? min(FeatureLevel.carriedParticipants.upperBound.previous, replica.featureLevel) : replica.featureLevel
-    }
+    @inlinable var featureLevel: FeatureLevel { replica.featureLevel }
 
     /// The newest entry that a decision made now depends on.
     @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }
@@ -182,7 +177,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     func hold(_ responses: [DeferredResponse], until index: LogIndex) {
-        guard index > replayed, mutant != .answerBeforeQuorum else { return give(responses) }
+        guard index > replayed else { return give(responses) }
         guard var place = leadership?.waiting.endIndex else { return responses.forEach { $0(.outcomeUnknown) } }
         // Keep the queue sorted. Only responses that waited for a leadership confirmation can arrive out of order.
         while place > 0, let before = leadership?.waiting[place - 1], before.index > index { place -= 1 }

@@ -22,7 +22,7 @@ def simulate(*words: str) -> tuple[int, list[str]]:
 
 
 def test_a_failure_ends_with_what_repeats_it():
-    status, lines = simulate("--seeds", "1..30", "--mutant", "dedupTableForgotten")
+    status, lines = simulate("--seeds", "1..30", "--mutant", "undecidedRead")
     assert status == 1 and ": safety: " in lines[-2]
     program, *words = lines[-1].split()
     assert program == "martlet"
@@ -32,10 +32,10 @@ def test_a_failure_ends_with_what_repeats_it():
 
 
 def test_keep_going_lists_every_failure_at_the_end():
-    status, lines = simulate("--seeds", "1..3", "--mutant", "plainBatchInsideTransaction", "--keep-going")
+    status, lines = simulate("--seeds", "1..3", "--mutant", "undecidedRead", "--keep-going")
     assert status == 1 and lines[-7] == "3 seeds failed:"
     assert [line.split(": safety: ")[0] for line in lines[-6::2]] == ["seed 1", "seed 2", "seed 3"]
-    assert lines[-1] == "martlet simulate --seeds 3 --mutant plainBatchInsideTransaction --trace"
+    assert lines[-1] == "martlet simulate --seeds 3 --mutant undecidedRead --trace"
 
 
 def test_keep_going_without_a_failure_reports_success():
@@ -45,9 +45,8 @@ def test_keep_going_without_a_failure_reports_success():
 
 @pytest.mark.parametrize("flags", [(), ("--keep-going",)])
 def test_a_mutant_that_no_seed_catches_is_a_failure(flags):
-    # One node has no second candidate to vote for.
-    status, lines = simulate("--seeds", "1", "--nodes", "1", "--mutant", "doubleVote", *flags)
-    assert status == 4 and lines[-1] == "No seed caught the mutant doubleVote. Try more seeds."
+    status, lines = simulate("--seeds", "1", "--minutes", "0", "--mutant", "undecidedRead", *flags)
+    assert status == 4 and lines[-1] == "No seed caught the mutant undecidedRead. Try more seeds."
 
 
 @pytest.mark.parametrize("flags", [(), ("--keep-going",)])

@@ -24,7 +24,6 @@ struct JournalSimulation {
     }
 
     let seed: UInt64
-    let mutant: Mutant?
     private var random: SeededRandom
     private var limits = JournalLimits()
     private var disk: SimulatedDisk
@@ -35,9 +34,8 @@ struct JournalSimulation {
     /// A digest of all that happened: the same in every process.
     private(set) var trace: UInt64 = 0
 
-    init(seed: UInt64, mutant: Mutant? = nil) {
+    init(seed: UInt64) {
         self.seed = seed
-        self.mutant = mutant
         var random = SeededRandom(seed: seed)
         limits.segmentBytes = Int64.random(in: 1...32, using: &random) * 2048
         limits.uncheckpointedBytesMax = Int64.random(in: 5_000...100_000, using: &random)
@@ -75,7 +73,7 @@ struct JournalSimulation {
             if opened.client.failure != nil { break }
         }
         var audit = InvariantAudit()
-        if mutant == nil { JournalInvariants.check(opened.journal, &audit) }
+        JournalInvariants.check(opened.journal, &audit)
         if let rule = audit.violations.first { throw Violation(description: rule) }
         if opened.client.failure == nil, random.chance(0.2) { try closeCleanly(opened) }
         disk = random.chance(0.7) ? disk.crash() : disk.kill()
@@ -86,7 +84,7 @@ struct JournalSimulation {
     private mutating func open() throws -> JournalTests.Opened? {
         let opened: JournalTests.Opened
         do {
-            opened = try JournalTests.open(disk, limits: limits, seed: random.next(), mutant: mutant)
+            opened = try JournalTests.open(disk, limits: limits, seed: random.next())
         } catch JournalError.disk(let reason) {
             // The disk failed or the power went during opening: the next incarnation looks again.
             note(reason.utf8.count)

@@ -25,14 +25,6 @@ import Testing
         #expect(crashes > 0)
     }
 
-    @Test(arguments: [Mutant.answerBeforeSync]) func aMutantIsCaught(mutant: Mutant) {
-        for seed in 1...500 as ClosedRange<UInt64> {
-            var simulation = JournalSimulation(seed: seed, mutant: mutant)
-            do { try simulation.run() } catch { return }
-        }
-        Issue.record("\(mutant) lived through 500 seeds")
-    }
-
     @Test func aSeedGivesTheSameRun() throws {
         for seed in 1...5 as ClosedRange<UInt64> {
             var first = JournalSimulation(seed: seed)

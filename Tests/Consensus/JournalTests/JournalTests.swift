@@ -15,12 +15,12 @@ import Testing
     }
 
     static func open(
-        _ disk: any Disk, limits: JournalLimits = JournalLimits(), seed: UInt64 = 1, mutant: Mutant? = nil
+        _ disk: any Disk, limits: JournalLimits = JournalLimits(), seed: UInt64 = 1
     ) throws(JournalError) -> Opened {
         let lane = ManualLane()
         let client = TestClient()
         let (journal, groups) = try Journal.open(
-            disk: disk, lane: lane, limits: limits, random: SeededRandom(seed: seed), mutant: mutant, client: client)
+            disk: disk, lane: lane, limits: limits, random: SeededRandom(seed: seed), client: client)
         return Opened(journal: journal, groups: groups, lane: lane, client: client)
     }
 

@@ -33,7 +33,7 @@ import Testing
         let reached = Set((1...40).flatMap { check(seed: $0) })
         // Too rare for forty seeds: a disk that fills up to the last byte during a journal write, and a sequence gap that is not retriable.
         // `PartitionRegressionTests` scripts the second.
-        // Only four of these seeds run the edge cases, and their faults can prevent the next three. `WholeNodeMutantTests` reaches those.
+        // Only four of these seeds run the edge cases, and their faults can prevent the next three. `scripts/mutants` reaches those.
         // Only one of them archives transactions. The mutants of recovery points reach `restoreCut`.
         let rare: Set<Coverage> = [
             .restoreCut,

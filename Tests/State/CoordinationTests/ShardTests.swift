@@ -218,15 +218,15 @@ import Testing
         #expect(again.shard.logic.image == image)
     }
 
-    @Test func anAnswerBeforeTheQuorumIsCaught() throws {
-        let cluster = try ShardCluster(3, mutant: .answerBeforeQuorum)
+    @Test func aDecisionThatIsLostWasNotAcknowledged() throws {
+        let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
         leader.isCut = true
         let responses = Answers()
         add(2, at: leader, responses)
-        #expect(responses.values == [2])
         let next = try #require(cluster.elect())
-        #expect(next.shard.image.values.isEmpty, "acknowledged, and lost")
+        try #require(next.shard.image.values.isEmpty)
+        #expect(responses.values.isEmpty)
     }
 
     @Test func anEntryOfANewerFormatHaltsTheShard() throws {

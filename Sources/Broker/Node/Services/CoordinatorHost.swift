@@ -94,7 +94,7 @@ final class CoordinatorHost: CoreService {
         let shard = GroupShard(
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster,
             performer: GroupEffectPerformer(deletedTopics: deletedTopics, runtime: gateway.runtime, gateway: gateway),
-            environment: node.environment, mutant: node.configuration.mutant)
+            environment: node.environment)
         shard.replica = try opener.add(
             group, GroupMachine(shard), checkpoint?.mark ?? .initial(first), in: GroupShard.directory(of: group), isNewcomer: isNewcomer)
         gateway.coordinators.insert(shard)
@@ -110,7 +110,7 @@ final class CoordinatorHost: CoreService {
         logic.recoveryFence.restoredAt = node.restoredAt
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
-            performer: TransactionMarkerSender(context), environment: node.environment, mutant: node.configuration.mutant)
+            performer: TransactionMarkerSender(context), environment: node.environment)
         shard.replica = try opener.add(
             group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
         gateway.transactions.insert(shard)

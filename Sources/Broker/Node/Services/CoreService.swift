@@ -62,7 +62,7 @@ package struct CoreContext {
         replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,
-            mutant: node.configuration.mutant, fetched: node.shares.fetched, entries: node.shares.entries)
+            fetched: node.shares.fetched, entries: node.shares.entries)
         gateway = GatewayCore(
             index: index, shared: node.gateway, engine: engine, budget: node.budget, router: node.router, features: node.features)
     }

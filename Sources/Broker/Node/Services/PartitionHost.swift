@@ -218,11 +218,10 @@ final class PartitionHost: CoreService {
                 return offline.keepClosed(group, with: settings, journaled, cause: cause)
             }
             (configuration, partitionImage) = state
-            if context.configuration.mutant == .producersNotRestored { partitionImage = PartitionImage() }
         }
         let partition = Partition(
             group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings, sections: sections,
-            environment: context.environment, limits: context.limits, mutant: context.configuration.mutant)
+            environment: context.environment, limits: context.limits)
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         if let tailShare { partition.limitTail(to: tailShare) }

@@ -78,7 +78,7 @@ extension RaftGroup {
 
     /// The caller has already adopted the message's term.
     mutating func receiveVote(_ message: RaftMessage, last: LogPosition) {
-        let isFree = vote == message.from || (vote == nil && leader == nil) || (mutant == .doubleVote && role != .leader)
+        let isFree = vote == message.from || (vote == nil && leader == nil)
         guard isFree, last.isAtLeastAsUpToDate(as: votingPosition) else {
             send(to: message.from, .voteResponse(granted: false))
             return

@@ -29,7 +29,7 @@ extension RaftGroup {
     private mutating func adopt(_ entries: [LogEntry]) -> Bool {
         for entry in entries where entry.index > log.start.index {
             if let existing = log.term(at: entry.index) {
-                if existing == entry.term || mutant == .conflictKept { continue }
+                if existing == entry.term { continue }
                 if entry.index <= commit {
                     violation = .committedOverwritten(at: entry.index)
                     return false

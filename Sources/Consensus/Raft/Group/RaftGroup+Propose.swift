@@ -42,7 +42,6 @@ extension RaftGroup {
         leading.uncommittedBytes += entry.cost
         appendToLog(entry)
         leading.wantsFlush = true
-        if mutant == .answerBeforeSync { advanceLeaderCommit() }
         return entry.index
     }
 }

@@ -46,7 +46,7 @@ extension RaftGroup {
     /// Whether any journal write is still unconfirmed.
     public var hasPendingWrites: Bool { !writes.isEmpty }
     /// Whether the journal has all applied entries.
-    public var isAppliedDurable: Bool { applied <= stable || mutant == .answerBeforeSync }
+    public var isAppliedDurable: Bool { applied <= stable }
 
     /// Bytes of the entries in memory.
     public var logBytes: Int { log.byteCount }

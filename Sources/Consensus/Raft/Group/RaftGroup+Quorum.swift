@@ -36,7 +36,7 @@ extension RaftGroup {
     private func value(of voter: VoterID, _ measure: QuorumMeasure) -> UInt64 {
         if voter == id {
             switch measure {
-            case .durable: return mutant == .answerBeforeSync ? log.last.index.rawValue : stable.rawValue
+            case .durable: return stable.rawValue
             case .readRound: return .max
             case .activity: return 1
             }

@@ -6,10 +6,6 @@ extension RaftGroup {
     /// a group of one voter, otherwise after a round of heartbeats. All reads of one turn share a round.
     public mutating func readIndex(token: UInt64) throws(ReadError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
-        if mutant == .readUnconfirmed {
-            reads.append(ReadResult(token: token, index: commit))
-            return
-        }
         wakeIfAsleep()
         leading.reads.append(Leading.PendingRead(token: token, round: 0, index: .zero))
     }

@@ -56,7 +56,7 @@ extension RaftGroup {
     }
 
     /// The last entry to apply. Unless `appliesBeforeSync` is set, the state never runs ahead of the journal from which it is rebuilt.
-    private var applicable: LogIndex { appliesBeforeSync || mutant == .answerBeforeSync ? commit : min(commit, stable) }
+    private var applicable: LogIndex { appliesBeforeSync ? commit : min(commit, stable) }
 
     private var hasUnjournaled: Bool { hardStateDirty || installed.isPresent || handedToJournal < log.last.index }
 
@@ -76,10 +76,6 @@ extension RaftGroup {
         }
         log.copy(from: handedToJournal.next, through: last, into: &ready.entries)
         handedToJournal = last
-        if mutant == .voteNotSynced {
-            ready.messages += boundMessages.filter(\.isElection)
-            boundMessages.removeAll(where: \.isElection)
-        }
         boundMessages.move(to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
     }
 }

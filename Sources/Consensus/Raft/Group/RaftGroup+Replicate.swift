@@ -154,7 +154,7 @@ extension RaftGroup {
     mutating func advanceLeaderCommit() {
         guard role == .leader else { return }
         let reached = LogIndex(quorumValue(.durable))
-        guard reached > commit, log.term(at: reached) == term || mutant == .commitOlderTerm else { return }
+        guard reached > commit, log.term(at: reached) == term else { return }
         leading.uncommittedBytes -= log.cost(from: commit.next, through: reached)
         commit = reached
         leading.wantsFlush = true

@@ -63,7 +63,6 @@ extension RaftGroup {
         restartElectionTimer()
         let last = log.last
         for voter in otherVoters() { sendBound(to: voter, .vote(last: last, transfer: transfer)) }
-        if mutant == .voteNotSynced { castOwnBallot() }
     }
 
     /// Counts this member's own vote. Like any other vote, it must be durable first.

@@ -12,7 +12,6 @@ public import Environment
 public struct RaftGroup: Sendable {
     public let id: VoterID
     let limits: MemberLimits
-    let mutant: Mutant?
     var random: SeededRandom
 
     // Persistent state.
@@ -76,15 +75,13 @@ public struct RaftGroup: Sendable {
     var arrival = Rare<LogPosition>.missing
 
     /// Creates a member from recovered or fresh state. A sole voter campaigns at once, without waiting for a tick.
-    /// - Parameter mutant: a deliberate bug that the tests' checkers must catch. Nil outside tests.
-    public init(id: VoterID, recovered: Recovered, limits: RaftLimits, random: SeededRandom, mutant: Mutant? = nil) throws(RecoveryError) {
+    public init(id: VoterID, recovered: Recovered, limits: RaftLimits, random: SeededRandom) throws(RecoveryError) {
         self.id = id
         self.limits = MemberLimits(limits)
-        self.mutant = mutant
         self.random = random
         term = recovered.hardState.term
         vote = recovered.hardState.vote
-        if recovered.isNewcomer, mutant != .newcomerVotes {
+        if recovered.isNewcomer {
             arrival = Rare(Self.unheard)
             // A term that the host assigned to the newcomer is not in the journal yet.
             hardStateDirty = term > .zero

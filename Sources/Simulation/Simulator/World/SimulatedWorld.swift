@@ -61,7 +61,7 @@ final class SimulatedWorld {
     private(set) var coverage: [Coverage: Int] = [:]
 
     /// - Parameters:
-    ///   - mutant: a deliberate bug to enable on every node.
+    ///   - mutant: the deliberate bug whose workload is to run.
     ///   - lost: a cluster of which only the archive is left. The new cluster restores its topics from there, and has no clients.
     ///   - adjust: modifies the profile after it is drawn.
     init(
@@ -130,7 +130,6 @@ final class SimulatedWorld {
             if profile.traffic.guests > 0 { configuration.authorization = Guest.authorization }
             configuration.firstVoters = voters
             configuration.newDirectoryID = voters[index].directory
-            configuration.mutant = mutant
             if seed % 17 == 16 { configuration.backgroundWindow = .milliseconds(10) }
             if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features

@@ -30,12 +30,11 @@ package final class Partition {
     /// - Parameter image: the image in the log's manifest; an empty one for a new log.
     package init(
         group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
-        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits, mutant: Mutant? = nil
+        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits
     ) {
         state = PartitionState(
             group: group, log: log, image: image, directory: directory, settings: settings, sections: sections, environment: environment,
-            limits: limits,
-            mutant: mutant)
+            limits: limits)
         producers = PartitionProducers(state)
     }
 

@@ -15,7 +15,6 @@ package final class PartitionState {
     package let group: RaftGroupID
     package let environment: any NodeEnvironment
     package let limits: Limits
-    let mutant: Mutant?
     let directory: String
     package let log: PartitionLog
     /// Those of the node's features.
@@ -44,7 +43,7 @@ package final class PartitionState {
 
     init(
         group: RaftGroupID, log: PartitionLog, image: PartitionImage, directory: String, settings: PartitionSettings,
-        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits, mutant: Mutant?
+        sections: [any FeatureSection.Type], environment: any NodeEnvironment, limits: Limits
     ) {
         self.group = group
         self.log = log
@@ -53,7 +52,6 @@ package final class PartitionState {
         self.settings = settings
         self.environment = environment
         self.limits = limits
-        self.mutant = mutant
         self.sections = sections
         deriveRules()
     }
@@ -154,7 +152,7 @@ package final class PartitionState {
     package var lastStableOffset: Int64 { max(logStart, image.transactions.firstOpen ?? highWatermark) }
 
     /// The offset below which a consumer may read.
-    package func readableEnd(committedOnly: Bool) -> Int64 { committedOnly && mutant != .undecidedRead ? lastStableOffset : highWatermark }
+    package func readableEnd(committedOnly: Bool) -> Int64 { committedOnly ? lastStableOffset : highWatermark }
 
     /// See ``OffsetLookup/latestOffset(committedOnly:)``.
     package var latestOffset: Int64? { OffsetLookup(partition: self).latestOffset(committedOnly: false) }

@@ -14,7 +14,6 @@ struct PartitionView: Equatable {
     var name: String { state.name }
     var directory: String { state.directory }
     var environment: any NodeEnvironment { state.environment }
-    var mutant: Mutant? { state.mutant }
     var replica: Replica { state.replica }
     var log: PartitionLog { state.log }
     var logArchive: (any LogArchive)? { state.logArchive }

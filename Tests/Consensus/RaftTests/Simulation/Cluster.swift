@@ -15,16 +15,14 @@ struct Cluster {
     private var cut: [Bool]
     private var ready = Ready()
     private var nextPayload: UInt64 = 1
-    private let mutant: Mutant?
     /// The last steps, for who reads a failure.
     private(set) var trace: [String] = []
     var keepsTrace = false
 
-    init(seed: UInt64, mutant: Mutant? = nil, adjust: (inout Profile) -> Void = { _ in }) throws {
+    init(seed: UInt64, adjust: (inout Profile) -> Void = { _ in }) throws {
         random = SeededRandom(seed: seed)
         profile = Profile(using: &random)
         adjust(&profile)
-        self.mutant = mutant
         cut = Array(repeating: false, count: profile.nodes * profile.nodes)
         let ids = (0..<profile.nodes).map { VoterID(node: NodeID(Int32($0)), directory: UInt64($0)) }
         let first = Configuration(voters: Array(ids.prefix(profile.voters)))
@@ -151,7 +149,7 @@ struct Cluster {
         }
         let seeded = random.fork()
         nodes[i].group = try RaftGroup(
-            id: nodes[i].id, recovered: nodes[i].recovered, limits: profile.limits, random: seeded, mutant: mutant)
+            id: nodes[i].id, recovered: nodes[i].recovered, limits: profile.limits, random: seeded)
         // Whoever comes back is news to its leader.
         for other in nodes.indices where other != i { nodes[other].group?.wake() }
         try process(i)
@@ -162,7 +160,7 @@ struct Cluster {
         nodes[i].group?.takeReady(into: &ready)
         guard let group = nodes[i].group else { return }
         if let violation = ready.violation { throw Checker.Failure(description: "\(group.id) stopped: \(violation)") }
-        if mutant == nil, ready.leadership != nil || now % 16 == 0 {
+        if ready.leadership != nil || now % 16 == 0 {
             var audit = InvariantAudit()
             RaftInvariants.check(group, &audit)
             if let rule = audit.violations.first { throw Checker.Failure(description: "\(group.id): \(rule)") }

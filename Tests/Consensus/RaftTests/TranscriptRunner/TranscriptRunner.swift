@@ -18,7 +18,6 @@ struct TranscriptRunner {
 
     private(set) var members: [Int: Member] = [:]
     private var limits = RaftLimits()
-    private var mutant: Mutant?
     private var cut: Set<[Int]> = []
     private var output: [String] = []
     private var ready = Ready()
@@ -56,6 +55,9 @@ struct TranscriptRunner {
             members[id]?.writes = []
             members[id]?.mailbox = []
         case "restart": try start(id)
+        case "lose-vote":
+            members[id]?.hardState.vote = nil
+            try start(id)
         case "progress": progress(id)
         case "log": log(id)
         default:
@@ -103,7 +105,6 @@ struct TranscriptRunner {
         if let bytes = command.option("append") { limits.appendBytesMax = bytes }
         if let count = command.option("inflight") { limits.inFlightAppendsMax = count }
         if let bytes = command.option("uncommitted") { limits.uncommittedBytesMax = bytes }
-        mutant = command.arguments.first.flatMap { Mutant(rawValue: $0) }
         let configuration = Configuration(voters: command.members("voters"), learners: command.members("learners"))
         for id in configuration.voters + configuration.learners { try add(id, configuration) }
         for id in command.members("newcomers") { try add(id, Configuration(voters: [])) }
@@ -119,8 +120,7 @@ struct TranscriptRunner {
         let recovered = Recovered(hardState: member.hardState, mark: member.mark, entries: member.entries)
         members[id]?.group = try RaftGroup(
             id: VoterID(node: NodeID(Int32(id)), directory: 0), recovered: recovered, limits: limits,
-            random: SeededRandom(seed: UInt64(id)),
-            mutant: mutant)
+            random: SeededRandom(seed: UInt64(id)))
     }
 
     private mutating func takeReady(_ id: Int) {

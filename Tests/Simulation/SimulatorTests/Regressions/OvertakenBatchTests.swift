@@ -8,8 +8,8 @@ import TransactionCoordinator
 
 /// A producer retries a batch that a former leader stored, after it has sent more than five later batches to a new leader.
 @Suite(.slow) struct OvertakenBatchTests {
-    private func cluster(mutant: Mutant? = nil) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant) { $0.limits.recordLog.producersMax = 8 }
+    private func cluster() throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster(nodes: 3) { $0.limits.recordLog.producersMax = 8 }
         try cluster.createPartition(on: [1, 2, 3])
         return cluster
     }
@@ -27,15 +27,14 @@ import TransactionCoordinator
         return try #require(cluster.leader(among: others))
     }
 
-    @Test(arguments: [nil, Mutant.overtakenBatchForgotten])
-    func theRetryGetsItsOriginalOffset(mutant: Mutant?) throws {
-        let cluster = try cluster(mutant: mutant)
+    @Test func theRetryGetsItsOriginalOffset() throws {
+        let cluster = try cluster()
         try append(0..<7, to: cluster, on: 1)
         let leader = try replace(1, in: cluster)
         try append(7..<27, to: cluster, on: leader)
         for sequence in 2..<7 as Range<Int32> {
             let result = try cluster.append(.record(sequence: sequence), on: leader)
-            #expect(result == (mutant == nil ? .success(Int64(sequence)) : .failure(.outOfOrderSequence(expected: 27, got: sequence))))
+            #expect(result == .success(Int64(sequence)))
         }
         // These cannot have been in flight at the leader change, and are rejected as in Kafka.
         for sequence in [1, 7] as [Int32] {

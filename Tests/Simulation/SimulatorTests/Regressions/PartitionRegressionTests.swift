@@ -13,9 +13,9 @@ import TransactionCoordinator
 @Suite(.slow) struct PartitionRegressionTests {
     /// A producer's first batch stays with an isolated leader, and its second batch reaches the new leader first. If the new leader stored
     /// it, the retry of the first batch would be rejected for good.
-    @Test(arguments: [(1, nil), (1, .beginningAtFormerLeaderForgotten), (0, nil)] as [(Int64, Mutant?)])
-    func aNewLeaderWaitsForTheFirstBatchOfAnUnknownProducer(earlierRecords: Int64, mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 3, mutant: mutant)
+    @Test(arguments: [Int64(1), 0])
+    func aNewLeaderWaitsForTheFirstBatchOfAnUnknownProducer(earlierRecords: Int64) throws {
+        let cluster = try ScriptedCluster(nodes: 3)
         try cluster.createPartition(on: [1, 2, 3])
         for offset in 0..<earlierRecords { try #require(try cluster.append(.record(), on: 1) == .success(offset)) }
         cluster.isolate(1)
@@ -24,16 +24,11 @@ import TransactionCoordinator
         let leader = try #require(cluster.leader(among: [2, 3]))
 
         let results = try [1, 0, 1].map { try cluster.append(.record(sequence: $0), on: leader) }
-        if mutant == nil {
-            #expect(results == [.failure(.earlierBatchAwaited), .success(earlierRecords), .success(earlierRecords + 1)])
-        } else {
-            #expect(results[1] == .failure(.outOfOrderSequence(expected: 2, got: 0)))
-        }
+        #expect(results == [.failure(.earlierBatchAwaited), .success(earlierRecords), .success(earlierRecords + 1)])
     }
 
-    @Test(arguments: [nil, Mutant.refusedBeginningForgotten])
-    func aLeaderWaitsForAFirstBatchThatItHasRejected(mutant: Mutant?) throws {
-        let cluster = try ScriptedCluster(nodes: 1, mutant: mutant)
+    @Test func aLeaderWaitsForAFirstBatchThatItHasRejected() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
         try cluster.createPartition(on: [1])
         try #require(try cluster.append(.record(), on: 1) == .success(0))
         try cluster.run(for: .seconds(60))
@@ -42,11 +37,7 @@ import TransactionCoordinator
         try #require(try cluster.append(rejected, on: 1) == .failure(.unknownLeaderEpoch))
 
         let results = try [1, 0, 1].map { try cluster.append(.record(sequence: $0), on: 1) }
-        if mutant == nil {
-            #expect(results == [.failure(.earlierBatchAwaited), .success(1), .success(2)])
-        } else {
-            #expect(results[1] == .failure(.outOfOrderSequence(expected: 2, got: 0)))
-        }
+        #expect(results == [.failure(.earlierBatchAwaited), .success(1), .success(2)])
     }
 
     /// The simulated producers retry within seconds, so random runs almost never reach ``Coverage/sequenceOutOfOrder``.

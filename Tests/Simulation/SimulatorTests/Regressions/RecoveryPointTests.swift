@@ -11,7 +11,7 @@ import TransactionCoordinator
 
 @testable import Simulator
 
-/// When the controller takes recovery points, and what depends on them. `WholeNodeMutantTests` shows that they are consistent.
+/// When the controller takes recovery points, and what depends on them. `scripts/mutants` shows that they are consistent.
 @Suite(.slow) struct RecoveryPointTests {
     private static let copies = ManifestCopies.names(of: RecoveryPoint.file(ownerEpoch: 1).name)
 

@@ -11,15 +11,15 @@ import Testing
 /// A simulated cluster without random faults or clients: the test decides what happens. Nodes are numbered from 1.
 ///
 /// A regression test proves with `#require` that its script reaches the situation of the bug. If a `Mutant` puts that bug back, the test
-/// also runs with it, and must then show the bug.
+/// must fail with it in `scripts/mutants`.
 final class ScriptedCluster {
     let world: SimulatedWorld
     /// The Raft group of the partition that ``createPartition(on:)`` creates.
     let partition = RaftGroupID.firstPartition
 
     /// Returns when all nodes that are not `down` accept clients.
-    init(nodes: Int, down: Set<Int> = [], seed: UInt64 = 1, mutant: Mutant? = nil, adjust: (inout Profile) -> Void = { _ in }) throws {
-        world = SimulatedWorld(seed: seed, mutant: mutant) { profile in
+    init(nodes: Int, down: Set<Int> = [], seed: UInt64 = 1, adjust: (inout Profile) -> Void = { _ in }) throws {
+        world = SimulatedWorld(seed: seed) { profile in
             profile = Profile()
             profile.nodes = nodes
             profile.limits.groups.shards = 1

@@ -35,11 +35,9 @@ final class ShardCluster {
     private let post = Post()
     private let time = TestTime()
     private let voters: [VoterID]
-    private let mutant: Mutant?
     private let limits: Limits
 
-    init(_ count: Int, limits: Limits = Limits(), faults: DiskFaults = .none, mutant: Mutant? = nil) throws {
-        self.mutant = mutant
+    init(_ count: Int, limits: Limits = Limits(), faults: DiskFaults = .none) throws {
         var limits = limits
         // Time stands still while the cluster settles.
         limits.raft.commitNoticeInterval = .zero
@@ -57,14 +55,13 @@ final class ShardCluster {
             disk: world.simulatedDisk, lane: world.lane, limits: limits.journal, random: SeededRandom(seed: 5), client: news)
         let core = ReplicationCore(
             index: 0, voter: voter, environment: world, inbox: Inbox(host: world.cores, core: 0), journal: opened.journal,
-            peers: Links(post: post, from: voter.node), leaders: LeaderTable(cores: world.cores, now: { .origin }), limits: limits,
-            mutant: mutant)
+            peers: Links(post: post, from: voter.node), leaders: LeaderTable(cores: world.cores, now: { .origin }), limits: limits)
         let found = opened.groups[Self.group] ?? RecoveredGroup()
         let checkpoint = try Shard.readCheckpoint(of: Self.group, from: world.simulatedDisk)
         let mark = checkpoint?.mark ?? .initial(Configuration(voters: voters))
         let shard = Shard(
             group: Self.group, logic: Registers(), image: checkpoint?.image ?? Registers.Image(), cluster: EmptyCluster(),
-            performer: EffectRecorder(), environment: world, mutant: mutant)
+            performer: EffectRecorder(), environment: world)
         shard.replica = try core.add(
             Self.group, machine: shard,
             recovered: Recovered(

@@ -32,7 +32,7 @@ final class CommittedReader: SimulatedClient {
         var read = ReadRequest(
             offset: position, bytesMax: Int.random(in: 0...2000, using: &random), atLeastOneBatch: true,
             currentLeaderEpoch: link.leader.epoch)
-        read.committedOnly = true
+        read.committedOnly = world.mutant != .undecidedRead
         read.sparesMemory = random.chance(0.3)
         link.ask(.read(read), of: target, world)
     }

@@ -58,9 +58,7 @@ package final class PartitionProducers {
     func validate(_ batch: AppendBatch, _ leadership: PartitionLeadership) throws(StorageError) -> Admission {
         let known = batch.producerID >= 0 ? pendingState(of: batch.producerID) : nil
         if let known {
-            if batch.isTransactional, known.finishedTransactionUsed(sequence: batch.baseSequence, epoch: batch.producerEpoch),
-                partition.mutant != .reusedSequenceAcknowledged
-            {
+            if batch.isTransactional, known.finishedTransactionUsed(sequence: batch.baseSequence, epoch: batch.producerEpoch) {
                 throw .sequenceReused
             }
             switch known.judge(epoch: batch.producerEpoch, first: batch.baseSequence, last: batch.lastSequence) {
@@ -88,9 +86,7 @@ package final class PartitionProducers {
 
     /// The committed batch that this one repeats, if later batches have pushed it out of the producer's pending state.
     private func overtakenOriginal(of batch: AppendBatch, _ known: ProducerState) -> ProducerState.Batch? {
-        guard let committed = partition.image.producers[batch.producerID], committed.epoch == batch.producerEpoch,
-            partition.mutant != .overtakenBatchForgotten
-        else { return nil }
+        guard let committed = partition.image.producers[batch.producerID], committed.epoch == batch.producerEpoch else { return nil }
         let candidates = batchesOfFormerLeaders.batches(of: batch.producerID, epoch: committed.epoch) + committed.batches
         // The sequence numbers of a finished transaction may now stand for other records.
         let start = batch.isTransactional ? known.transactionStart ?? .max : 0
@@ -108,27 +104,24 @@ package final class PartitionProducers {
         {
             return false
         }
-        if partition.mutant != .beginningAtFormerLeaderForgotten, leadership.awaitsBeginning(before: batch.baseSequence, at: now) {
-            return true
-        }
+        if leadership.awaitsBeginning(before: batch.baseSequence, at: now) { return true }
         return refusedBeginnings.awaitsEarlier(producer: batch.producerID, epoch: batch.producerEpoch, than: batch.baseSequence, at: now)
     }
 
     /// The coordinator must know of a transaction's first batch. Otherwise the transaction would never end.
     private func validateTransaction(of batch: AppendBatch, _ known: ProducerState?, _ leadership: PartitionLeadership) throws(StorageError)
     {
-        let mutant = partition.mutant
         let isOpen = known.map { $0.transactionStart != nil && $0.epoch == batch.producerEpoch } ?? false
         guard batch.isTransactional else {
             // Whatever its epoch, the batch would lie inside the transaction's offsets.
-            if known?.transactionStart != nil, isOpen || mutant != .plainBatchInsideTransaction { throw .invalidTransactionState }
+            if known?.transactionStart != nil { throw .invalidTransactionState }
             return
         }
         if isOpen, let known { return try validateContinuation(by: batch, known, leadership) }
         guard let transaction = batch.transaction else { throw .transactionUnknown }
         // A delayed batch must not reopen a transaction that has ended.
-        guard transaction > known?.outcomes ?? 0 || mutant == .lateTransactionalBatchTaken else { throw .invalidTransactionState }
-        guard known?.transactionStart == nil || mutant == .outcomeOvertaken else { throw .outcomeAwaited }
+        guard transaction > known?.outcomes ?? 0 else { throw .invalidTransactionState }
+        guard known?.transactionStart == nil else { throw .outcomeAwaited }
     }
 
     /// A leader verifies a transaction that it has inherited once more. An unclean election may have lost the marker, and the epoch does
@@ -156,9 +149,7 @@ package final class PartitionProducers {
     }
 
     func noteRejected(_ batch: AppendBatch) {
-        guard batch.producerID >= 0, partition.rules.hasSource || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true,
-            partition.mutant != .refusedBeginningForgotten
-        else {
+        guard batch.producerID >= 0, partition.rules.hasSource || pendingState(of: batch.producerID).map(mayHaveLostBatches) ?? true else {
             return
         }
         refusedBeginnings.note(
@@ -193,7 +184,7 @@ package final class PartitionProducers {
 
     /// Records a committed batch in the image.
     func replayBatch(_ header: RecordBatchHeader, opening number: UInt64?) {
-        guard header.isIdempotent, partition.mutant != .dedupTableForgotten else { return }
+        guard header.isIdempotent else { return }
         batchesOfFormerLeaders.willApply(
             header, to: partition.image.producers[header.producerID], at: partition.environment.clock.now)
         partition.noteBatch(header, opening: number, WriteKey())
@@ -255,7 +246,7 @@ package final class PartitionProducers {
             leadership.producers.pending[$0.key] ?? $0.value
         }
         guard !idle.isEmpty else { return }
-        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset, partition.mutant != .producersEvictedByTimestamp {
+        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset {
             partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {
             partition.proposeQuietly(ProducerCommand.evictingByTimestamp(oldestEighthOf: idle))

@@ -28,7 +28,6 @@ struct OffsetLookup {
         } catch {
             return done(.failure(error))
         }
-        guard partition.mutant != .readUnconfirmed else { return resolve(query, done) }
         // A quorum that commits the batches in flight also confirms the leadership.
         let isWaiting = leadership.appends.awaitAll { appended in
             if case .failure(let error) = appended { return done(.failure(error)) }
@@ -50,7 +49,6 @@ struct OffsetLookup {
         }
         switch query.kind {
         case .earliest, .earliestLocal: resolve(query, done)
-        case .latest where partition.mutant == .caretakerTellsEnd: resolve(query, done)
         case .latest, .maxTimestamp, .latestArchived, .earliestOnlyLocal: done(.failure(.endUnknown))
         case .atOrAfter:
             // A match is the first of the whole partition. Without a match, there may be one past the known end.
