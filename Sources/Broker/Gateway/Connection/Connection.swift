@@ -1,4 +1,5 @@
 package import Environment
+import GroupCoordinator
 package import KafkaProtocol
 package import NIOCore
 
@@ -7,6 +8,10 @@ package import NIOCore
 /// Bytes arrive through ``received(_:at:)``. Complete requests go to the ``RequestServer`` at once, in order. Responses may be produced in
 /// any order, but are sent in request order. At a limit of `ConnectionLimits` the connection stops reading and starting requests, and it
 /// resumes at half of that limit. So a client that does not read its responses uses bounded memory and delays no other connection.
+///
+/// Kafka promises that a request sees the effects of the earlier ones on its connection. The requests of producers and consumers get that
+/// order from their partition or coordinator. An administrative write runs alone: it starts when all earlier requests have their
+/// responses, and the next request starts when it has its own.
 package final class Connection {
     package let id: ConnectionID
     /// The client's address, for logs and DescribeGroups.
@@ -17,7 +22,7 @@ package final class Connection {
     /// Set by authentication.
     package var principal: Principal = .anonymous { didSet { identifyClient() } }
     /// Set by ApiVersions v3 and later (KIP-511); nil for older clients.
-    package var clientSoftware: ClientSoftware?
+    package var clientSoftware: ClientSoftware? { didSet { clientID.traits = nil } }
     package private(set) var counters = ConnectionCounters()
 
     var authentication = ConnectionAuthentication()
@@ -25,7 +30,7 @@ package final class Connection {
     package var fetches = ConnectionFetches()
     var produces = ConnectionProduces()
     /// By coordinator shard.
-    var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool) -> Void>] = [:]
+    var coordinatorRetries: [RaftGroupID: CoordinatorRetries<(_ isOvertaken: Bool, _ hasMoved: Bool) -> Void>] = [:]
     var workerResponses = WorkerResponses()
     /// Set with the first request of a consumer group.
     var groupSession: GroupSession?
@@ -51,6 +56,8 @@ package final class Connection {
     let establishedAt: Instant
     private(set) var lastReceived: Instant
     private var clientID = KnownClientID()
+    /// Whether the request that started last is an administrative write.
+    private var followsWrite = false
     /// This connection's part of ``CoreConnections/answerBytes``.
     private var responseBytesCounted = 0
 
@@ -88,6 +95,14 @@ package final class Connection {
 
     /// The client id of the latest request, if any.
     package var latestClientID: String? { clientID.clientID }
+
+    /// What the client's library is known to tolerate.
+    var traits: ClientTraits {
+        if let known = clientID.traits { return known }
+        let traits = ClientTraits(software: clientSoftware.map { ($0.name, $0.version) }, clientID: latestClientID ?? "")
+        clientID.traits = traits
+        return traits
+    }
 
     /// Requests started and not yet answered.
     package var requestsInFlight: Int { responses.count }
@@ -235,12 +250,23 @@ extension Connection {
                 return
             case .invalidLength(let length): return close(.frameLength(length))
             case .frame(let frame):
+                let isWrite = RequestHead.isAdministrativeWrite(frame)
+                if isWrite || followsWrite, responses.count > 0 { return awaitEarlierResponses(before: frame) }
+                followsWrite = isWrite
                 memory.take(frame.readableBytes)
                 serve(frame, bytes: frame.readableBytes, at: now)
                 coreConnections.turnBudget.charge()
                 isShareSpent = coreConnections.turnBudget.isSpent && input.mayHoldRequest
             }
         }
+    }
+
+    private func awaitEarlierResponses(before frame: ByteBuffer) {
+        input.putBack(frame)
+        pause()
+        // Neither a long poll nor a held heartbeat may delay the request.
+        fetches.noteOtherRequest(in: ResponseSlot(responses.first + UInt64(responses.count)))
+        coreConnections.server.endWaits(of: self)
     }
 
     private func serve(_ frame: ByteBuffer, bytes: Int, at now: Instant) {
@@ -318,7 +344,7 @@ extension Connection {
     /// Whether the connection's own limits let it resume. The threshold is half of each limit, so that it does not pause at every request.
     private var isRelieved: Bool {
         !isThrottled && !authentication.isVerifying && output.isWritable && responses.isRelieved(coreConnections.limits)
-            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty
+            && (produces.backlog?.acceptsMore ?? true) && workerResponses.isEmpty && (input.deferred == nil || responses.count == 0)
     }
 
     /// Serves what an unauthenticated client has sent. See ``CoreConnections/serveUnauthenticatedSoon(_:)``.
