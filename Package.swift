@@ -195,7 +195,7 @@ layers["Host"] = [
     module("ClientListeners", ["Gateway", "Platform"]),
     module("TransportSecurity", ["Environment", "COpenSSL", nioSSL, nioTLS, nioEmbedded, deque]),
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),
-    module("ObjectStorage", ["Environment", "NetworkErrors", "CExpat", "COpenSSL", nioHTTP1, nioSSL, httpClient], exclude: readme),
+    module("ObjectStorage", ["HTTPFetch", "CExpat"], exclude: readme),
     module("SeaweedMQ", ["HTTPFetch", nioHTTP2, nioHPACK, protobuf, metrics], exclude: ["Messages/messages.proto", "README.md"]),
     module(
         "AdminAPI", ["Node", "Platform", "DisplayText", "CConsoleFiles", "CProfiler", nioHTTP1, metrics], exclude: readme,

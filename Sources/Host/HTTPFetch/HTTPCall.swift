@@ -96,29 +96,22 @@ package struct HTTPCall: Sendable {
     ) -> EventLoopFuture<Result<Response, Failure>> {
         // The kept connections' client cannot be given an address, so it is not used while DNS fails.
         let kept = resolution.isStale ? nil : connections
-        let client = kept?.client ?? makeClient(for: resolution, on: loop)
+        let clients = kept?.clients ?? makeClients(for: resolution, on: loop)
         let collector = ResponseCollector(bytesMax: bytesMax)
-        let response = client.execute(request: request, delegate: collector, deadline: deadline).futureResult.hop(to: loop)
+        let response = loop.makeCompletedFuture { try clients.prepare(request) { try tls ?? TLSDialler(authorities: nil) } }
+            .flatMap { $0.client.execute(request: $0.request, delegate: collector, deadline: deadline).futureResult }
             .flatMapErrorThrowing { try collector.response(endedBy: $0) }
         // The caller does not wait for the shutdown, which lasts until an attempt to connect has ended.
-        if kept == nil { response.whenComplete { _ in _ = client.shutdown() } }
-        return response.map { .success($0) }.flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
+        if kept == nil { response.whenComplete { _ in _ = clients.shutdown() } }
+        return response.map { .success($0) }.recover { .failure(failure(for: $0)) }
     }
 
-    private func makeClient(for resolution: HostResolver.Resolution, on loop: any EventLoop) -> HTTPClient {
-        var configuration = Self.clientConfiguration(connectTimeout: connectTimeout)
+    private func makeClients(for resolution: HostResolver.Resolution, on loop: any EventLoop) -> HTTPClientPool {
+        var configuration = HTTPClient.Configuration()
+        configuration.timeout.connect = connectTimeout
         // Only one address can be passed on. While DNS works, the client resolves the name again and tries all of them.
         if resolution.isStale { configuration.dnsOverride[host] = resolution.addresses.first?.ipAddress }
-        return HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
-    }
-
-    static func clientConfiguration(connectTimeout: TimeAmount) -> HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.httpVersion = .http1Only
-        configuration.timeout.connect = connectTimeout
-        configuration.connectionPool.retryConnectionEstablishment = false
-        return configuration
+        return HTTPClientPool(on: loop, configuration)
     }
 
     private func makeRequest() throws -> HTTPClient.Request {
@@ -129,24 +122,13 @@ package struct HTTPCall: Sendable {
         if connections == nil { headers.replaceOrAdd(name: "Connection", value: "close") }
         return try HTTPClient.Request(
             url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", method: method, headers: headers,
-            body: body.map { .byteBuffer($0) }, tlsConfiguration: tls?.configuration)
+            body: body.map { .byteBuffer($0) })
     }
 
     // MARK: - Failures
 
-    private func explain(_ error: any Error, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<Failure> {
-        let failure = failure(for: error)
-        switch failure {
-        case .tls, .closed:
-            guard let tls else { break }
-            return handshake(tls, until: deadline, on: loop).map { $0.map(Failure.tls) ?? failure }
-        default: break
-        }
-        return loop.makeSucceededFuture(failure)
-    }
-
     private func failure(for error: any Error) -> Failure {
-        if let refusal = TLSRefusal(error) { return .tls(refusal) }
+        if let refusal = error as? TLSRefusal ?? TLSRefusal(error) { return .tls(refusal) }
         if NetworkErrorText.isDisconnect(error) { return .closed }
         switch error {
         case let error as HTTPClientError:
@@ -157,28 +139,9 @@ package struct HTTPCall: Sendable {
             default: return .other(error.shortDescription)
             }
         case let failure as Failure: return failure
-        case let error as NIOSSLExtraError where error == .failedToValidateHostname: return .tls(.otherName(dialled: host, nil))
         case is NIOSSLError, ChannelError.ioOnClosedChannel, HTTPParserError.invalidEOFState: return .closed
-        case is NIOConnectionError, is IOError: return .cannotConnect(NetworkErrorText.cause(error))
+        case is NIOConnectionError, is IOError, ChannelError.connectTimeout: return .cannotConnect(NetworkErrorText.cause(error))
         default: return .other(NetworkErrorText.cause(error))
         }
-    }
-
-    /// Repeats only the TLS handshake, because the HTTP client does not reveal the certificate that it rejected.
-    /// - Returns: nil if the handshake succeeds, or does not end in time.
-    private func handshake(_ tls: TLSDialler, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<TLSRefusal?> {
-        let refusal = loop.makePromise(of: TLSRefusal?.self)
-        let timer = loop.scheduleTask(deadline: deadline) { refusal.succeed(nil) }
-        let connected = ClientBootstrap(group: loop).connectTimeout(connectTimeout).channelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                try tls.secure(channel, host: host, secured: { _ in refusal.succeed(nil) }, failed: { refusal.succeed($0) })
-            }
-        }.connect(resolving: host, port: port, on: loop)
-        connected.whenFailure { _ in refusal.succeed(nil) }
-        refusal.futureResult.whenComplete { _ in
-            timer.cancel()
-            connected.whenSuccess { $0.close(promise: nil) }
-        }
-        return refusal.futureResult
     }
 }

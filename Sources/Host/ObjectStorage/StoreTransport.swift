@@ -1,10 +1,12 @@
 import AsyncHTTPClient
 import Environment
+import HTTPFetch
 import NIOCore
 import NIOHTTP1
 import NIOPosix
-import NIOSSL
 import NetworkErrors
+import Synchronization
+import TransportSecurity
 
 /// Sends HTTP requests. Tests replace it with a script.
 protocol StoreTransport: Sendable {
@@ -24,8 +26,11 @@ struct StoreRequest {
 }
 
 /// A pool of HTTP connections. It follows no redirect, so credentials reach no other host.
-struct PooledTransport: StoreTransport {
-    private let client: HTTPClient
+final class PooledTransport: StoreTransport {
+    private let clients: HTTPClientPool
+    private let authorities: String?
+    /// Nil until a request needs it, and the CAs can be read.
+    private let tls = Mutex<TLSDialler?>(nil)
     private let proxy: StoreProxy?
 
     private static let connectionsMax = 64
@@ -33,31 +38,32 @@ struct PooledTransport: StoreTransport {
     /// - Parameter authorities: a PEM file with the CAs that may issue the server's certificate; nil for the system's trusted CAs.
     init(authorities: String? = nil, proxy: StoreProxy? = nil) {
         var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
         configuration.timeout = HTTPClient.Configuration.Timeout(connect: .seconds(5))
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.connectionsMax
-        // The caller retries, with its own backoff.
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.httpVersion = .http1Only
         configuration.http1_1ConnectionDebugInitializer = { WatchedTransfer.limitUnsentBytes(of: $0) }
-        if let authorities {
-            var tls = TLSConfiguration.makeClientConfiguration()
-            tls.trustRoots = .file(authorities)
-            configuration.tlsConfiguration = tls
-        }
         if let proxy {
             let authorization = proxy.user.map { HTTPClient.Authorization.basic(username: $0, password: proxy.password) }
             configuration.proxy = .server(host: proxy.host, port: proxy.port, authorization: authorization)
         }
         self.proxy = proxy
-        client = HTTPClient(eventLoopGroupProvider: .shared(MultiThreadedEventLoopGroup.singleton), configuration: configuration)
+        self.authorities = authorities
+        clients = HTTPClientPool(on: MultiThreadedEventLoopGroup.singleton, configuration)
+    }
+
+    private func dialler() throws -> TLSDialler {
+        try tls.withLock { tls in
+            let dialler = try tls ?? TLSDialler(bundle: authorities)
+            tls = dialler
+            return dialler
+        }
     }
 
     func send(_ request: StoreRequest) throws(ObjectStoreError) -> StoreResponse {
         do {
             let http = try HTTPClient.Request(
                 url: request.url, method: request.method, headers: request.headers, body: request.content.map { WatchedTransfer.body($0) })
-            let response = try WatchedTransfer(http).run(on: client, stallMax: request.stallMax)
+            let prepared = try clients.prepare(http, dialler: dialler)
+            let response = try WatchedTransfer(prepared.request).run(on: prepared.client, stallMax: request.stallMax)
             return StoreResponse(status: Int(response.status.code), headers: response.headers, content: response.body ?? ByteBuffer())
         } catch {
             let host = request.url.split(separator: "/").dropFirst().first ?? ""
@@ -68,5 +74,5 @@ struct PooledTransport: StoreTransport {
         }
     }
 
-    func close() async throws { try await client.shutdown() }
+    func close() async throws { try await clients.shutdown().get() }
 }

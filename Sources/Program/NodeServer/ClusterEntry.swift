@@ -55,7 +55,7 @@ struct ClusterEntry {
         configuration.limits = options.node.limits.peers
         configuration.features = PeerFeatures(known: options.node.features)
         if let tls {
-            configuration.secure = { channel, isServer, _ in try tls.secure(channel, isServer: isServer) }
+            configuration.secure = { channel, _, dialled in try tls.secure(channel, dialled: dialled) }
             configuration.objection = { node, channel in tls.objection(to: node, on: channel) }
         }
         let mesh = PeerMesh(configuration, loops: loops, log: { level, message in environment.log(level, message) })

@@ -82,6 +82,29 @@ import TransportSecurity
         }
     }
 
+    @Test func aCertificateForAnAddressDoesNotPassForANameThatResolvesToIt() async throws {
+        let folder = try CertificateFolder()
+        try folder.issue(hosts: "DNS:other.example.com,IP:127.0.0.1")
+        let configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: try NIOSSLCertificate.fromPEMFile(folder.files.certificate).map { .certificate($0) },
+            privateKey: .privateKey(try NIOSSLPrivateKey(file: folder.files.key, format: .pem)))
+        // The library's initializer.
+        let tls = try TLSDialler(authorities: folder.file("ca.pem"))
+        let kept = KeptConnections(on: MultiThreadedEventLoopGroup.singleton.next(), connectTimeout: .seconds(30), countMax: 1)
+        try await withServer("HTTP/1.1 200 OK\r\n\r\nok", tls: NIOSSLContext(configuration: configuration)) { port in
+            for connections in [nil, kept] {
+                var byAddress = request(port, tls: tls)
+                byAddress.connections = connections
+                let response = try await byAddress.send()
+                #expect(response.text == "ok")
+                var byName = HTTPCall("/", host: "localhost", port: port, tls: tls, timeout: .seconds(30))
+                byName.connections = connections
+                let failure = await #expect(throws: HTTPCall.Failure.self) { [byName] in try await byName.send() }
+                #expect(failure?.description.hasPrefix("its certificate is not for localhost, but for other.example.com") == true)
+            }
+        }
+    }
+
     @Test func onlyTheGivenCAIsTrustedAndARejectedCertificateIsNamed() async throws {
         let (own, other) = (try CertificateFolder(), try CertificateFolder())
         let configuration = TLSConfiguration.makeServerConfiguration(

@@ -11,6 +11,8 @@ final class HandshakeWatch: ChannelInboundHandler {
     /// May refuse the peer by throwing.
     private let secured: (CertificateDetails?) throws -> Void
     private let failed: (any Error, CertificateDetails?) -> Void
+    /// Whether later handlers learn that the peer closed without close_notify. HTTP needs that for a body that has no length.
+    var reportsUncleanShutdown = false
     private var isDone = false
     private var hasFailed = false
 
@@ -46,6 +48,7 @@ final class HandshakeWatch: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if !isDone { return fail(error) }
         switch error {
+        case NIOSSLError.uncleanShutdown where reportsUncleanShutdown: context.fireErrorCaught(error)
         // Most clients just close the socket.
         case NIOSSLError.uncleanShutdown, NIOSSLError.shutdownFailed: break
         default: context.fireErrorCaught(error)

@@ -1,12 +1,13 @@
 import Environment
 public import NIOCore
-package import NIOSSL
+import NIOSSL
 
 /// Client-side TLS: the trusted CAs and the client certificate. One value serves all connections of a program.
 public struct TLSDialler: Sendable {
     private let context: NIOSSLContext
-    /// For libraries that set up TLS themselves. They need a root among the CAs, and offer all TLS 1.3 suites.
-    package var configuration: TLSConfiguration { context.configuration }
+    /// NIOSSL's own check is never used: it accepts a certificate for an IP address under any name that resolves to that address.
+    private let checksHostName: Bool
+    var configuration: TLSConfiguration { context.configuration }
 
     /// Reads the files; blocks on the disk.
     ///
@@ -40,14 +41,13 @@ public struct TLSDialler: Sendable {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
         configuration.applicationProtocols = protocols
-        configuration.certificateVerification = checksHostName ? .fullVerification : .noHostnameVerification
         if let authorities {
             configuration.trustRoots = .certificates(try TLSMaterial.authorities(authorities, password: password, texts: texts))
         }
         if let identity { try Self.show(identity, texts: texts, by: &configuration) }
         policy?.apply(to: &configuration)
         do {
-            try self.init(configuration, tls13Suites: policy?.tls13Suites ?? [], isPortable: isPortable)
+            try self.init(configuration, checksHostName: checksHostName, tls13Suites: policy?.tls13Suites ?? [], isPortable: isPortable)
         } catch {
             if let identity, (error as? NIOSSLError) == .failedToLoadPrivateKey {
                 throw TLSProblem("\(identity.key) is not the key of the certificate in \(identity.certificate)")
@@ -64,7 +64,25 @@ public struct TLSDialler: Sendable {
         try self.init(configuration)
     }
 
-    private init(_ configuration: TLSConfiguration, tls13Suites: [TLS13Suite] = [], isPortable: Bool = false) throws {
+    /// A client without a certificate.
+    /// - Parameter bundle: a PEM file or a hashed directory with the trusted CAs, as in `AWS_CA_BUNDLE`; nil: those of the system.
+    package init(bundle: String?) throws(TLSProblem) {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.shutdownTimeout = .seconds(1)
+        if let bundle { configuration.trustRoots = .file(bundle) }
+        do {
+            try self.init(configuration)
+        } catch {
+            throw TLSProblem("\(bundle ?? "the system trust store") cannot be used: \(error)")
+        }
+    }
+
+    private init(
+        _ configuration: TLSConfiguration, checksHostName: Bool = true, tls13Suites: [TLS13Suite] = [], isPortable: Bool = false
+    ) throws {
+        var configuration = configuration
+        if configuration.certificateVerification == .fullVerification { configuration.certificateVerification = .noHostnameVerification }
+        self.checksHostName = checksHostName
         context =
             try isPortable ? JavaTLSRules.portableContext(configuration) : JavaTLSRules.context(configuration, tls13Suites: tls13Suites)
     }
@@ -93,7 +111,7 @@ public struct TLSDialler: Sendable {
         configuration.shutdownTimeout = .seconds(1)
         if let files { try show(files, by: &configuration) }
         do {
-            return try TLSDialler(configuration, isPortable: true)
+            return try TLSDialler(configuration, checksHostName: false, isPortable: true)
         } catch {
             throw TLSProblem("TLS cannot be set up: \(error)")
         }
@@ -107,14 +125,47 @@ public struct TLSDialler: Sendable {
     public func secure(
         _ channel: any Channel, host: String, secured: @escaping (CertificateDetails?) -> Void, failed: @escaping (TLSRefusal) -> Void
     ) throws {
-        let handler = try handler(for: host)
-        let watch = HandshakeWatch(handler, secured: secured, failed: { error, peer in failed(TLSRefusal(error, dialled: host, peer)) })
+        let (handler, watch) = try handlers(for: host, secured: secured, failed: failed)
         try channel.pipeline.syncOperations.addHandlers([handler, watch])
+    }
+
+    /// Puts TLS beneath the handlers of a connected channel that has sent no request yet. Call it on the channel's loop.
+    /// - Returns: the end of the handshake. It fails with a ``TLSRefusal`` or `ChannelError.connectTimeout`, and the channel closes then.
+    package func secureHTTP(_ channel: any Channel, host: String, timeout: TimeAmount) -> EventLoopFuture<Void> {
+        // The first result counts.
+        let result = channel.eventLoop.makePromise(of: Void.self)
+        let timer = channel.eventLoop.scheduleTask(in: timeout) { result.fail(ChannelError.connectTimeout(timeout)) }
+        channel.closeFuture.whenComplete { _ in result.fail(TLSRefusal.leftEarly) }
+        do {
+            let (handler, watch) = try handlers(for: host, secured: { _ in result.succeed() }, failed: { result.fail($0) })
+            watch.reportsUncleanShutdown = true
+            // The TLS handler starts its handshake when it is added.
+            try channel.pipeline.syncOperations.addHandler(watch, position: .first)
+            try channel.pipeline.syncOperations.addHandler(handler, position: .first)
+        } catch {
+            result.fail(error)
+        }
+        result.futureResult.whenFailure { _ in channel.close(promise: nil) }
+        return result.futureResult.always { _ in timer.cancel() }
+    }
+
+    private func handlers(
+        for host: String, secured: @escaping (CertificateDetails?) -> Void, failed: @escaping (TLSRefusal) -> Void
+    ) throws -> (NIOSSLClientHandler, HandshakeWatch) {
+        let handler = try handler(for: host)
+        // The TLS handler holds back all writes until the watch has seen the end of the handshake.
+        let watch = HandshakeWatch(handler) { [checksHostName] peer in
+            guard !checksHostName || peer?.isValid(forHost: host) == true else { throw TLSRefusal.otherName(dialled: host, peer) }
+            secured(peer)
+        } failed: { error, peer in
+            failed(TLSRefusal(error, peer: peer))
+        }
+        return (handler, watch)
     }
 
     /// Tries a handshake with a server, and closes the channel. Call it on the loop of a connected channel.
     package func probe(_ host: String, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        HandshakeProbe.run(try handler(for: host), on: channel, host: host)
+        HandshakeProbe.run(try handler(for: host), on: channel, host: checksHostName ? host : nil)
     }
 
     private func handler(for host: String) throws -> NIOSSLClientHandler {

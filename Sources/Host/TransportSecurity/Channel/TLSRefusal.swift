@@ -1,5 +1,3 @@
-import NIOSSL
-
 /// Why a TLS connection failed or ended, from the client's point of view.
 public enum TLSRefusal: Error, Hashable, Sendable {
     /// The server's certificate has expired, or its CA is not trusted. Nil: the certificate cannot be read.
@@ -29,12 +27,8 @@ public enum TLSRefusal: Error, Hashable, Sendable {
     }
 
     /// - Parameter peer: the server's certificate, if the handshake got that far.
-    init(_ error: any Error, dialled host: String, _ peer: CertificateDetails?) {
-        if (error as? NIOSSLExtraError) == .failedToValidateHostname {
-            self = .otherName(dialled: host, peer)
-            return
-        }
-        self = TLSRefusal(error) ?? .leftEarly
+    init(_ error: any Error, peer: CertificateDetails?) {
+        self = error as? TLSRefusal ?? TLSRefusal(error) ?? .leftEarly
         if case .notTrusted = self { self = .notTrusted(peer) }
     }
 }

@@ -104,7 +104,7 @@ extension CertificateCheck {
                 metadata.current.nodesInOrder.compactMap { record -> Target? in
                     guard record.id != own, let endpoint = record.endpoint(listener: Endpoint.peers) else { return nil }
                     return Target(name: "node \(record.id)", host: endpoint.host, port: Int(endpoint.port)) {
-                        try peers.probe(record.id, on: $0)
+                        try peers.probe(on: $0)
                     }
                 }
             }, generation: { peers.generation }, interval: .seconds(60),
