@@ -2,6 +2,7 @@
 
 import pathlib
 import shutil
+import socket
 import ssl
 import subprocess
 from collections.abc import Callable
@@ -59,6 +60,44 @@ def add_key(store: pathlib.Path, certificates: Certificates, name: str) -> None:
 def configure(node: Node, settings: dict[str, object]) -> None:
     node.config = node.directory / "server.properties"
     node.config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+
+
+@pytest.mark.parametrize("remedy", ["plaintext", "own certificates", "node names"])
+def test_a_key_store_that_names_no_node_is_refused_with_remedies(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, remedy: str) -> None:
+    certificates = Certificates(tmp_path / "certs")
+    cluster = new_cluster(certificates=certificates, start=False)
+    certificates.make("node", "host", "localhost")
+
+    def use(node: Node, number: int, name: str, more: dict[str, object]) -> None:
+        keys = node.directory / "keys.pem"
+        keys.write_text("".join(pathlib.Path(file).read_text() for file in (certificates.key(name), certificates.certificate(name))))
+        settings = {
+            "node.id": number,
+            "controller.quorum.voters": cluster.peers,
+            "controller.listener.names": "CONTROLLER",
+            "inter.broker.listener.name": "PLAINTEXT",
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SSL:SSL,MUTUAL:SSL,CONTROLLER:PLAINTEXT",
+            "ssl.keystore.location": keys,
+            "ssl.truststore.location": certificates.ca,
+        }
+        node.arguments = []
+        configure(node, settings | more)
+
+    use(cluster.nodes[0], 1, "host", {})
+    with pytest.raises(NodeDied, match=r"does not name node-1.*peer-security=plaintext.*listener\.name\.peers\.tls\.certificate"):
+        cluster.nodes[0].start()
+    assert cluster.nodes[0].stop() != 0
+
+    for number, node in enumerate(cluster.nodes, 1):
+        name = f"node-{number}"
+        own = {"certificate": certificates.certificate(name), "key": certificates.key(name), "ca": certificates.ca}
+        more = {"plaintext": {"peer-security": "plaintext"}, "own certificates": {f"listener.name.peers.tls.{k}": v for k, v in own.items()}}
+        use(node, number, name if remedy == "node names" else "host", more.get(remedy, {}))
+    cluster.start()
+    if remedy != "plaintext":
+        peer_port = int(cluster.peers.rpartition(":")[2])
+        with certificates.context("node-1").wrap_socket(socket.create_connection(("127.0.0.1", peer_port), DEADLINE), server_hostname="localhost") as link:
+            assert link.getpeercert()["serialNumber"] == certificates.serial("node-3")
 
 
 def test_a_cluster_runs_on_jks_stores_with_passwords_from_providers(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:

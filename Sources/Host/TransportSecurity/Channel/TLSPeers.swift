@@ -54,7 +54,7 @@ public final class TLSPeers: Sendable {
         return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
     }
 
-    static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
+    package static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
         let name = name(of: node)
         return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
     }

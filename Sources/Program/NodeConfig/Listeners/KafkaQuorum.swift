@@ -11,13 +11,18 @@ enum KafkaQuorum {
 
     static let voters = "controller.quorum.voters"
 
+    /// Kafka's list of voters; nil unless it names the peers and `peer-security` is not set.
+    static func voters(in settings: [String: Setting]) -> Setting? {
+        guard let peers = settings[OwnKey.peers.rawValue], settings[OwnKey.peerSecurity.rawValue] == nil else { return nil }
+        return peers.key == voters ? peers : nil
+    }
+
     /// - Parameter areLocal: whether all nodes are on this machine.
     /// - Throws: if Kafka protects the connections between nodes in a way that Martlet cannot.
     init(_ listeners: ListenerSettings, peers: PeerList, node: NodeID, areLocal: Bool) throws(ConfigurationError) {
         self = .asPeers
         let settings = listeners.settings
-        guard let voters = settings[OwnKey.peers.rawValue], voters.key == Self.voters, settings[OwnKey.peerSecurity.rawValue] == nil
-        else { return }
+        guard let voters = Self.voters(in: settings) else { return }
         let certificate = try listeners.source(.tlsCertificate, of: "PEERS")?.setting
         let canUseTLS = try listeners.source(.tlsCA, of: "PEERS") != nil && certificate != nil
         let declared = try DeclaredListeners(settings)

@@ -32,6 +32,8 @@ package struct ServeOptions {
     var peerAdvertised: HostPort?
     /// TLS between nodes; nil for plaintext.
     package var peerTLS: TLSOptions?
+    /// Whether the nodes use TLS between them only because a Kafka configuration has stores, which may be meant for clients.
+    package var isPeerTLSInferred = false
     /// Nil without tiered storage.
     package var archive: ArchiveOptions?
     package var queue: QueueOptions?
@@ -87,6 +89,7 @@ package struct ServeOptions {
             case .alone: peers = PeerList()
             case .plaintext(let warning): warnings.append(warning)
             }
+            isPeerTLSInferred = peerTLS != nil && KafkaQuorum.voters(in: effective) != nil
         }
         registry = try RegistryPortOptions(effective, listeners)
         node.servesRegistry = registry != nil

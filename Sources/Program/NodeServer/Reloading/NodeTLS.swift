@@ -41,6 +41,23 @@ struct NodeTLS: Sendable {
         self.all = all
         self.registration = registration
         problems = options.listeners.compactMap(\.clientAuthProblem)
+        try requireNodeName(options)
+    }
+
+    /// Kafka's key stores name hosts, and the other nodes would reject such a certificate for ever. Plaintext is no safe guess: a node
+    /// of a cluster with TLS would then fall back to it after getting a wrong certificate.
+    private func requireNodeName(_ options: ServeOptions) throws(TLSProblem) {
+        let node = options.node.id
+        guard options.isPeerTLSInferred, let tls = options.peerTLS, !options.peers.others(than: node).isEmpty else { return }
+        let certificate = self[tls].ownCertificate
+        guard !TLSPeers.certificate(certificate, names: node) else { return }
+        // [no_node_name] A Kafka configuration has a key store whose certificate does not name the node. Remedy: Set
+        // `peer-security=plaintext`, or give the nodes certificates that name them.
+        throw TLSProblem(
+            "nodes with a key store and a trust store use mutual TLS between them, but the certificate in \(tls.files.certificate) "
+                + "(\(certificate.subject)) does not name \(TLSPeers.name(of: node)). If Kafka's brokers use PLAINTEXT between them, "
+                + "set peer-security=plaintext on every node. For TLS, set listener.name.peers.tls.certificate, .tls.key and .tls.ca "
+                + "(scripts/certs creates them) [no_node_name]")
     }
 
     subscript(options: TLSOptions) -> TLSContexts {
