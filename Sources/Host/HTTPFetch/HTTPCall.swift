@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Environment
+import Foundation
 package import NIOCore
 package import NIOHTTP1
 import NIOPosix
@@ -8,11 +9,13 @@ import NIOSSL
 import NetworkErrors
 package import TransportSecurity
 
-/// One request, by default a GET on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
+/// One request, by default a GET on a connection of its own. It uses no proxy and stays with its server, so its headers reach no other.
 package struct HTTPCall: Sendable {
     package struct Response: Sendable {
         package var status: Int
         package var body: ByteBuffer
+        /// The `Location` header.
+        var location: String?
 
         /// The body without its final line break.
         package var text: String {
@@ -41,11 +44,14 @@ package struct HTTPCall: Sendable {
         }
     }
 
-    private let target: String
+    /// As in Java.
+    private static let redirectsMax = 20
+
+    private var target: String
     private let host: String
     private let port: Int
     private let tls: TLSDialler?
-    private let timeout: Duration
+    private var timeout: Duration
     package var method = HTTPMethod.GET
     package var headers = HTTPHeaders()
     package var body: ByteBuffer?
@@ -72,6 +78,37 @@ package struct HTTPCall: Sendable {
             send(on: MultiThreadedEventLoopGroup.singleton.next()).whenSuccess { continuation.resume(returning: $0) }
         }
         return try result.get()
+    }
+
+    /// Repeats the request for each redirect to the same scheme, host and port. The timeout is for all requests together.
+    package func sendFollowingRedirects() async throws(Failure) -> Response {
+        let end = ContinuousClock.now + timeout
+        var call = self
+        for _ in 0...Self.redirectsMax {
+            let response: Response
+            do throws(Failure) {
+                response = try await call.send()
+            } catch {
+                if case .timedOut = error { throw .timedOut(timeout) }
+                throw error
+            }
+            guard [301, 302, 303, 307, 308].contains(response.status), let location = response.location else { return response }
+            call.target = try call.target(of: location)
+            call.timeout = max(.zero, end - ContinuousClock.now)
+        }
+        throw .other("it redirects more than \(Self.redirectsMax) times")
+    }
+
+    private func target(of location: String) throws(Failure) -> String {
+        guard let resolved = URL(string: location, relativeTo: URL(string: url)),
+            let parts = URLComponents(url: resolved.absoluteURL, resolvingAgainstBaseURL: false), let scheme = parts.scheme?.lowercased()
+        else { throw .other("it redirects to an invalid URL") }
+        let otherHost = (parts.host ?? "").filter { !"[]".contains($0) }
+        let otherPort = parts.port ?? (scheme == "https" ? 443 : 80)
+        guard scheme == self.scheme, otherHost.lowercased() == host.lowercased(), otherPort == port else {
+            throw .other("it redirects to another server, \(scheme)://\(otherHost):\(otherPort): if you trust it, configure its URL instead")
+        }
+        return (parts.percentEncodedPath.isEmpty ? "/" : parts.percentEncodedPath) + (parts.percentEncodedQuery.map { "?\($0)" } ?? "")
     }
 
     /// - Returns: a future on `loop` that always succeeds.
@@ -114,15 +151,17 @@ package struct HTTPCall: Sendable {
         return HTTPClientPool(on: loop, configuration)
     }
 
+    private var scheme: String { tls == nil ? "http" : "https" }
+    /// The host as a URL has it.
+    private var name: String { host.contains(":") ? "[\(host)]" : host }
+    private var url: String { "\(scheme)://\(name):\(port)\(target)" }
+
     private func makeRequest() throws -> HTTPClient.Request {
-        let name = host.contains(":") ? "[\(host)]" : host
         var headers = headers
         // Like a browser, omit the usual ports: some servers recognise their name only without them.
         headers.replaceOrAdd(name: "Host", value: port == 80 || port == 443 ? name : "\(name):\(port)")
         if connections == nil { headers.replaceOrAdd(name: "Connection", value: "close") }
-        return try HTTPClient.Request(
-            url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", method: method, headers: headers,
-            body: body.map { .byteBuffer($0) })
+        return try HTTPClient.Request(url: url, method: method, headers: headers, body: body.map { .byteBuffer($0) })
     }
 
     // MARK: - Failures

@@ -28,6 +28,9 @@ package final class HTTPClientPool: Sendable {
         let dialler: LatestDialler?
     }
 
+    /// Firewalls reject requests without a User-Agent, as the standard rules of AWS do.
+    package static let userAgent = "Martlet"
+
     private let loops: any EventLoopGroup
     private let configuration: HTTPClient.Configuration
     /// Nil after the shutdown.
@@ -39,6 +42,7 @@ package final class HTTPClientPool: Sendable {
         configuration.redirectConfiguration = .disallow
         configuration.httpVersion = .http1Only
         configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.proxy?.connectHeaders.replaceOrAdd(name: "User-Agent", value: Self.userAgent)
         self.loops = loops
         self.configuration = configuration
     }
@@ -49,7 +53,8 @@ package final class HTTPClientPool: Sendable {
         _ request: HTTPClient.Request, dialler: () throws -> TLSDialler
     ) throws -> (client: HTTPClient, request: HTTPClient.Request) {
         let server = Server(host: request.host.filter { !"[]".contains($0) }, port: request.port, isSecure: request.useTLS)
-        let prepared = server.isSecure ? try Self.withPlainScheme(request, to: server) : request
+        var prepared = server.isSecure ? try Self.withPlainScheme(request, to: server) : request
+        prepared.headers.replaceOrAdd(name: "User-Agent", value: Self.userAgent)
         return (try client(for: server, tls: server.isSecure ? try dialler() : nil), prepared)
     }
 

@@ -12,7 +12,8 @@ final class ResponseCollector: HTTPClientResponseDelegate, Sendable {
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
     func didReceiveHead(task: HTTPClient.Task<HTTPCall.Response>, _ head: HTTPResponseHead) -> EventLoopFuture<Void> {
-        received.withLock { $0 = HTTPCall.Response(status: Int(head.status.code), body: ByteBuffer()) }
+        let location = head.headers.first(name: "Location")
+        received.withLock { $0 = HTTPCall.Response(status: Int(head.status.code), body: ByteBuffer(), location: location) }
         return admit(bytes: head.headers.first(name: "Content-Length").flatMap { Int($0) } ?? 0, on: task.eventLoop)
     }
 

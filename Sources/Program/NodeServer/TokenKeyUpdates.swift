@@ -114,7 +114,7 @@ struct TokenKeyUpdates: Sendable {
             let tls = isSecure ? try authorities?.latest.get() ?? TLSDialler(authorities: nil) : nil
             var request = HTTPCall(path, host: server.host, port: Int(server.port), tls: tls, timeout: Self.patience)
             if let token = try bearerToken?.latest.get() { request.headers.add(name: "Authorization", value: "Bearer \(token)") }
-            response = try await request.send()
+            response = try await request.sendFollowingRedirects()
         } catch {
             var problem = Problem(description: "\(options.address) cannot be read: \(error)")
             if authorities != nil, case .tls(.notTrusted)? = error as? HTTPCall.Failure { problem.kind = .certificateRejected }

@@ -33,9 +33,14 @@ final class VerificationKey: @unchecked Sendable {
 
     /// - Returns: nil if the point is not on the curve.
     static func point(_ x: [UInt8], _ y: [UInt8], on curve: EllipticCurve) -> VerificationKey? {
-        guard x.count == curve.bytes, y.count == curve.bytes else { return nil }
         // The prefix 4 marks an uncompressed point.
-        let point = [4] + x + y
+        var point: [UInt8] = [4]
+        // Some providers omit leading zeros, or add one for the sign. Kafka reads the coordinates as numbers.
+        for coordinate in [x, y] {
+            let digits = coordinate.drop { $0 == 0 }
+            guard digits.count <= curve.bytes else { return nil }
+            point += [UInt8](repeating: 0, count: curve.bytes - digits.count) + digits
+        }
         let made = withNames(OSSL_PKEY_PARAM_GROUP_NAME, OSSL_PKEY_PARAM_PUB_KEY) { first, second in
             curve.rawValue.withCString { name in
                 point.withUnsafeBytes { point in

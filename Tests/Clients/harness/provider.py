@@ -23,6 +23,8 @@ class Provider:
         """`certificate`: a PEM file and that of its key; without, it speaks plaintext."""
         self.key = self.new_key("first")
         self.published = [self.key]
+        self.overrides: dict[str, str] = {}
+        """Fields that replace those of the published keys."""
         self.asked = 0
         self.reports_healthy = True
         self.bearer: str | None = None
@@ -30,10 +32,16 @@ class Provider:
         self.clients: dict[str, str] = {}
         """The ids and secrets that get tokens."""
         self.granted = 0
+        self.redirects: dict[str, str] = {}
+        """The new location of a path."""
         provider = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
+                if not self.headers["User-Agent"]:  # as behind the standard firewall rules of AWS
+                    return self.respond(403, b"")
+                if self.path in provider.redirects:
+                    return self.respond(302, b"", provider.redirects[self.path])
                 provider.asked += 1
                 known = provider.reports_healthy and self.path == "/keys"
                 is_allowed = self.headers["Authorization"] == (provider.bearer and f"Bearer {provider.bearer}")
@@ -49,8 +57,10 @@ class Provider:
                 grant = {"access_token": provider.token(client, provider.GRANT_SECONDS), "expires_in": provider.GRANT_SECONDS}
                 self.respond(200, json.dumps(grant).encode())
 
-            def respond(self, status: int, body: bytes) -> None:
+            def respond(self, status: int, body: bytes, location: str = "") -> None:
                 self.send_response(status)
+                if location:
+                    self.send_header("Location", location)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -74,7 +84,7 @@ class Provider:
     @property
     def public(self) -> str:
         """Its keys as it publishes them."""
-        return json.dumps(KeySet(self.published).as_dict(private=False))
+        return json.dumps({"keys": [key | self.overrides for key in KeySet(self.published).as_dict(private=False)["keys"]]})
 
     def token(self, user: str, lasts: float = 3600, **claims: object) -> str:
         now = time.time()

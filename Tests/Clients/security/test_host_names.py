@@ -70,6 +70,7 @@ def test_a_certificate_for_an_address_passes_only_for_that_address(
     with Recorder(keys) as server, dial(tmp_path, f"{host}:{server.port}", pki.bundle(tmp_path, [ROOT])):
         until("the server is dialled", lambda: server.received)
         assert any(server.received) == is_accepted
+        assert all(b"\r\nUser-Agent: Martlet\r\n" in sent for sent in server.received if b" HTTP/1.1\r\n" in sent)
 
 
 @pytest.mark.parametrize(("name", "is_accepted"), [("node-2", True), ("node-3", False)])

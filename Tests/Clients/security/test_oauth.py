@@ -1,5 +1,6 @@
 """Logins by a provider's tokens (OAUTHBEARER): every client library, keys that change, tokens that end."""
 
+import base64
 import pathlib
 import time
 
@@ -189,6 +190,20 @@ def test_keys_change_and_the_provider_may_be_away(new_node):
         assert not logs_in(old)
         provider.reports_healthy = False
         assert logs_in(provider.token("alice"))
+    finally:
+        provider.stop()
+
+
+def test_keys_are_found_after_redirects_and_without_the_leading_zero_of_a_coordinate(new_node):
+    provider = Provider()
+    provider.redirects = {"/old/keys": "../moved", "/moved": provider.address}
+    while (x := provider.key.public_key.public_numbers().x) >> 248:
+        provider.key = Provider.new_key("first")
+    provider.published = [provider.key]
+    provider.overrides = {"x": base64.urlsafe_b64encode(x.to_bytes(31, "big")).rstrip(b"=").decode()}
+    try:
+        node = new_node(settings(provider.address.replace("/keys", "/old/keys")))
+        node.martlet("topics", "list", "--mechanism", "OAUTHBEARER", bootstrap=f"127.0.0.1:{node.login_port}", MARTLET_PASSWORD=provider.token("alice"))
     finally:
         provider.stop()
 

@@ -44,6 +44,7 @@ import TransportSecurity
             let sent = try await request.send().text
             #expect(sent.hasPrefix("GET /a%20b/c/?id=3,01&name=%2F HTTP/1.1\r\n"))
             #expect(sent.contains("Host: 127.0.0.1:\(port)\r\n") && sent.contains("Authorization: Bearer t\r\n"))
+            #expect(sent.contains("User-Agent: Martlet\r\n"))
         }
     }
 
@@ -51,6 +52,18 @@ import TransportSecurity
         try await withServer("HTTP/1.1 302 Found\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n") { port in
             let response = try await request(port).send()
             #expect(response.status == 302)
+        }
+    }
+
+    @Test(arguments: [
+        ("/again", "it redirects more than 20 times"), ("http://127.0.0.1:1/keys", "it redirects to another server, http://127.0.0.1:1:"),
+        ("//localhost/keys", "it redirects to another server, http://localhost:80:"),
+    ])
+    func aRedirectMustEndAndStayWithItsServer(location: String, cause: String) async throws {
+        try await withServer("HTTP/1.1 302 Found\r\nLocation: \(location)\r\nContent-Length: 0\r\n\r\n") { port in
+            let request = request(port)
+            let failure = await #expect(throws: HTTPCall.Failure.self) { try await request.sendFollowingRedirects() }
+            #expect(failure?.description.hasPrefix(cause) == true, "\(String(describing: failure))")
         }
     }
 

@@ -1,4 +1,5 @@
 import Environment
+import HTTPFetch
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
@@ -93,7 +94,7 @@ final class Call: ChannelInboundHandler {
         state = .open(context)
         let headers: HPACKHeaders = [
             ":method": "POST", ":scheme": scheme, ":path": path, ":authority": authority, "content-type": "application/grpc",
-            "te": "trailers",
+            "te": "trailers", "user-agent": HTTPClientPool.userAgent,
         ]
         context.write(wrapOutboundOut(.headers(.init(headers: headers))), promise: nil)
         if waiting.readableBytes > 0 { context.write(wrapOutboundOut(.data(.init(data: .byteBuffer(waiting)))), promise: nil) }
