@@ -86,6 +86,7 @@ var layers: [String: [Target]] = [:]
 
 layers["Base/C"] = [
     .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
+    .target(name: "CBoringSSLBinding", dependencies: [nioSSL]),
     .systemLibrary(name: "CLinuxFiles"),
     .systemLibrary(name: "CLinuxEvents"),
     .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
@@ -193,7 +194,7 @@ layers["Host"] = [
         "Platform", ["PeerProtocol", "NetworkErrors", "CLinuxFiles", "NameResolution", "CLinuxEvents", "CCrashNote", logging],
         exclude: readme),
     module("ClientListeners", ["Gateway", "Platform"]),
-    module("TransportSecurity", ["Environment", "COpenSSL", nioSSL, nioTLS, nioEmbedded, deque]),
+    module("TransportSecurity", ["Environment", "COpenSSL", "CBoringSSLBinding", nioSSL, nioTLS, nioEmbedded, deque]),
     module("HTTPFetch", ["NameResolution", "NetworkErrors", "TransportSecurity", nioHTTP1, httpClient]),
     module("ObjectStorage", ["HTTPFetch", "CExpat"], exclude: readme),
     module("SeaweedMQ", ["HTTPFetch", nioHTTP2, nioHPACK, protobuf, metrics], exclude: ["Messages/messages.proto", "README.md"]),
@@ -343,6 +344,10 @@ case "prebuilt":
     // scripts/swift passes that library and its modules to the compiler and the linker.
     package.dependencies = []
     for target in package.targets { target.dependencies.removeAll { productName($0) != nil } }
+    if let sources = Context.environment["MARTLET_THIRD_PARTY_SOURCES"] {
+        let headers = "\(sources)/swift-nio-ssl/Sources/CNIOBoringSSL/include"
+        package.targets.first { $0.name == "CBoringSSLBinding" }?.cSettings = [.unsafeFlags(["-I", headers])]
+    }
 default:
     break
 }

@@ -219,7 +219,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletCredentialsUnusable
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"reload_failed|file_unusable|certificate_rejected"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"reload_failed|file_unusable|certificate_rejected|revocation_list_expired"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -311,7 +311,7 @@ groups:
             kind!~"registry_unavailable",
             kind!~"dead_letters_stalled",
             kind!~"unfinished_records_deleted",
-            kind!~"reload_failed|file_unusable|certificate_rejected"
+            kind!~"reload_failed|file_unusable|certificate_rejected|revocation_list_expired"
           }) > 0
         for: 5m
         labels: { severity: warning }

@@ -67,5 +67,6 @@ extension NodeProblem.Kind {
         Self("reload_failed", .degraded, mayStop: .noNode),
         Self("file_unusable", .degraded, mayStop: .anyNode),
         Self("certificate_rejected", .degraded, mayStop: .noNode),
+        Self("revocation_list_expired", .degraded, mayStop: .anyNode),
     ]
 }

@@ -106,7 +106,8 @@ package struct HTTPCall: Sendable {
         let otherHost = (parts.host ?? "").filter { !"[]".contains($0) }
         let otherPort = parts.port ?? (scheme == "https" ? 443 : 80)
         guard scheme == self.scheme, otherHost.lowercased() == host.lowercased(), otherPort == port else {
-            throw .other("it redirects to another server, \(scheme)://\(otherHost):\(otherPort): if you trust it, configure its URL instead")
+            throw .other(
+                "it redirects to another server, \(scheme)://\(otherHost):\(otherPort): if you trust it, configure its URL instead")
         }
         return (parts.percentEncodedPath.isEmpty ? "/" : parts.percentEncodedPath) + (parts.percentEncodedQuery.map { "?\($0)" } ?? "")
     }

@@ -13,4 +13,7 @@ extension NodeProblem.Kind {
     /// new ones fail. Remedy: Add the missing CA to the side that rejects it, or replace the certificate. Alert:
     /// MartletCredentialsUnusable.
     package static let certificateRejected = Self("certificate_rejected", .degraded, mayStop: .noNode)
+    /// A list in `tls.crl` is past its next update. It stays in use, but may lack later revocations. Remedy: Replace it with the CA's
+    /// current list. Alert: MartletCredentialsUnusable.
+    package static let revocationListExpired = Self("revocation_list_expired", .degraded, mayStop: .anyNode)
 }

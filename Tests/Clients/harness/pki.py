@@ -109,7 +109,7 @@ def presenting(keys: str, protocol: int = ssl.PROTOCOL_TLS_CLIENT) -> ssl.SSLCon
 def refusal(port: int, context: ssl.SSLContext) -> str | None:
     """The alert with which a listener rejects a client, or `closed`. None if the client gets a response."""
     try:
-        with socket.create_connection(("127.0.0.1", port), DEADLINE) as plain, context.wrap_socket(plain) as secure:
+        with socket.create_connection(("127.0.0.1", port), DEADLINE) as plain, context.wrap_socket(plain, server_hostname="localhost") as secure:
             secure.sendall(API_VERSIONS)
             return None if secure.recv(1) else "closed"
     except ssl.SSLError as error:

@@ -112,7 +112,8 @@ import TransportSecurity
                 #expect(response.text == "ok")
                 var byName = HTTPCall("/", host: "localhost", port: port, tls: tls, timeout: .seconds(30))
                 byName.connections = connections
-                let failure = await #expect(throws: HTTPCall.Failure.self) { [byName] in try await byName.send() }
+                let misdirected = byName
+                let failure = await #expect(throws: HTTPCall.Failure.self) { try await misdirected.send() }
                 #expect(failure?.description.hasPrefix("its certificate is not for localhost, but for other.example.com") == true)
             }
         }

@@ -59,8 +59,8 @@ import Testing
         var results: Set<String?> = []
         for version in [TLSPolicy.Version.tls12, .tls13] {
             let policy = TLSPolicy(versions: version...version, peerCertificate: .required)
-            let verifier = try TLSMaterial(own).context(policy)
-            let peer = try TLSMaterial(other).context(policy)
+            let verifier = try TLSMaterial(own).context(policy).native
+            let peer = try TLSMaterial(other).context(policy).native
             results.formUnion([failure(client: peer, server: verifier), failure(client: verifier, server: peer)])
         }
         return results
@@ -133,13 +133,46 @@ import Testing
         #expect(try failures(of: "alice", trusting: "expired") == [Self.untrusted])
     }
 
-    @Test func aTrustedIssuerStillLimitsATrustedIntermediate() throws {
+    @Test func anExpiredIssuerOfATrustedIntermediateIsALeftover() throws {
         try issue("expired", Self.authority, days: -1)
         try issue("issuing", by: "expired", Self.authority)
         try issue("alice", by: "issuing")
         try folder.shell("cat issuing.pem expired.pem ca.pem > all.pem")
-        #expect(try failures(of: "alice", trusting: "all") == [Self.untrusted])
-        #expect(try failures(of: "alice", trusting: "issuing") == [nil])
+        for store in ["all", "issuing"] { #expect(try failures(of: "alice", trusting: store) == [nil], "\(store)") }
+    }
+
+    @Test func aChainWithAnInsecureDigestOrAnUnusualCurveIsRejected() throws {
+        try issue("rsa", Self.authority, key: "RSA")
+        try issue("alice", by: "rsa")
+        try folder.shell("openssl x509 -req -in request -CA rsa.pem -CAkey rsa.key -md5 -extfile extensions -out md5.pem")
+        try issue("koblitz", Self.authority, key: "EC -pkeyopt ec_paramgen_curve:secp256k1")
+        try issue("bob", by: "koblitz")
+        let verifier = ChainVerifier(try TrustStore(NIOSSLCertificate.fromPEMFile(folder.file("ca.pem"))))
+        func fault(_ names: String...) throws -> String? {
+            verifier.verify(try names.flatMap { try NIOSSLCertificate.fromPEMFile(folder.file("\($0).pem")) }, of: .client)?.description
+        }
+        #expect(try fault("alice", "rsa") == nil)
+        #expect(try fault("md5", "rsa") == "its certificate (CN=alice) is signed with an insecure or unsupported digest")
+        #expect(
+            try fault("bob", "koblitz")?.hasPrefix("the CA certificate (CN=koblitz) in the chain of its certificate (CN=bob) has a key")
+                == true)
+    }
+
+    @Test func onlyARootOfVersion1IsACA() throws {
+        for name in ["root", "pinned"] {
+            try issue(name)
+            let signer = name == "root" ? "-signkey root.key" : "-CA ca/ca.pem -CAkey ca/ca.key"
+            try folder.shell("openssl x509 -req -in request \(signer) -out \(name).pem")
+            try issue("of-\(name)", by: name)
+        }
+        #expect(try failures(of: "of-root", trusting: "root") == [nil])
+        #expect(try failures(of: "of-pinned", trusting: "pinned") == [Self.untrusted])
+    }
+
+    @Test func aHashedDirectoryServesAsABundle() throws {
+        try folder.shell("mkdir hashed; cp ca.pem client.pem hashed; cd hashed; openssl rehash .; rm client.pem")
+        let store = try TrustStore(TLSDialler(bundle: folder.file("hashed")).configuration)
+        #expect(store.all.map { $0.subject.hasPrefix("CN=Martlet CA") } == [true])
     }
 
     @Test func aPinnedCertificateKeepsItsLimits() throws {
@@ -153,7 +186,7 @@ import Testing
         try issue("node", "extendedKeyUsage=serverAuth")
         try folder.shell("openssl x509 -req -in request -signkey node.key -extfile extensions -out node.pem")
         let files = TLSFiles(certificate: folder.file("node.pem"), key: folder.file("node.key"), authorities: folder.file("node.pem"))
-        let peer = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required))
+        let peer = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required)).native
         #expect(failure(client: peer, server: peer) == nil)
         try issue("admin", by: "node")
         #expect(try failures(of: "admin", trusting: "node") == [Self.untrusted])
@@ -165,7 +198,7 @@ import Testing
         try issue("alice", by: "root")
         #expect(try failures(of: "alice", trusting: "root") == [Self.untrusted])
         let files = TLSFiles(certificate: folder.file("alice.pem"), key: folder.file("alice.key"), authorities: folder.file("root.pem"))
-        let listener = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required))
+        let listener = try TLSMaterial(files).context(TLSPolicy(peerCertificate: .required)).native
         #expect(failure(client: listener, server: listener) == nil)
     }
 
@@ -185,7 +218,7 @@ import Testing
         func context(_ suites: [TLS13Suite]) throws -> NIOSSLContext {
             var policy = TLSPolicy(versions: .tls13 ... .tls13)
             policy.tls13Suites = suites
-            return try TLSMaterial(folder.files).context(policy)
+            return try TLSMaterial(folder.files).context(policy).native
         }
         for suite in TLS13Suite.allCases {
             #expect(try failure(client: context([suite]), server: context([])) == nil)
@@ -195,7 +228,7 @@ import Testing
 
     @Test func theTrustedCAsAreAdvertisedIfTheyFit() throws {
         let material = try TLSMaterial(folder.files)
-        #expect(try material.context(TLSPolicy(peerCertificate: .required)).configuration.sendCANameList)
+        #expect(try material.context(TLSPolicy(peerCertificate: .required)).native.configuration.sendCANameList)
         #expect(!JavaTLSRules.canAdvertise(Array(repeating: material.authorityDetails[0], count: 1000)))
     }
 

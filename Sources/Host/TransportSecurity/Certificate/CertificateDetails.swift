@@ -16,6 +16,8 @@ public struct CertificateDetails: Hashable, Sendable {
     public var usages: [String]?
     public var notBefore = WallTime(milliseconds: .min)
     public var notAfter = WallTime(milliseconds: .max)
+    /// Why the certificate was rejected, if its other fields do not show that.
+    package var rejection: String?
 
     static let forClients = "1.3.6.1.5.5.7.3.2"
     private static let forServers = "1.3.6.1.5.5.7.3.1"
@@ -33,8 +35,14 @@ public struct CertificateDetails: Hashable, Sendable {
     }
 
     init?(der bytes: [UInt8]) {
+        guard let details = DecodedCertificate(bytes)?.details else { return nil }
+        self = details
+    }
+
+    /// - Parameter certificate: an `X509`.
+    init?(decoded certificate: OpaquePointer) {
         do {
-            try read(bytes)
+            try read(certificate)
         } catch {
             return nil
         }
@@ -49,16 +57,7 @@ public struct CertificateDetails: Hashable, Sendable {
     /// Whether a server may present it.
     var isForServers: Bool { usages.map { $0.contains(Self.forServers) || $0.contains(Self.forAnything) } ?? true }
 
-    /// The bytes may come from any peer. Libcrypto only decodes them here: NIOSSL's BoringSSL verifies the certificate.
-    private mutating func read(_ bytes: [UInt8]) throws(MalformedCertificate) {
-        // Otherwise the next user of libcrypto on this thread would find these errors.
-        defer { ERR_clear_error() }
-        let decoded = bytes.withUnsafeBufferPointer { bytes in
-            var next = bytes.baseAddress
-            return bytes.isEmpty ? nil : d2i_X509(nil, &next, bytes.count)
-        }
-        guard let certificate = decoded else { throw MalformedCertificate() }
-        defer { X509_free(certificate) }
+    private mutating func read(_ certificate: OpaquePointer) throws(MalformedCertificate) {
         issuer = try DistinguishedName.text(X509_get_issuer_name(certificate))
         subject = try DistinguishedName.text(X509_get_subject_name(certificate))
         notBefore = try ASN1Values.time(X509_get0_notBefore(certificate))

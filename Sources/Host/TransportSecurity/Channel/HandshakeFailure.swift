@@ -40,15 +40,21 @@ struct HandshakeFailure: Hashable {
             self.init(refusal.description)
             return
         }
+        if let fault = error as? ChainFault {
+            self.init(fault.description + (fault.kind == .unknownIssuer ? " (tls.ca)" : ""))
+            return
+        }
         switch alert.flatMap(Self.word) ?? Self.word(error) {
-        case "CERTIFICATE_VERIFY_FAILED": self.init(Self.verdict(on: peer, at: now))
+        case "CERTIFICATE_VERIFY_FAILED": self.init("its certificate\(peer.map { " (\($0.subject))" } ?? "") cannot be verified")
         case "PEER_DID_NOT_RETURN_A_CERTIFICATE":
             self.init("it presented no certificate, but one is required: give the client a certificate and its key (ssl.keystore.location)")
         case "TLSV1_ALERT_UNKNOWN_CA":
             self.init("it does not trust our certificate (\(own.subject)): give the client the CA that issued it, \(own.issuer)")
         case "SSLV3_ALERT_BAD_CERTIFICATE", "SSLV3_ALERT_CERTIFICATE_UNKNOWN", "SSLV3_ALERT_CERTIFICATE_EXPIRED",
-            "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE", "SSLV3_ALERT_CERTIFICATE_REVOKED":
+            "SSLV3_ALERT_UNSUPPORTED_CERTIFICATE":
             self.init(Self.rejection(own, at: now))
+        case "SSLV3_ALERT_CERTIFICATE_REVOKED":
+            self.init("it rejects our certificate (\(own.subject)) as revoked: issue a new certificate, with a new key")
         case "UNSUPPORTED_PROTOCOL", "TLSV1_ALERT_PROTOCOL_VERSION", "WRONG_VERSION_NUMBER":
             self.init("it offers no TLS version that is allowed here (ssl.enabled.protocols)")
         case "NO_SHARED_CIPHER":
@@ -80,19 +86,6 @@ struct HandshakeFailure: Hashable {
         case 70: "TLSV1_ALERT_PROTOCOL_VERSION"
         default: nil
         }
-    }
-
-    private static func verdict(on peer: CertificateDetails?, at now: WallTime) -> String {
-        guard let peer else { return "its certificate cannot be verified" }
-        let name = "its certificate (\(peer.subject))"
-        if now > peer.notAfter { return "\(name) expired on \(CertificateExpiry.text(peer.notAfter))" }
-        if now < peer.notBefore {
-            return "\(name) is not valid before \(CertificateExpiry.text(peer.notBefore)): is a clock wrong?"
-        }
-        // [certificate_usage] A certificate lacks an extended key usage. Remedy: Reissue it. Clients need `clientAuth`, and nodes also need
-        // `serverAuth`.
-        if !peer.isForClients { return "\(name) is not a client certificate: its extended key usage lacks clientAuth [certificate_usage]" }
-        return "\(name) was issued by \(peer.issuer), which is not a trusted CA (tls.ca)"
     }
 
     private static func rejection(_ own: CertificateDetails, at now: WallTime) -> String {

@@ -8,6 +8,7 @@ final class HandshakeWatch: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
     private let handler: NIOSSLHandler
+    private let verifier: ChainVerifier?
     /// May refuse the peer by throwing.
     private let secured: (CertificateDetails?) throws -> Void
     private let failed: (any Error, CertificateDetails?) -> Void
@@ -17,10 +18,11 @@ final class HandshakeWatch: ChannelInboundHandler {
     private var hasFailed = false
 
     init(
-        _ handler: NIOSSLHandler, secured: @escaping (CertificateDetails?) throws -> Void,
+        _ handler: NIOSSLHandler, verifier: ChainVerifier? = nil, secured: @escaping (CertificateDetails?) throws -> Void,
         failed: @escaping (any Error, CertificateDetails?) -> Void
     ) {
         self.handler = handler
+        self.verifier = verifier
         self.secured = secured
         self.failed = failed
     }
@@ -28,12 +30,7 @@ final class HandshakeWatch: ChannelInboundHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if !isDone, !hasFailed, case .handshakeCompleted? = event as? TLSUserEvent {
             do {
-                let details = peer
-                // Such a client would otherwise count as one without a certificate.
-                guard details != nil || handler.peerCertificate == nil else {
-                    throw TLSProblem("its certificate cannot be decoded: issue it again, with names of the type UTF8String")
-                }
-                try secured(details)
+                try secured(admitPeer(on: context.channel))
                 isDone = true
             } catch {
                 fail(error)
@@ -55,11 +52,24 @@ final class HandshakeWatch: ChannelInboundHandler {
         }
     }
 
+    /// - Returns: the peer's certificate; nil if it has presented none.
+    private func admitPeer(on channel: any Channel) throws -> CertificateDetails? {
+        guard let der = try handler.peerCertificate?.toDERBytes() else { return nil }
+        let path = verifier?.path(of: der)
+        if let revocations = verifier?.revocations {
+            guard let path else { throw TLSProblem("too many other peers have connected during its handshake") }
+            try revocations.watch(channel, path: path)
+        }
+        // Such a client would otherwise count as one without a certificate.
+        guard let details = path?.first?.details ?? CertificateDetails(der: der) else { throw ChainFault.undecodable }
+        return details
+    }
+
     /// Reports only the first error. Later ones are its consequences.
     private func fail(_ error: any Error) {
         guard !hasFailed else { return }
         hasFailed = true
-        failed(error, peer)
+        failed(verifier?.explain(error, of: handler) ?? error, peer)
     }
 
     /// The peer's certificate, verified or not.

@@ -61,8 +61,9 @@ public final class TLSAcceptor: Sendable {
         _ channel: any Channel, behind gate: HandshakeGate, secured: @escaping (CertificateDetails?) throws -> Void,
         failed: @escaping (HandshakeFailure) -> Void
     ) throws {
-        let handler = NIOSSLServerHandler(context: contexts[policy])
-        let watch = HandshakeWatch(handler) { peer in
+        let context = contexts.context(for: policy)
+        let handler = NIOSSLServerHandler(context: context.native)
+        let watch = HandshakeWatch(handler, verifier: context.verifier) { peer in
             // A resumed session skips verification, and the certificate may have expired since.
             if let peer, self.environment.clock.wallTime > peer.notAfter {
                 throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")

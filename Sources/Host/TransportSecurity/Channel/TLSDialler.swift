@@ -5,9 +5,11 @@ import NIOSSL
 /// Client-side TLS: the trusted CAs and the client certificate. One value serves all connections of a program.
 public struct TLSDialler: Sendable {
     private let context: NIOSSLContext
+    /// Nil if any certificate is accepted.
+    private let verifier: ChainVerifier?
     /// NIOSSL's own check is never used: it accepts a certificate for an IP address under any name that resolves to that address.
     private let checksHostName: Bool
-    var configuration: TLSConfiguration { context.configuration }
+    let configuration: TLSConfiguration
 
     /// Reads the files; blocks on the disk.
     ///
@@ -17,8 +19,7 @@ public struct TLSDialler: Sendable {
     ///   - key: the certificate's private key; nil: in the same file.
     public init(authorities: String?, certificate: String? = nil, key: String? = nil) throws(TLSProblem) {
         let identity = certificate.map { TLSFiles(certificate: $0, key: key ?? $0) }
-        try self.init(
-            authorities: authorities, password: nil, identity: identity, texts: [:], policy: nil, checksHostName: true, isPortable: true)
+        try self.init(authorities: authorities, password: nil, identity: identity, texts: [:], policy: nil, checksHostName: true)
     }
 
     /// - Parameter password: that of `authorities`, if it is a PKCS#12 store.
@@ -33,10 +34,9 @@ public struct TLSDialler: Sendable {
     ///   - policy: the TLS versions and cipher suites; nil: the library's.
     ///   - checksHostName: if false, the server's certificate must still be issued by a trusted CA.
     ///   - protocols: the application protocols to offer (ALPN).
-    ///   - isPortable: whether to use only NIOSSL's API, as the library must. The CAs then need to include a root.
     package init(
         authorities: String?, password: String?, identity: TLSFiles?, texts: [String: [UInt8]], policy: TLSPolicy?, checksHostName: Bool,
-        protocols: [String] = [], isPortable: Bool = false
+        protocols: [String] = []
     ) throws(TLSProblem) {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.shutdownTimeout = .seconds(1)
@@ -47,7 +47,7 @@ public struct TLSDialler: Sendable {
         if let identity { try Self.show(identity, texts: texts, by: &configuration) }
         policy?.apply(to: &configuration)
         do {
-            try self.init(configuration, checksHostName: checksHostName, tls13Suites: policy?.tls13Suites ?? [], isPortable: isPortable)
+            try self.init(configuration, checksHostName: checksHostName, tls13Suites: policy?.tls13Suites ?? [])
         } catch {
             if let identity, (error as? NIOSSLError) == .failedToLoadPrivateKey {
                 throw TLSProblem("\(identity.key) is not the key of the certificate in \(identity.certificate)")
@@ -77,14 +77,16 @@ public struct TLSDialler: Sendable {
         }
     }
 
-    private init(
-        _ configuration: TLSConfiguration, checksHostName: Bool = true, tls13Suites: [TLS13Suite] = [], isPortable: Bool = false
-    ) throws {
-        var configuration = configuration
-        if configuration.certificateVerification == .fullVerification { configuration.certificateVerification = .noHostnameVerification }
+    private init(_ configuration: TLSConfiguration, checksHostName: Bool = true, tls13Suites: [TLS13Suite] = []) throws {
+        self.configuration = configuration
         self.checksHostName = checksHostName
-        context =
-            try isPortable ? JavaTLSRules.portableContext(configuration) : JavaTLSRules.context(configuration, tls13Suites: tls13Suites)
+        verifier = try ChainVerifier.make(for: configuration)
+        // The verifier has the trusted CAs, and checks the name.
+        var reduced = configuration
+        reduced.trustRoots = .certificates([])
+        reduced.additionalTrustRoots = []
+        if verifier != nil { reduced.certificateVerification = .noHostnameVerification }
+        context = try JavaTLSRules.context(reduced, tls13Suites: tls13Suites)
     }
 
     private static func show(_ files: TLSFiles, texts: [String: [UInt8]] = [:], by configuration: inout TLSConfiguration) throws(TLSProblem)
@@ -111,7 +113,7 @@ public struct TLSDialler: Sendable {
         configuration.shutdownTimeout = .seconds(1)
         if let files { try show(files, by: &configuration) }
         do {
-            return try TLSDialler(configuration, checksHostName: false, isPortable: true)
+            return try TLSDialler(configuration, checksHostName: false)
         } catch {
             throw TLSProblem("TLS cannot be set up: \(error)")
         }
@@ -153,23 +155,26 @@ public struct TLSDialler: Sendable {
         for host: String, secured: @escaping (CertificateDetails?) -> Void, failed: @escaping (TLSRefusal) -> Void
     ) throws -> (NIOSSLClientHandler, HandshakeWatch) {
         let handler = try handler(for: host)
-        // The TLS handler holds back all writes until the watch has seen the end of the handshake.
-        let watch = HandshakeWatch(handler) { [checksHostName] peer in
-            guard !checksHostName || peer?.isValid(forHost: host) == true else { throw TLSRefusal.otherName(dialled: host, peer) }
-            secured(peer)
-        } failed: { error, peer in
-            failed(TLSRefusal(error, peer: peer))
+        let watch = HandshakeWatch(handler, verifier: verifier, secured: secured) { error, peer in
+            failed(TLSRefusal(error, dialled: host, peer))
         }
         return (handler, watch)
     }
 
     /// Tries a handshake with a server, and closes the channel. Call it on the loop of a connected channel.
     package func probe(_ host: String, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        HandshakeProbe.run(try handler(for: host), on: channel, host: checksHostName ? host : nil)
+        HandshakeProbe.run(try handler(for: host), verifier: verifier, on: channel, host: host)
     }
 
     private func handler(for host: String) throws -> NIOSSLClientHandler {
         // SNI allows only host names (RFC 6066, section 3). An IP address is still checked against the certificate.
-        try NIOSSLClientHandler(context: context, serverHostname: CertificateDetails.parsed(address: host) == nil ? host : nil)
+        let name = CertificateDetails.parsed(address: host) == nil ? host : nil
+        guard let verifier else { return try NIOSSLClientHandler(context: context, serverHostname: name) }
+        let role = ChainVerifier.Role.server(host: checksHostName ? host : nil)
+        // Like a Java client, this rejects a server with the alert certificate_unknown, before it presents its own certificate.
+        let verify: NIOSSLCustomVerificationCallback = { chain, verdict in
+            verdict.succeed(verifier.verify(chain, of: role) == nil ? .certificateVerified : .failed)
+        }
+        return try NIOSSLClientHandler(context: context, serverHostname: name, customVerificationCallback: verify)
     }
 }

@@ -23,18 +23,20 @@ public final class TLSPeers: Sendable {
     /// Adds TLS to a channel. Call it on the channel's loop, before adding the peer protocol's handlers.
     /// - Parameter dialled: the node that this one has dialled; nil if the peer opened the connection.
     public func secure(_ channel: any Channel, dialled: NodeID?) throws {
-        let context = contexts[policy]
+        let context = contexts.context(for: policy)
         // The node's name takes the place of a host name. For an incoming connection, ``objection(to:on:)`` checks it.
         let handler: NIOSSLHandler =
-            dialled == nil ? NIOSSLServerHandler(context: context) : try NIOSSLClientHandler(context: context, serverHostname: nil)
+            dialled == nil
+            ? NIOSSLServerHandler(context: context.native) : try NIOSSLClientHandler(context: context.native, serverHostname: nil)
         let remote = channel.remoteAddress
-        let watch = HandshakeWatch(handler) { peer in
+        let watch = HandshakeWatch(handler, verifier: context.verifier) { peer in
             if let peer, self.environment.clock.wallTime > peer.notAfter {
                 throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
             }
             // The TLS handler has held back the greeting until now.
             if let dialled, let peer, !Self.certificate(peer, names: dialled) {
-                throw TLSProblem("it was dialled as node \(dialled), but its certificate (\(peer.subject)) does not name \(Self.name(of: dialled))")
+                throw TLSProblem(
+                    "it was dialled as node \(dialled), but its certificate (\(peer.subject)) does not name \(Self.name(of: dialled))")
             }
         } failed: { error, peer in
             self.logFailure(self.failure(error, peer), remote)
@@ -65,8 +67,10 @@ public final class TLSPeers: Sendable {
     /// Tries a handshake with a node, and closes the channel. Call it on the loop of a connected channel.
     ///
     /// The name in the certificate is not checked: the address of a node that only dials may lead to another one.
-    package func probe(on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        HandshakeProbe.run(try NIOSSLClientHandler(context: contexts[policy], serverHostname: nil), on: channel, host: nil)
+    package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
+        let context = contexts.context(for: policy)
+        let handler = try NIOSSLClientHandler(context: context.native, serverHostname: nil)
+        return HandshakeProbe.run(handler, verifier: context.verifier, on: channel, host: Self.name(of: node))
     }
 
     private func certificate(on channel: any Channel) -> CertificateDetails? {
@@ -82,7 +86,7 @@ public final class TLSPeers: Sendable {
     }
 
     private func failure(_ error: any Error, _ peer: CertificateDetails?) -> HandshakeFailure {
-        guard error is TLSProblem || HandshakeFailure.word(error) != nil else { return .nodeLeft }
+        guard error is TLSProblem || error is ChainFault || HandshakeFailure.word(error) != nil else { return .nodeLeft }
         return HandshakeFailure(error, alert: nil, peer: peer, own: contexts.ownCertificate, at: environment.clock.wallTime)
     }
 

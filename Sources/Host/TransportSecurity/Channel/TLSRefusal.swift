@@ -1,6 +1,6 @@
 /// Why a TLS connection failed or ended, from the client's point of view.
 public enum TLSRefusal: Error, Hashable, Sendable {
-    /// The server's certificate has expired, or its CA is not trusted. Nil: the certificate cannot be read.
+    /// The server's certificate or its chain is invalid, or its CA is not trusted. Nil: the certificate cannot be read.
     case notTrusted(CertificateDetails?)
     /// The certificate does not match the host name that the client connected to.
     case otherName(dialled: String, CertificateDetails?)
@@ -27,9 +27,15 @@ public enum TLSRefusal: Error, Hashable, Sendable {
     }
 
     /// - Parameter peer: the server's certificate, if the handshake got that far.
-    init(_ error: any Error, peer: CertificateDetails?) {
-        self = error as? TLSRefusal ?? TLSRefusal(error) ?? .leftEarly
-        if case .notTrusted = self { self = .notTrusted(peer) }
+    init(_ error: any Error, dialled host: String, _ peer: CertificateDetails?) {
+        guard let fault = error as? ChainFault else {
+            self = TLSRefusal(error) ?? .leftEarly
+            if case .notTrusted = self { self = .notTrusted(peer) }
+            return
+        }
+        var peer = peer
+        if fault.kind != .unknownIssuer || !fault.isOfOwnCertificate { peer?.rejection = fault.description }
+        self = fault.kind == .otherName ? .otherName(dialled: host, peer) : .notTrusted(peer)
     }
 }
 
@@ -38,7 +44,7 @@ extension TLSRefusal: CustomStringConvertible {
         switch self {
         case .notTrusted(let peer):
             "its certificate is not trusted here: "
-                + (peer.map { "\($0.subject), valid until \(CertificateExpiry.text($0.notAfter)), issued by \($0.issuer)" }
+                + (peer.map { $0.rejection ?? "\($0.subject), valid until \(CertificateExpiry.text($0.notAfter)), issued by \($0.issuer)" }
                     ?? "specify the CA that issued it")
         case .otherName(let host, let peer):
             if let names = peer?.names, !names.isEmpty {

@@ -23,7 +23,7 @@ package enum TLSRole: Hashable, Sendable {
 public final class TLSContexts: Sendable {
     private struct Loaded: Sendable {
         let material: TLSMaterial
-        let contexts: [TLSPolicy: NIOSSLContext]
+        let contexts: [TLSPolicy: SecureContext]
         /// The faults for which no client accepts these files.
         var fatalFaults: [TLSTrial.Fault] = []
         /// Whether this or an earlier certificate has named the node. One that has no peers needs no name.
@@ -32,21 +32,26 @@ public final class TLSContexts: Sendable {
 
     public let files: TLSFiles
     private let reloaded: ReloadedFiles<Loaded>
+    private let revocationFile: ReloadedFiles<Revocations.Loaded>?
     private let expiryCheck = Mutex((generation: 0, due: WallTime(milliseconds: .min)))
 
     /// Reads the files; blocks on the disk.
     /// - Parameter hosts: returns the host names and addresses that the listeners advertise at the moment.
     package init(_ files: TLSFiles, _ roles: [TLSRole], hosts: @escaping @Sendable () -> [String] = { [] }) throws(TLSProblem) {
         self.files = files
+        let revocations = files.revocationLists.map { _ in Revocations() }
+        revocationFile = if let path = files.revocationLists { try revocations?.follow(path, of: files) } else { nil }
         reloaded = ReloadedFiles<Loaded>(
             "TLS", paths: files.paths, keeping: "the new certificates cannot be used, so the current ones stay in use",
             reloaded: { "\(files.certificate) reloaded: \($0.material.summary); existing connections stay open" },
-            flaw: { Self.flaw(of: $0) }, load: { try Self.load(files, roles, hosts: hosts(), replacing: $0) })
+            flaw: { Self.flaw(of: $0) }, load: { try Self.load(files, roles, revocations, hosts: hosts(), replacing: $0) })
         _ = try reloaded.current.get()
     }
 
     /// The newest context of one of the policies given at the start.
-    public subscript(policy: TLSPolicy) -> NIOSSLContext {
+    public subscript(policy: TLSPolicy) -> NIOSSLContext { context(for: policy).native }
+
+    func context(for policy: TLSPolicy) -> SecureContext {
         guard let context = loaded.contexts[policy] else { violated("a TLS context may be requested only for a policy given at startup") }
         return context
     }
@@ -54,8 +59,11 @@ public final class TLSContexts: Sendable {
     /// What the node's own certificate says.
     public var ownCertificate: CertificateDetails { loaded.material.chainDetails[0] }
 
-    /// How often the contexts have been replaced.
-    package var generation: Int { reloaded.generation }
+    /// How often the contexts or the revocation lists have been replaced.
+    package var generation: Int { reloaded.generation + (revocationFile?.generation ?? 0) }
+
+    /// The file of revocation lists, which must be polled too; nil if there is none.
+    package var revocationLists: (any Reloadable)? { revocationFile }
 
     /// A client without a certificate that trusts the CAs in use.
     package func anonymousDialler() throws -> TLSDialler { try TLSDialler(trusting: loaded.material.authorities) }
@@ -67,10 +75,12 @@ public final class TLSContexts: Sendable {
 
     // MARK: Loading
 
-    private static func load(_ files: TLSFiles, _ roles: [TLSRole], hosts: [String], replacing current: Loaded?) throws -> Loaded {
+    private static func load(
+        _ files: TLSFiles, _ roles: [TLSRole], _ revocations: Revocations?, hosts: [String], replacing current: Loaded?
+    ) throws -> Loaded {
         let material = try TLSMaterial(files)
-        var contexts: [TLSPolicy: NIOSSLContext] = [:]
-        for role in roles { contexts[role.policy] = try material.context(role.policy) }
+        var contexts: [TLSPolicy: SecureContext] = [:]
+        for role in roles { contexts[role.policy] = try material.context(role.policy, revocations: revocations) }
         var loaded = Loaded(material: material, contexts: contexts)
         let result = trial(of: loaded, files, roles, hosts: hosts)
         if let current, !result.faults.isEmpty { try result.requireNoWorse(than: trial(of: current, files, roles, hosts: hosts)) }
@@ -92,7 +102,7 @@ public final class TLSContexts: Sendable {
         var trial = TLSTrial(certificateFile: files.certificate, authoritiesFile: files.authorities)
         var tried: Set<TLSRole> = []
         for role in roles where tried.insert(role).inserted {
-            guard let configuration = loaded.contexts[role.policy]?.configuration else { violated("every role has a TLS context") }
+            guard let configuration = loaded.contexts[role.policy]?.native.configuration else { violated("every role has a TLS context") }
             switch role {
             case .listener(let policy): trial.tryAsListener(configuration, policy: policy, hosts: hosts)
             case .peer(_, let node): trial.tryAsPeer(configuration, node: node)
@@ -121,7 +131,7 @@ extension TLSContexts: Reloadable {
 
     /// After each reload and once a day, logs the certificates that expire soon or have expired.
     private func checkExpiry(at now: WallTime, log: (LogLevel, String) -> Void) {
-        let generation = generation
+        let generation = reloaded.generation
         let isDue = expiryCheck.withLock { check in
             guard now >= check.due || generation != check.generation else { return false }
             check = (generation, WallTime(milliseconds: now.milliseconds + CertificateExpiry.day))

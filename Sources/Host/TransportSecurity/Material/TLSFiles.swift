@@ -12,6 +12,8 @@ public struct TLSFiles: Hashable, Sendable {
     public var storePassword: String?
     /// The password of ``authorities``, if that is a store.
     public var authoritiesPassword: String?
+    /// A file of certificate revocation lists, in PEM or DER; nil: none.
+    package var revocationLists: String?
     /// PEM texts by name. A name that is in it stands for those bytes, not for a file.
     package var texts: [String: [UInt8]] = [:]
 
@@ -22,7 +24,7 @@ public struct TLSFiles: Hashable, Sendable {
         self.authorities = authorities
     }
 
-    /// The paths, each once.
+    /// The paths of the certificates and the key, each once.
     var paths: [String] {
         var paths: [String] = []
         for path in [certificate, key, authorities].compactMap(\.self) where texts[path] == nil && !paths.contains(path) {

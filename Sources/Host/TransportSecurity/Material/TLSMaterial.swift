@@ -1,6 +1,12 @@
 import Glibc
 import NIOSSL
 
+/// A TLS context, and the verifier that explains its verdicts. There is none if it requests no certificates.
+struct SecureContext: Sendable {
+    let native: NIOSSLContext
+    let verifier: ChainVerifier?
+}
+
 /// The parsed contents of ``TLSFiles``.
 struct TLSMaterial: Sendable {
     /// The node's own certificate first.
@@ -31,7 +37,7 @@ struct TLSMaterial: Sendable {
     }
 
     /// A context for either side of a connection.
-    func context(_ policy: TLSPolicy) throws(TLSProblem) -> NIOSSLContext {
+    func context(_ policy: TLSPolicy, revocations: Revocations? = nil) throws(TLSProblem) -> SecureContext {
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
         policy.apply(to: &configuration)
@@ -46,14 +52,22 @@ struct TLSMaterial: Sendable {
             configuration.certificateVerification = policy.peerCertificate == .required ? .noHostnameVerification : .optionalVerification
         }
         do {
-            // A node presents its own certificate to the other nodes, and to its listeners in health checks.
-            let isStrict = try policy.peerCertificate != .none && !JavaTLSRules.failsOnlyStrictChecks(configuration)
-            return try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, isStrict: isStrict)
+            let verifier = policy.peerCertificate == .none ? nil : try makeVerifier(revocations)
+            let native = try JavaTLSRules.context(configuration, tls13Suites: policy.tls13Suites, verifier: verifier)
+            return SecureContext(native: native, verifier: verifier)
         } catch NIOSSLError.failedToLoadPrivateKey {
             throw TLSProblem("\(files.key) is not the key of the certificate in \(files.certificate)")
         } catch {
             throw TLSProblem("\(files.certificate) and \(files.key) cannot be used: \(error)")
         }
+    }
+
+    /// A node presents its own certificate to the other nodes, and to its listeners in health checks. The verifier is therefore lenient if
+    /// that certificate needs it. Kafka cannot work with such files, but 0.6.0 could.
+    private func makeVerifier(_ revocations: Revocations?) throws -> ChainVerifier {
+        let trusted = try TrustStore(authorities)
+        func accepts(isStrict: Bool) -> Bool { ChainVerifier(trusted, isStrict: isStrict).verify(chain, of: .server(host: nil)) == nil }
+        return ChainVerifier(trusted, isStrict: accepts(isStrict: true) || !accepts(isStrict: false), revocations: revocations)
     }
 
     // MARK: Reading

@@ -21,18 +21,20 @@ final class HandshakeProbe: ChannelInboundHandler {
     private static let patience = TimeAmount.seconds(5)
 
     private let handler: NIOSSLHandler
-    /// The name that the server's certificate must be valid for, if any.
-    private let host: String?
+    private let verifier: ChainVerifier?
+    private let host: String
     /// The first result counts.
     private let outcome: EventLoopPromise<ProbeOutcome>
     private var isHandshakeDone = false
 
     /// Call it on the loop of a connected channel.
-    static func run(_ handler: NIOSSLClientHandler, on channel: any Channel, host: String?) -> EventLoopFuture<ProbeOutcome> {
+    static func run(_ handler: NIOSSLClientHandler, verifier: ChainVerifier?, on channel: any Channel, host: String) -> EventLoopFuture<
+        ProbeOutcome
+    > {
         let outcome = channel.eventLoop.makePromise(of: ProbeOutcome.self)
         let timeout = channel.eventLoop.scheduleTask(in: patience) { outcome.succeed(.unknown) }
         do {
-            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, host, outcome)])
+            try channel.pipeline.syncOperations.addHandlers([handler, HandshakeProbe(handler, verifier, host, outcome)])
         } catch {
             // The server has closed the connection already.
             outcome.succeed(.unknown)
@@ -43,8 +45,9 @@ final class HandshakeProbe: ChannelInboundHandler {
         }
     }
 
-    private init(_ handler: NIOSSLHandler, _ host: String?, _ outcome: EventLoopPromise<ProbeOutcome>) {
+    private init(_ handler: NIOSSLHandler, _ verifier: ChainVerifier?, _ host: String, _ outcome: EventLoopPromise<ProbeOutcome>) {
         self.handler = handler
+        self.verifier = verifier
         self.host = host
         self.outcome = outcome
     }
@@ -53,9 +56,6 @@ final class HandshakeProbe: ChannelInboundHandler {
         switch event as? TLSUserEvent {
         case .handshakeCompleted?:
             isHandshakeDone = true
-            if let host, peer?.isValid(forHost: host) != true {
-                outcome.succeed(.rejected(TLSRefusal.otherName(dialled: host, peer).description))
-            }
             context.close(promise: nil)
         case .shutdownCompleted?: outcome.succeed(.accepted)
         case nil: break
@@ -67,7 +67,7 @@ final class HandshakeProbe: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         let isAlert = HandshakeFailure.word(error)?.contains("ALERT") ?? false
-        let refusal = TLSRefusal(error, peer: peer)
+        let refusal = TLSRefusal(verifier?.explain(error, of: handler) ?? error, dialled: host, peer)
         guard refusal != .leftEarly, isAlert || !isHandshakeDone else { return }
         outcome.succeed(.rejected(refusal.description))
     }

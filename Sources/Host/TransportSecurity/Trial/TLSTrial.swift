@@ -76,10 +76,14 @@ struct TLSTrial {
         checkAuthorities(configuration)
         if !TLSPeers.certificate(own, names: node) { note(.nodeName, own, "does not name \(TLSPeers.name(of: node))") }
         guard let cause = Self.failure(client: configuration, server: configuration) else { return }
+        guard cause == "certificate verify failed" else { return note(.peerHandshake, own, "fails a handshake between nodes: \(cause)") }
+        if let fault = Self.faultOfOwnChain(configuration), fault.kind != .unknownIssuer {
+            return note(.peerHandshake, own, "would be rejected by the other nodes: \(fault)")
+        }
         let untrusted =
             "is issued by \(own.issuer), which is not a valid CA in \(authoritiesFile), so the other nodes would reject it: "
             + "add that CA to the file, and any intermediate certificates to the certificate's"
-        note(.peerHandshake, own, cause == "certificate verify failed" ? untrusted : "fails a handshake between nodes: \(cause)")
+        note(.peerHandshake, own, untrusted)
     }
 
     /// The issuer is not checked, because only the servers know which CAs they trust.
@@ -125,6 +129,17 @@ struct TLSTrial {
         faults.append(Fault(check: check, text: "the certificate in \(certificateFile) (\(own.subject)) \(text)"))
     }
 
+    private static func faultOfOwnChain(_ configuration: TLSConfiguration) -> ChainFault? {
+        var chain: [NIOSSLCertificate] = []
+        for case .certificate(let certificate) in configuration.certificateChain { chain.append(certificate) }
+        do {
+            let verifier = try ChainVerifier.make(for: configuration)
+            return verifier?.verify(chain, of: .server(host: nil)) ?? verifier?.verify(chain, of: .client)
+        } catch {
+            return .undecodable
+        }
+    }
+
     private static func trustingClient(_ configuration: TLSConfiguration) -> TLSConfiguration {
         var client = configuration
         client.certificateVerification = .none
@@ -135,8 +150,8 @@ struct TLSTrial {
     private static func failure(client: TLSConfiguration, server: TLSConfiguration, trustsAnyClient: Bool = false) -> String? {
         do {
             try MemoryHandshake.run(
-                client: JavaTLSRules.context(client), server: JavaTLSRules.context(server),
-                trustsAnyClient: trustsAnyClient)
+                client: JavaTLSRules.context(client, verifier: ChainVerifier.make(for: client)),
+                server: JavaTLSRules.context(server, verifier: ChainVerifier.make(for: server)), trustsAnyClient: trustsAnyClient)
             return nil
         } catch {
             return HandshakeFailure.word(error)?.lowercased().replacing("_", with: " ") ?? "\(error)"

@@ -86,6 +86,11 @@ extension Diagnosis {
                 .clockOff, "the certificate of \(address) (\(peer.subject)) is not valid before \(peer.notBefore.day)",
                 "set the clock of this machine"
             )
+        case .notTrusted(let peer?) where peer.rejection != nil:
+            return (
+                .certificateNotTrusted, "the TLS handshake with \(address) failed: \(peer.rejection ?? "")",
+                "pass the certificate of a missing CA with --tls-ca, or replace the certificate at fault; clients have the same problem"
+            )
         case .notTrusted(let peer):
             return (
                 .certificateNotTrusted,

@@ -25,6 +25,7 @@ extension OwnKey {
         tlsCertificate,
         tlsKey,
         tlsCA,
+        tlsCRL,
         tlsPrincipal,
         firstUserName,
         firstUserPasswordFile,

@@ -85,6 +85,9 @@ extension OwnKey {
     package static let tlsCA = Self(
         "tls.ca", .file, kafka: [BrokerConfigs.sslTruststoreLocation.name], allowed: "the path of a PEM file",
         "The CAs that are trusted for the certificates of clients and other nodes.")
+    package static let tlsCRL = Self(
+        "tls.crl", .file, [.shared], allowed: "the path of a PEM or DER file",
+        "Certificate revocation lists for clients and other nodes. They are reloaded when the file changes.")
     package static let tlsPrincipal = Self(
         "tls.principal", .text("name"), [.shared], standard: "subject",
         allowed: TLSOptions.ClientName.allCases.map(\.rawValue).joined(separator: ", "),

@@ -85,6 +85,7 @@ extension ListenerSettings {
                 certificate: certificate.name, key: key.name, keyPassword: setting(BrokerConfigs.sslKeyPassword.name, of: listener)?.value,
                 authorities: authorities?.name))
         for case let source? in [certificate, key, authorities] { options.files.texts[source.name] = source.text }
+        options.files.revocationLists = setting(OwnKey.tlsCRL.rawValue, of: listener)?.value
         options.files.storePassword = setting(BrokerConfigs.sslKeystorePassword.name, of: listener)?.value
         options.files.authoritiesPassword = setting(BrokerConfigs.sslTruststorePassword.name, of: listener)?.value
         // The content decides how a file is read: like Java, which opens a PKCS#12 store whose type is given as JKS.

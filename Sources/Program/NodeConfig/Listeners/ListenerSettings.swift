@@ -8,7 +8,8 @@ package struct ListenerSettings {
     static let ownPrefix = "listener.name."
     /// The TLS settings that can be set per listener.
     static let ofTLS = Set(TLSSource.textKeys.values).union([
-        "tls.certificate", "tls.key", "tls.ca", "tls.principal", BrokerConfigs.sslCipherSuites.name, BrokerConfigs.sslClientAuth.name,
+        "tls.certificate", "tls.key", "tls.ca", "tls.crl", "tls.principal", BrokerConfigs.sslCipherSuites.name,
+        BrokerConfigs.sslClientAuth.name,
         BrokerConfigs.sslEnabledProtocols.name,
         BrokerConfigs.sslKeyPassword.name, BrokerConfigs.sslKeystoreType.name, BrokerConfigs.sslPrincipalMappingRules.name,
         BrokerConfigs.sslTruststoreType.name, BrokerConfigs.sslKeystorePassword.name, BrokerConfigs.sslTruststorePassword.name,
@@ -28,8 +29,10 @@ package struct ListenerSettings {
     /// The settings that name files, including per-listener settings.
     /// - Parameter used: the options of all ports with TLS. As in Kafka, a default that all of them override need not exist.
     func files(used: [TLSOptions]) -> [Setting] {
-        let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA].map(\.rawValue)
-        let paths = used.flatMap { options -> [String?] in [options.files.certificate, options.files.key, options.files.authorities] }
+        let keys = [OwnKey.tlsCertificate, .tlsKey, .tlsCA, .tlsCRL].map(\.rawValue)
+        let paths = used.map(\.files).flatMap { files -> [String?] in
+            [files.certificate, files.key, files.authorities, files.revocationLists]
+        }
         return settings.sorted { $0.key < $1.key }.filter { key, setting in
             if keys.contains(key), !used.isEmpty, !paths.contains(setting.value) { return false }
             let name = Self.split(key)?.key ?? key

@@ -104,11 +104,12 @@ extension CertificateCheck {
                 metadata.current.nodesInOrder.compactMap { record -> Target? in
                     guard record.id != own, let endpoint = record.endpoint(listener: Endpoint.peers) else { return nil }
                     return Target(name: "node \(record.id)", host: endpoint.host, port: Int(endpoint.port)) {
-                        try peers.probe(on: $0)
+                        try peers.probe(record.id, on: $0)
                     }
                 }
             }, generation: { peers.generation }, interval: .seconds(60),
-            remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files")
+            remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files. "
+                + "Replace a revoked certificate, with a new key")
     }
 
     /// Checks SeaweedMQ's brokers or filers. Their own connections explain a mismatch at startup.

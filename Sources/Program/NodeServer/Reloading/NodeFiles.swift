@@ -9,7 +9,7 @@ import TransportSecurity
 struct NodeFiles {
     private var all: [any Reloadable]
 
-    init(_ tls: NodeTLS) { all = tls.all }
+    init(_ tls: NodeTLS) { all = tls.all + tls.all.compactMap(\.revocationLists) }
 
     mutating func add<Value>(_ files: ReloadedFiles<Value>) -> ReloadedFiles<Value> {
         all.append(files)

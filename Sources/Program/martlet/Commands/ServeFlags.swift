@@ -27,6 +27,7 @@ struct ServeFlags: ParsableArguments {
     @Option(help: .about(.tlsCertificate), completion: .file()) var tlsCertificate: String?
     @Option(help: .about(.tlsKey), completion: .file()) var tlsKey: String?
     @Option(help: .about(.tlsCA), completion: .file()) var tlsCa: String?
+    @Option(help: .about(.tlsCRL), completion: .file()) var tlsCrl: String?
     @Option(help: .about(.tlsPrincipal)) var tlsPrincipal: String?
     @Option(help: .about(.firstUserName)) var firstUserName: String?
     @Option(help: .about(.firstUserPasswordFile), completion: .file()) var firstUserPasswordFile: String?
@@ -81,6 +82,7 @@ struct ServeFlags: ParsableArguments {
         (.tlsCertificate, tlsCertificate),
         (.tlsKey, tlsKey),
         (.tlsCA, tlsCa),
+        (.tlsCRL, tlsCrl),
         (.tlsPrincipal, tlsPrincipal),
         (.firstUserName, firstUserName),
         (.firstUserPasswordFile, firstUserPasswordFile),
