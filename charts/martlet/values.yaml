@@ -80,6 +80,8 @@ tls:
   extraNames: []
   # The numbers of the generated CAs that the nodes trust. The first issues their certificate. To rotate, upgrade to [1, 2], [2, 1] and [2].
   authorities: [1]
+  # A Secret whose key crl.pem has certificate revocation lists. Nodes reload it when it changes.
+  crlSecret: ""
 
 auth:
   # Requires SCRAM authentication and ACLs. The super user is admin.

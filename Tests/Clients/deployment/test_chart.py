@@ -27,6 +27,15 @@ def test_settings_include_tiered_storage_and_keep_large_numbers() -> None:
     assert resources["StatefulSet/martlet"]["spec"]["template"]["spec"]["containers"][0]["envFrom"] == [{"secretRef": {"name": "keys"}}]
 
 
+def test_revocation_lists_are_mounted_from_a_secret() -> None:
+    resources = render(tls={"crlSecret": "revoked"})
+    assert "tls.crl: /etc/martlet/crl/crl.pem" in resources["ConfigMap/martlet"]["data"]["martlet.yaml"].splitlines()
+    pod = resources["StatefulSet/martlet"]["spec"]["template"]["spec"]
+    assert {"name": "crl", "mountPath": "/etc/martlet/crl"} in pod["containers"][0]["volumeMounts"]
+    assert [volume["secret"]["secretName"] for volume in pod["volumes"] if volume["name"] == "crl"] == ["revoked"]
+    assert "tls.crl" not in render()["ConfigMap/martlet"]["data"]["martlet.yaml"]
+
+
 def test_cert_manager_and_node_ports_cover_every_node() -> None:
     external = {"mode": "perNode", "type": "NodePort", "host": "192.0.2.1", "port": 31000, "allowAnonymous": True}
     resources = render(replicas=4, external=external, tls={"source": "cert-manager", "issuerRef": {"name": "ca"}})

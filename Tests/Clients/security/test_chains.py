@@ -87,7 +87,8 @@ def flawed_chains() -> dict[str, Case]:
         "self-signed with CA's subject": ([leaf(None, "mid")], UNKNOWN),
         "CA's subject, other key, no ids": ([leaf(namesake, "mid", identifiers=False)], UNKNOWN),
     }
-    return {f"{name}/{store}": Case([anchor], [*chain, MID], cause) for name, (chain, cause) in chains.items() for store, anchor in (("root", ROOT), ("mid", MID))}
+    stores = {"root": [ROOT], "mid": [MID]}
+    return {f"{name}/{store}": Case(stores[store], [*chain, MID], cause) for name, (chain, cause) in chains.items() for store in stores}
 
 
 def pinned_certificates() -> dict[str, Case]:

@@ -29,4 +29,4 @@ def test_a_rolling_upgrade_over_tls(new_cluster: Callable[..., Cluster], tmp_pat
     wait_for_progress(loads)
     finish(cluster, loads)
     for node in cluster.nodes:
-        assert "its certificate" not in node.log.read_text() and "our certificate" not in node.log.read_text()
+        assert not [text for text in ("its certificate", "rejects our", "does not trust our") if text in node.log.read_text()]

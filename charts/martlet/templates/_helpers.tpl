@@ -146,6 +146,7 @@ securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false
 {{- define "martlet.requiredKeys" -}}
 {{- $keys := list }}
 {{- with .Values.tls.existingSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key") (print . "/ca.crt")) }}{{ end }}
+{{- with .Values.tls.crlSecret }}{{ $keys = append $keys (print . "/crl.pem") }}{{ end }}
 {{- with .Values.external.tlsSecret }}{{ $keys = concat $keys (list (print . "/tls.crt") (print . "/tls.key")) }}{{ end }}
 {{- with .Values.admin.existingSecret }}
   {{- $keys = append $keys (print . "/token") }}

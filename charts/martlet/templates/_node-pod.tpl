@@ -104,6 +104,9 @@ spec:
         {{- if .Values.external.tlsSecret }}
         - { name: external-tls, mountPath: /etc/martlet/external-tls }
         {{- end }}
+        {{- if .Values.tls.crlSecret }}
+        - { name: crl, mountPath: /etc/martlet/crl }
+        {{- end }}
         - { name: tls, mountPath: /etc/martlet/tls }
         - { name: admin, mountPath: /etc/martlet/admin }
         - { name: tmp, mountPath: /tmp }
@@ -113,6 +116,9 @@ spec:
     - { name: settings, downwardAPI: { items: [{ path: martlet.yaml, fieldRef: { fieldPath: "metadata.annotations['martlet/settings']" } }] } }
     {{- with .Values.external.tlsSecret }}
     - { name: external-tls, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
+    {{- end }}
+    {{- with .Values.tls.crlSecret }}
+    - { name: crl, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
     {{- end }}
     - { name: tls, secret: { secretName: {{ include "martlet.tlsSecret" . }}, defaultMode: 0440 } }
     - { name: admin, secret: { secretName: {{ include "martlet.adminSecret" . }}, defaultMode: 0440 } }

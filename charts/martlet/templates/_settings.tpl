@@ -28,6 +28,9 @@ admin.token-file: /etc/martlet/admin/token
 tls.certificate: /etc/martlet/tls/tls.crt
 tls.key: /etc/martlet/tls/tls.key
 tls.ca: /etc/martlet/tls/ca.crt
+{{- if .Values.tls.crlSecret }}
+tls.crl: /etc/martlet/crl/crl.pem
+{{- end }}
 listen: INTERNAL://0.0.0.0:9092{{ if ne .Values.external.mode "none" }},EXTERNAL://0.0.0.0:9096{{ end }}
 listener.security.protocol.map: INTERNAL:{{ $protocol }},EXTERNAL:{{ $protocol }}
 {{- if .Values.external.tlsSecret }}

@@ -6,7 +6,7 @@ check_settings() {
     local output
     # The wanted release's Secrets and cloud role may not exist yet.
     echo placeholder >secret
-    sed -E 's#/etc/martlet/(tls|external-tls|admin)/[a-z.]+#secret#; s#^(archive\.credentials:).*#\1 keys#' <<<"$SETTINGS" >config.yaml
+    sed -E 's#/etc/martlet/(tls|external-tls|crl|admin)/[a-z.]+#secret#; s#^(archive\.credentials:).*#\1 keys#' <<<"$SETTINGS" >config.yaml
     output=$(AWS_ACCESS_KEY_ID=placeholder AWS_SECRET_ACCESS_KEY=placeholder \
         martlet serve --config config.yaml --node-id 0 --data-dir /dev/null/none 2>&1) || case $output in
     *"the data directory /dev/null/none cannot be used"*) ;;

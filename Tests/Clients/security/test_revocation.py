@@ -1,0 +1,189 @@
+"""A revoked certificate loses its connections and gets no new ones. A faulty list neither admits it again nor locks out the others."""
+
+import json
+import pathlib
+import shutil
+import socket
+import ssl
+import subprocess
+from collections.abc import Callable, Sequence
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.serialization import Encoding
+
+from harness import health, pki
+from harness.certificates import SCRIPT, Certificates
+from harness.cluster import Cluster
+from harness.node import Node, NodeDied
+from harness.pki import Certificate
+from harness.waiting import DEADLINE, until
+
+pytestmark = pytest.mark.sleeps(seconds=30)
+
+ROOT = Certificate("root", ca=True)
+MID = Certificate("mid", ROOT, ca=True)
+
+
+def revocation_list(issuer: Certificate, revoked: Sequence[Certificate], days: float = 7, encoding: Encoding = Encoding.PEM) -> bytes:
+    builder = x509.CertificateRevocationListBuilder().issuer_name(issuer.subject).last_update(pki.from_now(-9)).next_update(pki.from_now(days))
+    for each in revoked:
+        builder = builder.add_revoked_certificate(x509.RevokedCertificateBuilder(each.serial, pki.from_now(-9)).build())
+    return builder.sign(issuer.key, hashes.SHA256()).public_bytes(encoding)
+
+
+def replace(path: pathlib.Path, content: bytes) -> None:
+    pathlib.Path(pki.write(path.parent, content)).replace(path)
+
+
+def connect(node: Node, context: ssl.SSLContext, session: ssl.SSLSession | None = None) -> ssl.SSLSocket:
+    link = context.wrap_socket(socket.create_connection(("127.0.0.1", node.mutual_port), DEADLINE), server_hostname="localhost", session=session)
+    assert is_served(link)
+    return link
+
+
+def is_served(link: ssl.SSLSocket) -> bool:
+    try:
+        link.sendall(pki.API_VERSIONS)
+        return bool(link.recv(1 << 16))
+    except (ssl.SSLError, ConnectionError):
+        return False
+
+
+def wait_for_problems(node: Node, *kinds: str) -> str:
+    until(f"the verdict has exactly {kinds}", lambda: {kind for kind, _ in health.problems(node)} == set(kinds), pause=0.2)
+    return json.dumps(health.status(node)["problems"])
+
+
+@pytest.fixture
+def certificates(tmp_path: pathlib.Path) -> Certificates:
+    return Certificates(tmp_path / "certificates")
+
+
+@pytest.fixture
+def lists(tmp_path: pathlib.Path) -> pathlib.Path:
+    (tmp_path / "lists").write_bytes(revocation_list(ROOT, []))
+    return tmp_path / "lists"
+
+
+@pytest.fixture
+def node(new_node: Callable[..., Node], certificates: Certificates, lists: pathlib.Path) -> Node:
+    """It trusts ROOT, and reads `lists`."""
+    return new_node({"tls.ca": pki.bundle(lists.parent, [ROOT]), "tls.crl": lists}, certificates=certificates)
+
+
+def test_the_script_revokes_every_certificate_of_a_stolen_key(new_node: Callable[..., Node], certificates: Certificates) -> None:
+    certificates.make("client", "alice")
+    stolen = [certificates.context("alice")]
+    for step in (["renew"], ["new-ca"], ["renew"]):
+        certificates.make(*step)
+        stolen.append(certificates.context("alice"))
+    stolen_key = pathlib.Path(certificates.key("alice")).read_bytes()
+    for context in stolen:
+        context.load_verify_locations(certificates.ca)
+    node = new_node({"tls.crl": certificates.directory / "crl.pem"}, certificates=certificates)
+    links, other = [connect(node, context) for context in stolen], connect(node, certificates.context("client"))
+    session = links[0].session
+
+    certificates.make("revoke", "alice")
+    assert [link.recv(1) for link in links] == [b""] * len(links)
+    assert node.says("closed connections: 4, of CN=alice") and is_served(other)
+    with pytest.raises((ssl.SSLError, ConnectionError, AssertionError)):
+        connect(node, stolen[0], session)
+    for context in stolen:
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        assert "ALERT_CERTIFICATE_REVOKED" in (pki.refusal(node.mutual_port, context) or "")
+    assert node.says("its certificate (CN=alice) is revoked")
+
+    certificates.make("renew")
+    certificates.make("client", "alice")
+    assert pathlib.Path(certificates.key("alice")).read_bytes() != stolen_key
+    assert pki.refusal(node.mutual_port, certificates.context("alice")) is None
+    certificates.make("drop-old-ca")
+    assert (certificates.directory / "crl.pem").read_text().count("BEGIN X509 CRL") == 1
+    wait_for_problems(node)
+
+
+def test_the_script_says_what_it_cannot_revoke(certificates: Certificates) -> None:
+    def revoke(name: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([SCRIPT, certificates.directory, "revoke", name], capture_output=True, text=True, timeout=DEADLINE)
+
+    assert (done := revoke("nobody")).returncode != 0 and "there is no certificate nobody" in done.stderr
+    # Earlier releases kept no record of the certificates.
+    shutil.rmtree(certificates.directory / "ca/issued")
+    assert (done := revoke("client")).returncode == 0 and "earlier certificates" in done.stdout + done.stderr
+    assert len(x509.load_pem_x509_crl((certificates.directory / "crl.pem").read_bytes())) == 1
+    # Nor did they keep the key of the previous CA.
+    certificates.make("new-ca")
+    shutil.rmtree(certificates.directory / "ca/old")
+    assert (done := revoke("node-1")).returncode != 0 and "drop-old-ca" in done.stderr
+
+
+@pytest.mark.parametrize("encoding", [Encoding.PEM, Encoding.DER])
+def test_a_revoked_intermediate_takes_its_certificates_along(node: Node, lists: pathlib.Path, encoding: Encoding) -> None:
+    chains = [[Certificate("alice", MID), MID], [Certificate("bob", MID), MID], [Certificate("carol", ROOT)]]
+    alice, bob, carol = (pki.presenting(pki.identity(lists.parent, chain)) for chain in chains)
+    links = [connect(node, context) for context in (alice, bob, carol)]
+
+    replace(lists, revocation_list(ROOT, [], encoding=encoding) + revocation_list(MID, [chains[0][0]], encoding=encoding))
+    assert links[0].recv(1) == b"" and is_served(links[1])
+    assert pki.refusal(node.mutual_port, alice) and not pki.refusal(node.mutual_port, bob)
+
+    replace(lists, revocation_list(ROOT, [MID], encoding=encoding))
+    assert links[1].recv(1) == b"" and is_served(links[2])
+    assert pki.refusal(node.mutual_port, bob) and not pki.refusal(node.mutual_port, carol)
+    assert node.says("the CA certificate (CN=mid) in the chain of its certificate (CN=bob) is revoked")
+
+
+def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists: pathlib.Path) -> None:
+    thief, honest = Certificate("thief", ROOT), Certificate("honest", ROOT)
+    contexts = [pki.presenting(pki.identity(lists.parent, [each])) for each in (thief, honest)]
+
+    def served() -> list[bool]:
+        return [pki.refusal(node.mutual_port, context) is None for context in contexts]
+
+    replace(lists, revocation_list(ROOT, [thief], days=-1))
+    assert "the revocation list of CN=root" in wait_for_problems(node, "revocation_list_expired")
+    assert served() == [False, True]
+
+    good = revocation_list(MID, []) + revocation_list(ROOT, [thief])
+    forged = revocation_list(Certificate("root", ca=True), [honest])
+    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), (None, "No such file")):
+        lists.unlink() if content is None else replace(lists, content)
+        assert node.says(cause) and cause in wait_for_problems(node, "reload_failed")
+        assert served() == [False, True]
+    replace(lists, good)
+    wait_for_problems(node)
+    assert served() == [False, True]
+
+    # Without a list, a node could only admit everybody or nobody.
+    assert node.stop() == 0
+    replace(lists, b"rubbish")
+    with pytest.raises(NodeDied, match="is not a certificate revocation list"):
+        node.start()
+    node.kill()
+    replace(lists, good)
+    node.start()
+    assert served() == [False, True]
+
+
+def test_a_list_takes_effect_while_the_certificates_cannot_be_reloaded(node: Node, certificates: Certificates, lists: pathlib.Path) -> None:
+    thief = Certificate("thief", ROOT)
+    link = connect(node, pki.presenting(pki.identity(lists.parent, [thief])))
+    replace(pathlib.Path(certificates.key("node-1")), b"rubbish")
+    wait_for_problems(node, "reload_failed")
+    replace(lists, revocation_list(ROOT, [thief]))
+    assert link.recv(1) == b""
+
+
+def test_a_revoked_node_is_cut_off_until_it_has_a_new_key(new_cluster: Callable[..., Cluster], certificates: Certificates) -> None:
+    cluster = new_cluster(3, {"tls.crl": certificates.directory / "crl.pem"}, certificates)
+    first = cluster.nodes[0]
+    certificates.make("revoke", "node-3")
+    for node in cluster.nodes[:2]:
+        assert node.says("of CN=node-3") and node.says("its certificate (CN=node-3) is revoked")
+    until("the verdict names the cause", lambda: "(CN=node-3) is revoked" in json.dumps(health.status(first)["problems"]), pause=0.3)
+    certificates.make("node", "node-3", "localhost", "127.0.0.1")
+    cluster.wait_healthy()
+    health.wait_for_healthy_status(first)
