@@ -1,5 +1,6 @@
 import AsyncHTTPClient
 import Environment
+import Foundation
 package import NIOCore
 package import NIOHTTP1
 import NIOPosix
@@ -8,11 +9,13 @@ import NIOSSL
 import NetworkErrors
 package import TransportSecurity
 
-/// One request, by default a GET on a connection of its own. It follows no redirect and uses no proxy, so its headers reach no other host.
+/// One request, by default a GET on a connection of its own. It uses no proxy and stays with its server, so its headers reach no other.
 package struct HTTPCall: Sendable {
     package struct Response: Sendable {
         package var status: Int
         package var body: ByteBuffer
+        /// The `Location` header.
+        var location: String?
 
         /// The body without its final line break.
         package var text: String {
@@ -41,11 +44,14 @@ package struct HTTPCall: Sendable {
         }
     }
 
-    private let target: String
+    /// As in Java.
+    private static let redirectsMax = 20
+
+    private var target: String
     private let host: String
     private let port: Int
     private let tls: TLSDialler?
-    private let timeout: Duration
+    private var timeout: Duration
     package var method = HTTPMethod.GET
     package var headers = HTTPHeaders()
     package var body: ByteBuffer?
@@ -74,6 +80,38 @@ package struct HTTPCall: Sendable {
         return try result.get()
     }
 
+    /// Repeats the request for each redirect to the same scheme, host and port. The timeout is for all requests together.
+    package func sendFollowingRedirects() async throws(Failure) -> Response {
+        let end = ContinuousClock.now + timeout
+        var call = self
+        for _ in 0...Self.redirectsMax {
+            let response: Response
+            do throws(Failure) {
+                response = try await call.send()
+            } catch {
+                if case .timedOut = error { throw .timedOut(timeout) }
+                throw error
+            }
+            guard [301, 302, 303, 307, 308].contains(response.status), let location = response.location else { return response }
+            call.target = try call.target(of: location)
+            call.timeout = max(.zero, end - ContinuousClock.now)
+        }
+        throw .other("it redirects more than \(Self.redirectsMax) times")
+    }
+
+    private func target(of location: String) throws(Failure) -> String {
+        guard let resolved = URL(string: location, relativeTo: URL(string: url)),
+            let parts = URLComponents(url: resolved.absoluteURL, resolvingAgainstBaseURL: false), let scheme = parts.scheme?.lowercased()
+        else { throw .other("it redirects to an invalid URL") }
+        let otherHost = (parts.host ?? "").filter { !"[]".contains($0) }
+        let otherPort = parts.port ?? (scheme == "https" ? 443 : 80)
+        guard scheme == self.scheme, otherHost.lowercased() == host.lowercased(), otherPort == port else {
+            throw .other(
+                "it redirects to another server, \(scheme)://\(otherHost):\(otherPort): if you trust it, configure its URL instead")
+        }
+        return (parts.percentEncodedPath.isEmpty ? "/" : parts.percentEncodedPath) + (parts.percentEncodedQuery.map { "?\($0)" } ?? "")
+    }
+
     /// - Returns: a future on `loop` that always succeeds.
     package func send(on loop: any EventLoop) -> EventLoopFuture<Result<Response, Failure>> {
         let request: HTTPClient.Request
@@ -96,57 +134,41 @@ package struct HTTPCall: Sendable {
     ) -> EventLoopFuture<Result<Response, Failure>> {
         // The kept connections' client cannot be given an address, so it is not used while DNS fails.
         let kept = resolution.isStale ? nil : connections
-        let client = kept?.client ?? makeClient(for: resolution, on: loop)
+        let clients = kept?.clients ?? makeClients(for: resolution, on: loop)
         let collector = ResponseCollector(bytesMax: bytesMax)
-        let response = client.execute(request: request, delegate: collector, deadline: deadline).futureResult.hop(to: loop)
+        let response = loop.makeCompletedFuture { try clients.prepare(request) { try tls ?? TLSDialler(authorities: nil) } }
+            .flatMap { $0.client.execute(request: $0.request, delegate: collector, deadline: deadline).futureResult }
             .flatMapErrorThrowing { try collector.response(endedBy: $0) }
         // The caller does not wait for the shutdown, which lasts until an attempt to connect has ended.
-        if kept == nil { response.whenComplete { _ in _ = client.shutdown() } }
-        return response.map { .success($0) }.flatMapError { error in explain(error, until: deadline, on: loop).map { .failure($0) } }
+        if kept == nil { response.whenComplete { _ in _ = clients.shutdown() } }
+        return response.map { .success($0) }.recover { .failure(failure(for: $0)) }
     }
 
-    private func makeClient(for resolution: HostResolver.Resolution, on loop: any EventLoop) -> HTTPClient {
-        var configuration = Self.clientConfiguration(connectTimeout: connectTimeout)
+    private func makeClients(for resolution: HostResolver.Resolution, on loop: any EventLoop) -> HTTPClientPool {
+        var configuration = HTTPClient.Configuration()
+        configuration.timeout.connect = connectTimeout
         // Only one address can be passed on. While DNS works, the client resolves the name again and tries all of them.
         if resolution.isStale { configuration.dnsOverride[host] = resolution.addresses.first?.ipAddress }
-        return HTTPClient(eventLoopGroupProvider: .shared(loop), configuration: configuration)
+        return HTTPClientPool(on: loop, configuration)
     }
 
-    static func clientConfiguration(connectTimeout: TimeAmount) -> HTTPClient.Configuration {
-        var configuration = HTTPClient.Configuration()
-        configuration.redirectConfiguration = .disallow
-        configuration.httpVersion = .http1Only
-        configuration.timeout.connect = connectTimeout
-        configuration.connectionPool.retryConnectionEstablishment = false
-        return configuration
-    }
+    private var scheme: String { tls == nil ? "http" : "https" }
+    /// The host as a URL has it.
+    private var name: String { host.contains(":") ? "[\(host)]" : host }
+    private var url: String { "\(scheme)://\(name):\(port)\(target)" }
 
     private func makeRequest() throws -> HTTPClient.Request {
-        let name = host.contains(":") ? "[\(host)]" : host
         var headers = headers
         // Like a browser, omit the usual ports: some servers recognise their name only without them.
         headers.replaceOrAdd(name: "Host", value: port == 80 || port == 443 ? name : "\(name):\(port)")
         if connections == nil { headers.replaceOrAdd(name: "Connection", value: "close") }
-        return try HTTPClient.Request(
-            url: "\(tls == nil ? "http" : "https")://\(name):\(port)\(target)", method: method, headers: headers,
-            body: body.map { .byteBuffer($0) }, tlsConfiguration: tls?.configuration)
+        return try HTTPClient.Request(url: url, method: method, headers: headers, body: body.map { .byteBuffer($0) })
     }
 
     // MARK: - Failures
 
-    private func explain(_ error: any Error, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<Failure> {
-        let failure = failure(for: error)
-        switch failure {
-        case .tls, .closed:
-            guard let tls else { break }
-            return handshake(tls, until: deadline, on: loop).map { $0.map(Failure.tls) ?? failure }
-        default: break
-        }
-        return loop.makeSucceededFuture(failure)
-    }
-
     private func failure(for error: any Error) -> Failure {
-        if let refusal = TLSRefusal(error) { return .tls(refusal) }
+        if let refusal = error as? TLSRefusal ?? TLSRefusal(error) { return .tls(refusal) }
         if NetworkErrorText.isDisconnect(error) { return .closed }
         switch error {
         case let error as HTTPClientError:
@@ -157,28 +179,9 @@ package struct HTTPCall: Sendable {
             default: return .other(error.shortDescription)
             }
         case let failure as Failure: return failure
-        case let error as NIOSSLExtraError where error == .failedToValidateHostname: return .tls(.otherName(dialled: host, nil))
         case is NIOSSLError, ChannelError.ioOnClosedChannel, HTTPParserError.invalidEOFState: return .closed
-        case is NIOConnectionError, is IOError: return .cannotConnect(NetworkErrorText.cause(error))
+        case is NIOConnectionError, is IOError, ChannelError.connectTimeout: return .cannotConnect(NetworkErrorText.cause(error))
         default: return .other(NetworkErrorText.cause(error))
         }
-    }
-
-    /// Repeats only the TLS handshake, because the HTTP client does not reveal the certificate that it rejected.
-    /// - Returns: nil if the handshake succeeds, or does not end in time.
-    private func handshake(_ tls: TLSDialler, until deadline: NIODeadline, on loop: any EventLoop) -> EventLoopFuture<TLSRefusal?> {
-        let refusal = loop.makePromise(of: TLSRefusal?.self)
-        let timer = loop.scheduleTask(deadline: deadline) { refusal.succeed(nil) }
-        let connected = ClientBootstrap(group: loop).connectTimeout(connectTimeout).channelInitializer { channel in
-            channel.eventLoop.makeCompletedFuture {
-                try tls.secure(channel, host: host, secured: { _ in refusal.succeed(nil) }, failed: { refusal.succeed($0) })
-            }
-        }.connect(resolving: host, port: port, on: loop)
-        connected.whenFailure { _ in refusal.succeed(nil) }
-        refusal.futureResult.whenComplete { _ in
-            timer.cancel()
-            connected.whenSuccess { $0.close(promise: nil) }
-        }
-        return refusal.futureResult
     }
 }

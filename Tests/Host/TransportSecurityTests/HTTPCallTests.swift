@@ -44,6 +44,7 @@ import TransportSecurity
             let sent = try await request.send().text
             #expect(sent.hasPrefix("GET /a%20b/c/?id=3,01&name=%2F HTTP/1.1\r\n"))
             #expect(sent.contains("Host: 127.0.0.1:\(port)\r\n") && sent.contains("Authorization: Bearer t\r\n"))
+            #expect(sent.contains("User-Agent: Martlet\r\n"))
         }
     }
 
@@ -51,6 +52,18 @@ import TransportSecurity
         try await withServer("HTTP/1.1 302 Found\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n") { port in
             let response = try await request(port).send()
             #expect(response.status == 302)
+        }
+    }
+
+    @Test(arguments: [
+        ("/again", "it redirects more than 20 times"), ("http://127.0.0.1:1/keys", "it redirects to another server, http://127.0.0.1:1:"),
+        ("//localhost/keys", "it redirects to another server, http://localhost:80:"),
+    ])
+    func aRedirectMustEndAndStayWithItsServer(location: String, cause: String) async throws {
+        try await withServer("HTTP/1.1 302 Found\r\nLocation: \(location)\r\nContent-Length: 0\r\n\r\n") { port in
+            let request = request(port)
+            let failure = await #expect(throws: HTTPCall.Failure.self) { try await request.sendFollowingRedirects() }
+            #expect(failure?.description.hasPrefix(cause) == true, "\(String(describing: failure))")
         }
     }
 
@@ -79,6 +92,30 @@ import TransportSecurity
         try await withServer("HTTP/1.1 400 Bad Request\r\n\r\n") { port in
             let request = request(port, tls: try .trustingAnybody())
             await #expect(throws: HTTPCall.Failure.tls(.noTLS)) { try await request.send() }
+        }
+    }
+
+    @Test func aCertificateForAnAddressDoesNotPassForANameThatResolvesToIt() async throws {
+        let folder = try CertificateFolder()
+        try folder.issue(hosts: "DNS:other.example.com,IP:127.0.0.1")
+        let configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: try NIOSSLCertificate.fromPEMFile(folder.files.certificate).map { .certificate($0) },
+            privateKey: .privateKey(try NIOSSLPrivateKey(file: folder.files.key, format: .pem)))
+        // The library's initializer.
+        let tls = try TLSDialler(authorities: folder.file("ca.pem"))
+        let kept = KeptConnections(on: MultiThreadedEventLoopGroup.singleton.next(), connectTimeout: .seconds(30), countMax: 1)
+        try await withServer("HTTP/1.1 200 OK\r\n\r\nok", tls: NIOSSLContext(configuration: configuration)) { port in
+            for connections in [nil, kept] {
+                var byAddress = request(port, tls: tls)
+                byAddress.connections = connections
+                let response = try await byAddress.send()
+                #expect(response.text == "ok")
+                var byName = HTTPCall("/", host: "localhost", port: port, tls: tls, timeout: .seconds(30))
+                byName.connections = connections
+                let misdirected = byName
+                let failure = await #expect(throws: HTTPCall.Failure.self) { try await misdirected.send() }
+                #expect(failure?.description.hasPrefix("its certificate is not for localhost, but for other.example.com") == true)
+            }
         }
     }
 

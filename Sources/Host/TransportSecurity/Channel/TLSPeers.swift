@@ -21,16 +21,22 @@ public final class TLSPeers: Sendable {
     public static func name(of node: NodeID) -> String { "node-\(node)" }
 
     /// Adds TLS to a channel. Call it on the channel's loop, before adding the peer protocol's handlers.
-    /// - Parameter isServer: whether the peer opened the connection.
-    public func secure(_ channel: any Channel, isServer: Bool) throws {
-        let context = contexts[policy]
-        // No host name verification: ``objection(to:on:)`` checks the node's name instead.
+    /// - Parameter dialled: the node that this one has dialled; nil if the peer opened the connection.
+    public func secure(_ channel: any Channel, dialled: NodeID?) throws {
+        let context = contexts.context(for: policy)
+        // The node's name takes the place of a host name. For an incoming connection, ``objection(to:on:)`` checks it.
         let handler: NIOSSLHandler =
-            isServer ? NIOSSLServerHandler(context: context) : try NIOSSLClientHandler(context: context, serverHostname: nil)
+            dialled == nil
+            ? NIOSSLServerHandler(context: context.native) : try NIOSSLClientHandler(context: context.native, serverHostname: nil)
         let remote = channel.remoteAddress
-        let watch = HandshakeWatch(handler) { peer in
+        let watch = HandshakeWatch(handler, verifier: context.verifier) { peer in
             if let peer, self.environment.clock.wallTime > peer.notAfter {
                 throw TLSProblem("its certificate (\(peer.subject)) expired on \(CertificateExpiry.text(peer.notAfter))")
+            }
+            // The TLS handler has held back the greeting until now.
+            if let dialled, let peer, !Self.certificate(peer, names: dialled) {
+                throw TLSProblem(
+                    "it was dialled as node \(dialled), but its certificate (\(peer.subject)) does not name \(Self.name(of: dialled))")
             }
         } failed: { error, peer in
             self.logFailure(self.failure(error, peer), remote)
@@ -50,7 +56,7 @@ public final class TLSPeers: Sendable {
         return "it identifies as node \(node), but its certificate (\(certificate.subject)) does not name \(Self.name(of: node))"
     }
 
-    static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
+    package static func certificate(_ certificate: CertificateDetails, names node: NodeID) -> Bool {
         let name = name(of: node)
         return certificate.hosts.contains(name) || certificate.subject.split(separator: ",").contains("CN=\(name)")
     }
@@ -62,7 +68,9 @@ public final class TLSPeers: Sendable {
     ///
     /// The name in the certificate is not checked: the address of a node that only dials may lead to another one.
     package func probe(_ node: NodeID, on channel: any Channel) throws -> EventLoopFuture<ProbeOutcome> {
-        HandshakeProbe.run(try NIOSSLClientHandler(context: contexts[policy], serverHostname: nil), on: channel, host: Self.name(of: node))
+        let context = contexts.context(for: policy)
+        let handler = try NIOSSLClientHandler(context: context.native, serverHostname: nil)
+        return HandshakeProbe.run(handler, verifier: context.verifier, on: channel, host: Self.name(of: node))
     }
 
     private func certificate(on channel: any Channel) -> CertificateDetails? {
@@ -78,7 +86,7 @@ public final class TLSPeers: Sendable {
     }
 
     private func failure(_ error: any Error, _ peer: CertificateDetails?) -> HandshakeFailure {
-        guard error is TLSProblem || HandshakeFailure.word(error) != nil else { return .nodeLeft }
+        guard error is TLSProblem || error is ChainFault || HandshakeFailure.word(error) != nil else { return .nodeLeft }
         return HandshakeFailure(error, alert: nil, peer: peer, own: contexts.ownCertificate, at: environment.clock.wallTime)
     }
 

@@ -108,7 +108,8 @@ extension CertificateCheck {
                     }
                 }
             }, generation: { peers.generation }, interval: .seconds(60),
-            remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files")
+            remedy: "put the CAs of all nodes' certificates into `tls.ca` on every node, or restore the previous certificate files. "
+                + "Replace a revoked certificate, with a new key")
     }
 
     /// Checks SeaweedMQ's brokers or filers. Their own connections explain a mismatch at startup.
