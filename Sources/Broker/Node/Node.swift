@@ -24,7 +24,7 @@ package final class Node: Sendable {
     let gate: PeerGate
     let peers: any PeerLinks
     /// The liveness of the other nodes, as seen from this one.
-    package let nodes = PeerTable()
+    package let nodes: PeerTable
     let peerVoters = PeerVoters()
     /// The replicas that their leaders have reported as lagging.
     let sync = SyncTable()
@@ -37,7 +37,6 @@ package final class Node: Sendable {
     let peerHandlers: PeerHandlerTable
     /// See ``RestoreNotice``.
     let restoredAt: WallTime?
-    let elections: ElectionLog
     let deletedTopics: DeletedTopicTerms
     let shares: NodeShares
     package let features: [any NodeFeature]
@@ -82,6 +81,9 @@ package final class Node: Sendable {
         self.configuration = configuration
         self.environment = environment
         self.peers = peers
+        nodes = PeerTable(
+            PeerTiming(
+                configuration.limits.metadata, crashBackoff: configuration.crashBackoff, returnDelay: configuration.leaderReturnDelay))
         restoredAt = try RestoreNotice.read(from: environment.disk)
         deletedTopics = DeletedTopicTerms(environment)
         var random = environment.random(for: "node")
@@ -109,8 +111,10 @@ package final class Node: Sendable {
             addresses: addresses, sync: sync, metadata: metadata, features: features)
         peerHandlers = handlers.table
         peerClient = NodePeerClient(own: configuration.id, remote: peerRequests, handlers: peerHandlers)
-        let elections = ElectionLog(environment)
-        self.elections = elections
+        let logFailover: @Sendable (NodeID, Int, Duration) -> Void = { node, groups, time in
+            environment.log(
+                .info, "the Raft groups that node \(node) led have new leaders: \(groups) groups, after \(time.milliseconds) ms")
+        }
         let localNode = LocalNode(
             id: configuration.id, environment: environment, limits: configuration.limits, staticConfigs: configuration.settings,
             logins: configuration.logins, authorization: configuration.authorization, security: configuration.security,
@@ -118,7 +122,7 @@ package final class Node: Sendable {
         self.features = features.map { $0.init(localNode) }
         gateway = GatewayShared(
             localNode, features: self.features, metadata: metadata,
-            leaders: LeaderTable(cores: environment.cores, now: { environment.clock.now }, replaced: { elections.end($0, groups: $1) }),
+            leaders: LeaderTable(cores: environment.cores, now: { environment.clock.now }, replaced: logFailover),
             nodes: nodes, sync: sync, voters: peerVoters, peerClient: peerClient, peers: peers, release: configuration.release,
             problems: problems, servesRegistry: configuration.servesRegistry)
         router = Router(features: features)
@@ -215,7 +219,7 @@ package final class Node: Sendable {
         // The peer has a new data directory, so it is a new voter. Forget the old voter's leaderships, or those groups never elect.
         guard let before, before != peer else { return }
         gateway.leaders.forgetLed(by: peer.node)
-        if nodes.lose(peer.node) { lost(peer.node) }
+        disconnected(from: peer.node)
     }
 
     /// The voter ids of the live peers that have introduced themselves.

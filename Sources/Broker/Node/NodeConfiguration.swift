@@ -26,8 +26,8 @@ package struct NodeConfiguration: Sendable {
     package var limits = Limits()
     /// How long a node must have been connected before this one returns leaderships to it.
     package var leaderReturnDelay = Duration.zero
-    /// How long a node that has crashed twice must be up before this one returns leaderships to it (``CrashBackoff``).
-    package var crashBackoff: Duration = .seconds(30)
+    /// How long a node that has crashed twice must be up before this one returns leaderships to it.
+    package var crashBackoff = PeerTiming().crashBackoff
     /// How long a busy core may leave its ``BackgroundServices`` waiting.
     package var backgroundWindow = Duration.zero
     /// The version of the program, which `martlet cluster status` shows.

@@ -31,14 +31,11 @@ public final class LeaderTable: Sendable {
         fileprivate var since: Instant
     }
 
-    /// A group that has had no leader for this long has an outage. It covers a pause of 4 s and the election after it.
-    public static let electionMax: Duration = .seconds(5)
-
     private struct State {
         var version: UInt64 = 0
         var highestTerm = Term.zero
         var leaders: [RaftGroupID: Leader] = [:] { didSet { version += 1 } }
-        /// Nodes that this node no longer hears from, unless only the link to them is broken, and since when.
+        /// Nodes that this node no longer hears from, unless only the link to them is broken, with their ``PeerRecord/awaySince``.
         var lost: [NodeID: Instant] = [:] { didSet { version += 1 } }
         /// The groups that are new or just deleted, or whose leaders have resigned.
         var vacancies: [RaftGroupID: Election] = [:]
@@ -60,11 +57,11 @@ public final class LeaderTable: Sendable {
         var watching: [Int: Changes] = [:]
 
         /// Records that one of the node's groups has a new leader or was removed.
-        /// - Returns: the node and the number of groups that it led, if it is lost and this was the last of them.
-        mutating func release(from node: NodeID) -> (NodeID, groups: Int)? {
-            guard let (all, left) = orphans[node] else { return nil }
+        /// - Returns: the node, the number of groups that it led and when it was lost, if this was the last of them.
+        mutating func release(from node: NodeID) -> (NodeID, groups: Int, since: Instant)? {
+            guard let (all, left) = orphans[node], let since = lost[node] else { return nil }
             orphans[node] = left > 1 ? (all, left - 1) : nil
-            return left > 1 ? nil : (node, all)
+            return left > 1 ? nil : (node, all, since)
         }
 
         mutating func clearLeader(of group: RaftGroupID) {
@@ -76,7 +73,7 @@ public final class LeaderTable: Sendable {
 
         /// Another thread may still use metadata that has the group, and must not take its deletion for an outage.
         mutating func noteDeleted(_ group: RaftGroupID, at now: Instant) {
-            let expired = deleted.prefix { now - $0.at >= LeaderTable.electionMax }.map(\.group)
+            let expired = deleted.prefix { now - $0.at >= PeerTiming.electionMax }.map(\.group)
             for group in expired { vacancies[group] = nil }
             deleted.removeFirst(expired.count)
             deleted.append((group, now))
@@ -94,12 +91,12 @@ public final class LeaderTable: Sendable {
     private let state = Mutex(State())
     private let cores: any CoreHost
     private let now: @Sendable () -> Instant
-    private let replaced: @Sendable (NodeID, _ groups: Int) -> Void
+    private let replaced: @Sendable (NodeID, _ groups: Int, _ after: Duration) -> Void
 
     /// - Parameter replaced: called, on any thread, when all groups that a lost node led have new leaders.
     public init(
         cores: any CoreHost, now: @escaping @Sendable () -> Instant,
-        replaced: @escaping @Sendable (NodeID, _ groups: Int) -> Void = { _, _ in }
+        replaced: @escaping @Sendable (NodeID, _ groups: Int, _ after: Duration) -> Void = { _, _, _ in }
     ) {
         self.cores = cores
         self.now = now
@@ -108,7 +105,7 @@ public final class LeaderTable: Sendable {
 
     /// Records a group's leader. An announcement from an older term is ignored.
     public func announce(_ group: RaftGroupID, _ leader: Leader) {
-        var last: (NodeID, groups: Int)?
+        var last: (NodeID, groups: Int, since: Instant)?
         change(group) { state in
             let known = state.leaders[group]
             if let known, known.term > leader.term { return false }
@@ -122,7 +119,7 @@ public final class LeaderTable: Sendable {
             if let known, known.node != leader.node { last = state.release(from: known.node) }
             return true
         }
-        if let last { replaced(last.0, last.groups) }
+        if let last { replaced(last.0, last.groups, now() - last.since) }
     }
 
     /// Clears the group's leader if it is `node`. Requests wait until a new one is announced.
@@ -159,7 +156,7 @@ public final class LeaderTable: Sendable {
         let now = now()
         let vacancy = state.withLock { $0.outages.contains(group) ? nil : $0.vacancy(of: group, at: now) }
         // A group may need one timeout to notice the vacancy, and another if its first election fails.
-        return vacancy.flatMap { now - $0.since < Self.electionMax + patience(now) * 2 ? $0 : nil }
+        return vacancy.flatMap { now - $0.since < PeerTiming.electionMax + patience(now) * 2 ? $0 : nil }
     }
 
     /// Those of the coordinator shards that the node leads, or has led at any moment since `time`.
@@ -190,14 +187,14 @@ public final class LeaderTable: Sendable {
     /// The term to report to consumers while this node serves the group read-only. Nil otherwise.
     public func readOnlyTerm(_ group: RaftGroupID) -> Term? { state.withLock { $0.readOnlyTerm[group] } }
 
-    /// Marks a node as lost, or as reachable again.
-    public func note(_ node: NodeID, isLost: Bool) {
+    /// Marks a node as lost, or as reachable again if `awaySince` is nil.
+    public func note(_ node: NodeID, awaySince: Instant?) {
         change(nil) { state in
-            guard isLost else {
+            guard let awaySince else {
                 state.orphans[node] = nil
                 return state.lost.removeValue(forKey: node) != nil
             }
-            state.lost[node] = state.lost[node] ?? now()
+            state.lost[node] = awaySince
             let led = state.leaders.values.count { $0.node == node }
             state.orphans[node] = led > 0 ? (led, led) : nil
             return false
@@ -253,7 +250,7 @@ public final class LeaderTable: Sendable {
             state.noteDeleted(group, at: now())
             return state.leaders.removeValue(forKey: group).flatMap { state.release(from: $0.node) }
         }
-        if let last { replaced(last.0, last.groups) }
+        if let last { replaced(last.0, last.groups, now() - last.since) }
     }
 
     /// The highest term that was announced for any group.

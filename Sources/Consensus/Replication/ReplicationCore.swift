@@ -15,7 +15,7 @@ public final class ReplicationCore {
     public let inbox: Inbox<ReplicationCore>
     public let leaders: LeaderTable
     /// The liveness of the other nodes.
-    let nodes: PeerTable
+    public let nodes: PeerTable
     /// A copy of `nodes`, as of the last notification of a change.
     var presence: Presence
     /// Incremented whenever `presence` changes.

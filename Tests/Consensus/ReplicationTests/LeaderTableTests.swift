@@ -52,13 +52,14 @@ struct LeaderTableTests {
     @Test func theCompletedFailoverOfALostNodeIsReportedOnce() {
         let reported = Told()
         let table = LeaderTable(
-            cores: OneCore(), now: { .origin }, replaced: { node, groups in reported.lines.withLock { $0.append("\(node): \(groups)") } })
+            cores: OneCore(), now: { .origin }, replaced: { node, groups, _ in reported.lines.withLock { $0.append("\(node): \(groups)") } }
+        )
         func lead(_ group: UInt64, _ node: Int32, _ term: UInt64) {
             table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(node), term: Term(term)))
         }
         for group in UInt64(1)...3 { lead(group, 3, 1) }
         lead(4, 1, 1)
-        table.note(NodeID(3), isLost: true)
+        table.note(NodeID(3), awaySince: .origin)
         lead(1, 1, 2)
         lead(1, 2, 3)
         lead(2, 3, 2)
@@ -69,8 +70,8 @@ struct LeaderTableTests {
         #expect(reported.lines.withLock { $0 } == ["3: 3"])
 
         // One that comes back before others were elected is no story.
-        table.note(NodeID(1), isLost: true)
-        table.note(NodeID(1), isLost: false)
+        table.note(NodeID(1), awaySince: .origin)
+        table.note(NodeID(1), awaySince: nil)
         for group in UInt64(1)...4 { lead(group, 2, 9) }
         #expect(reported.lines.withLock { $0 } == ["3: 3"])
     }
@@ -80,13 +81,13 @@ struct LeaderTableTests {
         let table = LeaderTable(cores: OneCore(), now: { .origin })
         for group in UInt64(1)...3 { table.announce(RaftGroupID(group), LeaderTable.Leader(node: NodeID(3), term: Term(1))) }
         #expect(!table.isReplaced(NodeID(3)) && !table.isReplaced(NodeID(2)))
-        table.note(NodeID(3), isLost: true)
+        table.note(NodeID(3), awaySince: .origin)
         table.announce(RaftGroupID(1), LeaderTable.Leader(node: NodeID(1), term: Term(2)))
         #expect(!table.isReplaced(NodeID(3)))
         // The third has its only replica there.
         table.announce(RaftGroupID(2), LeaderTable.Leader(node: NodeID(2), term: Term(2)))
         #expect(table.isReplaced(NodeID(3)))
-        table.note(NodeID(3), isLost: false)
+        table.note(NodeID(3), awaySince: nil)
         #expect(!table.isReplaced(NodeID(3)))
     }
 }

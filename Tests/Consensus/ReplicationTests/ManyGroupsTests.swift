@@ -48,7 +48,7 @@ import Testing
         #expect(groups.allSatisfy(core.isLed))
         let terms = groups.map { core.replica($0)?.term }
         // Without its third node, no group may sleep.
-        _ = core.nodes.lose(nodes[2].id.node)
+        _ = core.nodes.lose(nodes[2].id.node, at: .origin)
         core.peerCame(nodes[1].id.node)
         let living = Array(nodes[..<2])
         run(living, turns: 20)
@@ -69,7 +69,7 @@ import Testing
         var limits = Limits()
         limits.raft.ticksMax = 1
         let nodes = try cluster(3, limits, level: FeatureLevel(9))
-        _ = nodes[0].core?.nodes.lose(nodes[2].id.node)
+        _ = nodes[0].core?.nodes.lose(nodes[2].id.node, at: .origin)
         nodes[0].core?.peerCame(nodes[1].id.node)
         let living = Array(nodes[..<2])
         run(living, turns: 20)

@@ -25,22 +25,6 @@ import Testing
         #expect(Self.presence(gone: [2]).readOnlyServer(of: Self.three) == NodeID(1))
     }
 
-    /// A group may elect another leader a moment before its node takes the former one's for lost.
-    @Test func anUnheardNodeIsUnresponsiveBeforeItIsLost() {
-        let table = PeerTable()
-        let heard = Instant(nanoseconds: 100_000_000_000)
-        func isSilent(_ milliseconds: Int64) -> Bool {
-            let now = heard + .milliseconds(milliseconds)
-            return table.hasSilent(since: now + .seconds(-30), unheardSince: now + .milliseconds(-250))
-        }
-        _ = table.heard(NodeID(2), at: heard)
-        #expect(!isSilent(100) && isSilent(480))
-        #expect(table.loseSilent(since: heard + .milliseconds(1)) == [NodeID(2)])
-        #expect(isSilent(600) && !isSilent(31_000))
-        _ = table.heard(NodeID(2), at: heard + .seconds(1))
-        #expect(table.lose(NodeID(2)) && !isSilent(2000), "its process ended: clients notice")
-    }
-
     @Test func whereAMajorityIsHeardOneIsElected() {
         #expect(Self.presence(living: [2], gone: [3]).readOnlyServer(of: Self.three) == nil)
         #expect(Self.presence(gone: [2, 3]).readOnlyServer(of: [NodeID(1)]) == nil)
@@ -59,11 +43,11 @@ import Testing
 
     @Test func aNodeThatEndedIsGoneUntilItIsHeardOrSilent() {
         let table = PeerTable()
-        #expect(table.note(NodeID(2), isRefused: true) && table.isLost(NodeID(2)))
+        #expect(table.note(NodeID(2), isRefused: true, at: .origin) && table.isLost(NodeID(2)))
         #expect(table.presence(seenBy: NodeID(1)).gone == [NodeID(2)])
-        #expect(!table.note(NodeID(2), isRefused: true), "no news")
-        #expect(table.note(NodeID(2), isRefused: false) && table.presence(seenBy: NodeID(1)).gone.isEmpty)
+        #expect(!table.note(NodeID(2), isRefused: true, at: .origin), "no news")
+        #expect(table.note(NodeID(2), isRefused: false, at: .origin) && table.presence(seenBy: NodeID(1)).gone.isEmpty)
         #expect(table.heard(NodeID(2), at: .origin))
-        #expect(!table.note(NodeID(2), isRefused: true), "it lives, wherever it listens")
+        #expect(!table.note(NodeID(2), isRefused: true, at: .origin), "it lives, wherever it listens")
     }
 }

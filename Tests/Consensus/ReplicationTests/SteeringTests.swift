@@ -70,7 +70,7 @@ import Testing
         let (leader, others) = try group()
         let core = try #require(leader.core)
         let (away, here) = (others[0], others[1])
-        _ = core.nodes.lose(away.id.node)
+        _ = core.nodes.lose(away.id.node, at: .origin)
         core.presenceChanged()
         // Two voters, one of them away: nothing could be committed any more.
         _ = core.steer(TestNode.group, toward: WantedMembers(voters: [leader.id, away.id]), renewed: [])
@@ -81,7 +81,7 @@ import Testing
         _ = core.steer(TestNode.group, toward: WantedMembers(voters: [leader.id, away.id]), renewed: [away.id.node])
         #expect(leader.replica?.raft.configuration.voters.count == 3)
         // Who is away can be done without.
-        _ = core.nodes.lose(away.id.node)
+        _ = core.nodes.lose(away.id.node, at: .origin)
         core.presenceChanged()
         _ = core.steer(TestNode.group, toward: WantedMembers(voters: [leader.id, here.id]), renewed: [])
         #expect(leader.replica?.raft.configuration.voters == [leader.id, here.id].sorted())

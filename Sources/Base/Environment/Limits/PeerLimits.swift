@@ -13,7 +13,7 @@ public struct PeerLimits: Sendable {
     /// Bytes handed to a socket that has not taken them yet; above it frames wait in the queue.
     public var socketBytesMax = 1 << 20
     /// Time to connect to a node. Then another attempt is made.
-    public var connectMax: Duration = .seconds(1)
+    public var connectMax = PeerTiming.connectMax
     /// Time from a connection's beginning until it is in use. One that takes longer is closed.
     public var greetingMax: Duration = .seconds(5)
     /// Connections from elsewhere that have not greeted yet. At the limit a further one is closed at once.
@@ -21,10 +21,7 @@ public struct PeerLimits: Sendable {
     /// Pause before the second attempt to connect; it doubles with each that fails.
     public var retryMin: Duration = .milliseconds(20)
     /// The longest pause between attempts. An empty node waits a little longer than this before it bootstraps a cluster.
-    public var retryMax: Duration = .milliseconds(500)
-    /// How long sent bytes may go without the other system's receipt. Then the connection is closed and a new one tried: one over a network
-    /// that was cut could otherwise sleep on for minutes after it is mended.
-    public var receiptMax: Duration = .seconds(3)
+    public var retryMax = PeerTiming.redialMax
 
     public init() {}
 }

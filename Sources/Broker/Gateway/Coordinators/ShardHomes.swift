@@ -1,6 +1,5 @@
 import ClusterMetadata
 import Environment
-import Replication
 import Synchronization
 
 /// The node that lists each transaction shard for Java, whoever leads it. Any thread.
@@ -28,7 +27,7 @@ final class ShardHomes: Sendable {
         state.withLock { state in
             state.former.removeAll { $0.until <= now }
             guard homes != state.current else { return }
-            state.former.append((homes: state.current, until: now + LeaderTable.electionMax))
+            state.former.append((homes: state.current, until: now + PeerTiming.electionMax))
             state.current = homes
         }
     }

@@ -48,7 +48,7 @@ struct ShardLister {
             gather(placement, byHomesOn: listener, since: began, with: call, done: done)
         }
         for (position, home) in homes.enumerated() {
-            confirm(home, until: began + LeaderTable.electionMax) { confirmations.set(position, ()) }
+            confirm(home, until: began + PeerTiming.electionMax) { confirmations.set(position, ()) }
         }
     }
 
@@ -69,11 +69,11 @@ struct ShardLister {
         _ placement: ShardPlacement, byHomesOn listener: ListenerName?, since began: Instant, with call: @escaping (RaftGroupID) -> Call,
         done: @escaping ([Call.Entry], ErrorCode) -> Void
     ) {
-        let deadline = runtime.now + LeaderTable.electionMax
+        let deadline = runtime.now + PeerTiming.electionMax
         let unavailable = Set(liveCluster.unavailable(placement.groups, among: placement.replicas, liveCluster.presence))
         let available = placement.groups.filter { !unavailable.contains($0) }
         let duty = divide(available, byHomesOn: listener)
-        leaderWaits.whenLed(available, within: LeaderTable.electionMax) {
+        leaderWaits.whenLed(available, within: PeerTiming.electionMax) {
             let areAllLed = unavailable.isEmpty && (runtime.now < deadline || !liveCluster.leaders(of: available).contains(nil))
             let shards = duty.always + liveCluster.shards(duty.ifLed, ledHereSince: began + (.zero - Self.overlap))
             let parts = Collector<[Call.Entry]?>(count: shards.count) { parts in
@@ -112,7 +112,7 @@ struct ShardLister {
         }
         guard let leader = liveCluster.leader(of: call.shard)?.node else { return finish(nil) }
         guard leader != localNode.id else { return call.run(on: coordinatorClient, done: finish) }
-        runtime.ask(for: LeaderTable.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
+        runtime.ask(for: PeerTiming.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
             if case .some(.some(let entries)) = outcome { return finish(entries) }
             let mayLackCall = cluster.metadata.featureLevel < FeatureLevel.shardHomes
             guard case .some = outcome, mayLackCall, !liveCluster.isLost(leader) else { return finish(nil) }

@@ -86,7 +86,7 @@ package final class ClusterState {
 
     /// A snapshot of which other nodes this node hears from.
     package var presence: Presence { liveCluster.presence }
-    package var conditions: NodeConditions { liveCluster.conditions(in: metadata) }
+    package var conditions: NodeConditions { liveCluster.conditions(in: metadata, at: localNode.environment.clock.now) }
 
     /// Whether this node is in a minority, and nodes that it does not hear from may have elected leaders among these replicas. It cannot
     /// know such leaders. Nodes that have stopped lead nothing, so the last running node is not cut off.

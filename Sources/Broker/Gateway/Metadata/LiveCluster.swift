@@ -98,10 +98,8 @@ package final class LiveCluster: Sendable {
     package func observeShardHomes(in image: MetadataImage, at now: Instant) {
         let presence = presence
         let unlisted = image.nodesServingNoClient.union(longAbsent)
-        let pauseStart = now + (.zero - LeaderTable.electionMax)
-        shardHomes.observe(image, at: now) { node in
-            !unlisted.contains(node) && (presence.isServing(node) || peerTable.becameSilent(node, since: pauseStart))
-        }
+        let paused = peerTable.nodes { $0.state == .silent && now - $0.heardAt <= PeerTiming.electionMax }
+        shardHomes.observe(image, at: now) { !unlisted.contains($0) && (presence.isServing($0) || paused.contains($0)) }
     }
 
     /// The replica that serves reads of a partition that cannot elect a leader, and the term to report to clients.
@@ -139,21 +137,21 @@ package final class LiveCluster: Sendable {
     package var voters: [NodeID: VoterID] { peerVoters.all }
 
     /// A node is up exactly while this node hears from it.
-    package func conditions(in image: MetadataImage) -> NodeConditions {
+    package func conditions(in image: MetadataImage, at now: Instant) -> NodeConditions {
         var conditions = conditionTable.current
         let presence = presence
-        // The table does not know yet that a long outage is ending.
-        let hasOneReturned = conditions.outages.contains { $0.value == .dead && presence.isServing($0.key) }
-        let outages = hasOneReturned ? [:] : conditions.outages
-        conditions.outages = [:]
-        for node in image.nodes.keys where !presence.isHere(node) { conditions.outages[node] = outages[node] ?? .down }
+        for node in image.nodes.keys where !presence.isHere(node) {
+            let time = peerTable.downTime(of: node, at: now)
+            let isDead = time > .zero && time >= peerTable.timing.metadata.healDelay
+            conditions.outages[node] = isDead ? .dead : time >= PeerTiming.restartMax ? .absent : .down
+        }
         return conditions
     }
 
     package func isLost(_ node: NodeID) -> Bool { peerTable.isLost(node) }
 
-    /// Whether the node is lost although its connections are open, as when its machine has frozen.
-    func isSilent(_ node: NodeID) -> Bool { peerTable.silent().contains(node) }
+    /// Whether the node has stopped sending although its connections were open, as when its machine has frozen.
+    func isSilent(_ node: NodeID, at now: Instant) -> Bool { peerTable.isUnresponsive(node, at: now) }
 }
 
 /// The voter id with which each peer last introduced itself. Any thread.

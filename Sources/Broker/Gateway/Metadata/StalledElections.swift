@@ -5,8 +5,6 @@ import Environment
 /// Waiting for such a group is futile. It would also keep a client whose timeout is shorter than the wait from getting any response, even
 /// about healthy partitions.
 struct StalledElections {
-    /// An election that takes longer than this is stalled.
-    private static let electionMax: Duration = .seconds(2)
     /// How long a group is remembered after a request last found it without a leader. This outlasts a client's longest retry backoff.
     private static let memory: Duration = .seconds(12)
 
@@ -20,7 +18,7 @@ struct StalledElections {
             nextCleanup = now + Self.memory
         }
         guard !leaderless.isEmpty else { return groups }
-        return groups.filter { group in span(of: group, at: now).map { $0.until - $0.since < Self.electionMax } ?? true }
+        return groups.filter { group in span(of: group, at: now).map { $0.until - $0.since < PeerTiming.awaitedElectionMax } ?? true }
     }
 
     /// Notes whether a group had a leader at the end of a wait.

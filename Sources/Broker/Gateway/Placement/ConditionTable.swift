@@ -3,7 +3,7 @@ package import Environment
 package import Placement
 import Synchronization
 
-/// The nodes' disks and addresses, and which nodes have been down for long. Any thread.
+/// The nodes' disks and addresses. Any thread.
 package final class ConditionTable: Sendable {
     private let conditions = Mutex(NodeConditions())
 
@@ -19,6 +19,4 @@ package final class ConditionTable: Sendable {
     package func note(_ address: AddressState, of node: NodeID) { conditions.withLock { $0.addresses[node] = address } }
 
     package func note(isCheckingAddress: Bool) { conditions.withLock { $0.isCheckingAddress = isCheckingAddress } }
-
-    package func note(_ outages: [NodeID: NodeConditions.Outage]) { conditions.withLock { $0.outages = outages } }
 }

@@ -15,36 +15,21 @@ struct MajorityWatch {
         var mayBeLedElsewhere = false
     }
 
-    /// A shorter loss of a majority, as while nodes start, is not logged.
-    private static let patience: Duration = .seconds(1)
     private static let namedMax = 5
 
     private var presence: Presence?
     private var version: UInt64?
     private var lines: [String] = []
-    private var since = Instant.origin
-    private var hasReported = false
 
     /// - Returns: what to log now.
-    mutating func look(_ image: MetadataImage, _ presence: Presence, at now: Instant) -> [String] {
-        if presence != self.presence || image.version != version {
-            self.presence = presence
-            version = image.version
-            let lines = Self.describe(image, presence)
-            if lines != self.lines {
-                if self.lines.isEmpty { since = now }
-                self.lines = lines
-                if !lines.isEmpty { hasReported = false }
-            }
-        }
-        if lines.isEmpty {
-            guard hasReported else { return [] }
-            hasReported = false
-            return ["every Raft group has a majority of its nodes again"]
-        }
-        guard !hasReported, now - since >= Self.patience else { return [] }
-        hasReported = true
-        return lines
+    mutating func look(_ image: MetadataImage, _ presence: Presence) -> [String] {
+        guard presence != self.presence || image.version != version else { return [] }
+        self.presence = presence
+        version = image.version
+        let before = lines
+        lines = Self.describe(image, presence)
+        guard lines != before else { return [] }
+        return lines.isEmpty ? ["every Raft group has a majority of its nodes again"] : lines
     }
 
     private static func describe(_ image: MetadataImage, _ presence: Presence) -> [String] {

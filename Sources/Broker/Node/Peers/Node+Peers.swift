@@ -86,26 +86,26 @@ extension Node {
 
     /// The connection to a peer has ended.
     package func disconnected(from peer: NodeID) {
-        if nodes.lose(peer) { lost(peer) }
+        if nodes.lose(peer, at: environment.clock.now) { lost(peer) }
     }
 
     /// An attempt to connect to a node has failed.
     /// - Parameter isRefused: the peer's machine has refused the connection, so its process is not running.
     package func unreachable(_ peer: NodeID, isRefused: Bool) {
-        guard nodes.note(peer, isRefused: isRefused) else { return }
+        guard nodes.note(peer, isRefused: isRefused, at: environment.clock.now) else { return }
         for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
     }
 
     /// Marks a peer's leaderships as lost or valid, by its current liveness. Different threads report a disconnect and the reconnect.
     /// Reading the liveness under the lock keeps a stale value from being written last.
     private func noteStanding(of peer: NodeID) {
-        standing.withLock { _ in gateway.leaders.note(peer, isLost: !gateway.liveCluster.presence.isServing(peer)) }
+        standing.withLock { _ in gateway.leaders.note(peer, awaySince: nodes[peer]?.awaySince) }
     }
 
     /// The leaders behind a broken link still serve clients, so this node advertises them.
     func note(_ brokenLinks: BrokenLinks) {
         let before = gateway.liveCluster.presence.apart
-        nodes.note(brokenLinks)
+        nodes.note(brokenLinks, seenBy: configuration.id, at: environment.clock.now)
         for peer in before.symmetricDifference(gateway.liveCluster.presence.apart).sorted() { noteStanding(of: peer) }
         for inbox in replicationInboxes { inbox.post { $0.presenceChanged() } }
     }
@@ -118,7 +118,6 @@ extension Node {
 
     /// Called when a peer has become unresponsive.
     func lost(_ peer: NodeID) {
-        elections.begin(peer)
         noteStanding(of: peer)
         environment.log(.warning, "node \(peer) is unresponsive: the Raft groups that it led elect new leaders")
         for inbox in replicationInboxes { inbox.post { $0.peerLost(peer) } }

@@ -73,7 +73,7 @@ final class Balancer: CoreService {
             return nil
         }
         let image = controller.image
-        let conditions = context.liveCluster.conditions(in: image)
+        let conditions = context.liveCluster.conditions(in: image, at: now)
         let mode = BalanceMode(context.configuration.brokerSettings(in: image), in: image)
         let rules = PlacementRules(image, conditions, mode: mode)
         let isFirstStart = !context.hadEarlierLife

@@ -6,12 +6,9 @@ import PeerCalls
 import Placement
 import Replication
 
-/// Keeps the ``ConditionTable``: reports this node's disk to all nodes, and counts how long the others have been down. Every node counts,
-/// so that a new controller need not start again. Runs on the home core.
+/// Keeps the ``ConditionTable``: reports this node's disk to all nodes. Runs on the home core.
 final class ConditionWatch: CoreService {
     private static let interval: Duration = .seconds(2)
-    /// Longer than a restart takes.
-    private static let absenceMin: Duration = .seconds(60)
     /// The replicas are summed up less often on a node with more of them than this.
     private static let partitionsPerInterval = 5000
     private static let problemKey = "filling disk"
@@ -20,7 +17,6 @@ final class ConditionWatch: CoreService {
     private var next = Instant.origin
     private var nextSum = Instant.origin
     private var storedBytes: Int64 = 0
-    private var downSince: [NodeID: Instant] = [:]
     private var wronglyAdvertised: Set<NodeID> = []
 
     init(_ context: CoreContext) { self.context = context }
@@ -35,7 +31,8 @@ final class ConditionWatch: CoreService {
         guard now >= next, context.hasCaughtUp else { return nil }
         next = now + Self.interval
         let image = context.gateway.metadata
-        noteOutages(in: image, at: now)
+        // Every node counts how long the others are down, so that a new controller need not start again.
+        context.replication.nodes.note(hasMajority: !context.liveCluster.presence.lacksMajority(image.shards?.replicas ?? []), at: now)
         rankAddresses(in: image)
         guard now >= nextSum else {
             reportDisk()
@@ -49,18 +46,6 @@ final class ConditionWatch: CoreService {
             self?.reportDisk()
         }
         return nil
-    }
-
-    private func noteOutages(in image: MetadataImage, at now: Instant) {
-        let presence = context.liveCluster.presence
-        // A node that is cut off cannot know which others are down.
-        let down = presence.lacksMajority(image.shards?.replicas ?? []) ? [] : image.nodes.keys.filter { !presence.isServing($0) }
-        let healDelay = context.limits.metadata.healDelay
-        // A long outage is ending, and its other nodes will probably follow.
-        if downSince.contains(where: { now - $0.value >= healDelay && !down.contains($0.key) }) { downSince = [:] }
-        downSince = Dictionary(uniqueKeysWithValues: down.map { ($0, downSince[$0] ?? now) })
-        context.liveCluster.conditionTable.note(
-            downSince.mapValues { now - $0 >= healDelay ? .dead : now - $0 >= Self.absenceMin ? .absent : .down })
     }
 
     private func rankAddresses(in image: MetadataImage) {

@@ -29,8 +29,7 @@ final class BrokenLinkWatch: CoreService {
         let living = node.nodes.living
         let others = context.gateway.metadata.nodes.keys.filter { $0 != context.nodeID }.sorted()
         // A node that only this one's patience keeps alive is in neither list. Peers that have lost it would suspect their links.
-        let recently = now + (.zero - heartbeats.usualSilenceMax)
-        let heard = others.filter { node.nodes.wasHeard($0, since: recently) }
+        let heard = others.filter { node.nodes.wasHeard($0, within: heartbeats.usualSilenceMax, at: now) }
         let view = LinkWatch.View(heard: heard, unheard: others.filter { !living.contains($0) })
         adopt(watch.look(view))
         guard watch.sendsView else { return nil }

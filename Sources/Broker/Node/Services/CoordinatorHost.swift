@@ -160,11 +160,6 @@ private struct GroupEffectPerformer: EffectPerformer {
 
 /// The cluster as the coordinators of one core see it.
 private final class CoreClusterContext: ClusterContext {
-    /// A node that has been unresponsive for longer has no clients that still wait for it.
-    private static let silenceRemembered: Duration = .seconds(-30)
-    /// Nodes send a heartbeat every 100 ms.
-    private static let lateness: Duration = .milliseconds(-250)
-
     /// Weak, because the gateway owns the shards.
     private weak var gateway: GatewayCore?
     private let nodes: PeerTable
@@ -178,10 +173,7 @@ private final class CoreClusterContext: ClusterContext {
 
     func hasTopic(_ name: String) -> Bool { gateway.map { $0.metadata.topics[name] != nil } ?? true }
 
-    var hasSilentPeer: Bool {
-        let now = environment.clock.now
-        return nodes.hasSilent(since: now + Self.silenceRemembered, unheardSince: now + Self.lateness)
-    }
+    var hasSilentPeer: Bool { nodes.hasUnresponsive(at: environment.clock.now) }
 }
 
 /// The block of producer ids that the core has reserved.

@@ -6,14 +6,6 @@ import Replication
 ///
 /// Liveness is tracked per pair of nodes, not per Raft group.
 final class PeerHeartbeats: CoreService {
-    private static let interval: Duration = .milliseconds(100)
-    /// A node that has sent nothing for this long is lost. A node whose process ends is lost at once, because its connections break.
-    private static let silenceMax: Duration = .milliseconds(500)
-
-    /// With more partitions, `silenceMax` grows in proportion. Each loss and return of a node makes all nodes visit all their partitions,
-    /// which must not silence them for long enough to be lost themselves.
-    private static let partitionsPerSilence = 20_000
-
     private let context: CoreContext
     private let node: Node
     private let hasOtherFirstVoters: Bool
@@ -29,7 +21,7 @@ final class PeerHeartbeats: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         didBeat = false
-        if let lastSent, now < lastSent + Self.interval { return lastSent + Self.interval }
+        if let lastSent, now < lastSent + PeerTiming.heartbeatInterval { return lastSent + PeerTiming.heartbeatInterval }
         let peers = peers
         node.gateway.pauses.noteHeartbeat(at: peers.isEmpty ? nil : now)
         guard !peers.isEmpty else {
@@ -37,18 +29,19 @@ final class PeerHeartbeats: CoreService {
             return nil
         }
         // This node stalled, or the clock jumped. What the peers sent in the meantime may still be unread.
-        if lastSent.map({ now - $0 > Self.interval * 2.5 }) ?? true { node.nodes.forgive(at: now) }
-        if let lastSent { node.nodes.noteTimer(due: lastSent + Self.interval, at: now) }
+        if lastSent.map({ now - $0 > PeerTiming.heartbeatGapMax }) ?? true { node.nodes.forgive(at: now) }
+        if let lastSent { node.nodes.noteTimer(due: lastSent + PeerTiming.heartbeatInterval, at: now) }
         lastSent = now
         didBeat = true
         for peer in peers { node.peers.send(PeerFrame(), to: peer) }
-        let silence = usualSilenceMax + node.nodes.extraPatience(at: now)
-        for silent in node.nodes.loseSilent(since: now + (.zero - silence)) { node.lost(silent) }
-        return now + Self.interval
+        for silent in node.nodes.loseSilent(after: usualSilenceMax, at: now) { node.lost(silent) }
+        return now + PeerTiming.heartbeatInterval
     }
 
     /// How long a peer may be silent, unless this node has a reason to be more patient.
-    var usualSilenceMax: Duration { Self.silenceMax * max(1, context.gateway.metadata.partitionCount / Self.partitionsPerSilence) }
+    var usualSilenceMax: Duration {
+        PeerTiming.silenceMax * max(1, context.gateway.metadata.partitionCount / PeerTiming.partitionsPerSilence)
+    }
 
     /// All other nodes that are registered, configured or connected.
     private var peers: [NodeID] {

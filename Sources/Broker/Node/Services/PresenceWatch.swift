@@ -11,7 +11,6 @@ final class PresenceWatch: CoreService {
     private let health: NodeHealth
     private let gateways: [Inbox<GatewayCore>]
     private let heartbeats: PeerHeartbeats
-    private var absences: AbsenceWatch
     private var majorities = MajorityWatch()
 
     init(
@@ -24,8 +23,6 @@ final class PresenceWatch: CoreService {
         self.health = health
         self.gateways = gateways
         self.heartbeats = heartbeats
-        let limits = context.limits.metadata
-        absences = AbsenceWatch(patience: limits.absenceMax, silencePatience: limits.silenceMax)
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -38,20 +35,34 @@ final class PresenceWatch: CoreService {
         if leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
             health.noteMetadata(heardAt: now)
         }
-        for line in majorities.look(gateway.metadata, presence, at: now) { context.environment.log(.warning, line) }
+        // A brief loss of a majority, as while nodes start, is not logged.
+        var lasting = presence
+        let brieflyAway = nodes.nodes { record in record.awaySince.map { now - $0 < PeerTiming.outageMin } ?? false }
+        lasting.living.formUnion(brieflyAway.filter { gateway.metadata.nodes[$0] != nil })
+        for line in majorities.look(gateway.metadata, lasting) { context.environment.log(.warning, line) }
         return nil
     }
 
     /// Metadata responses omit a node that has been absent for long. Clients that wait for such a node must refresh their metadata.
     private func noteAbsentNodes(_ presence: Presence, at now: Instant) {
-        let silent = nodes.silent().filter(leaders.isReplaced)
-        let absent = absences.look(for: context.gateway.metadata.nodes.keys, presence, silent: silent, at: now)
+        let registered = context.gateway.metadata.nodes.keys
+        let peers = registered.filter { $0 != context.nodeID }
+        let isCutOff = presence.lacksMajority(registered)
+        nodes.note(registered: peers, isCutOff: isCutOff, at: now)
+        var absent: Set<NodeID> = []
+        var silent: Set<NodeID> = []
+        // A node that is cut off from the majority is itself the absent one. It omits only the nodes whose machines refuse connections.
+        for peer in peers where !isCutOff || presence.gone.contains(peer) {
+            let listing = nodes[peer]?.listing(isReplaced: leaders.isReplaced(peer), nodes.timing, at: now) ?? .listed
+            if listing != .listed { absent.insert(peer) }
+            if listing == .silent { silent.insert(peer) }
+        }
         let wereAbsent = nodes.absent
         let wereLongAbsent = nodes.longAbsent
-        nodes.note(absent: absent, recentlyLost: absences.recentlyLost)
+        nodes.note(absent: absent, recentlyLost: silent)
         // A consumer may send its first refresh over a connection that has never fetched, where the node is listed for longer.
         let newlyAbsent = absent.subtracting(wereAbsent).union(nodes.longAbsent.subtracting(wereLongAbsent))
-        guard !newlyAbsent.isDisjoint(with: silent) else { return }
+        guard newlyAbsent.contains(where: { nodes[$0]?.state == .silent && leaders.isReplaced($0) }) else { return }
         for inbox in gateways { inbox.post { $0.fetchWaits.forceMetadataRefresh(on: $0.connections) } }
     }
 }

@@ -77,7 +77,7 @@ final class ReplicaSteering: CoreService {
         if hasTakenOverDegradedGroup { reportTakeovers(context.gateway.metadata, at: now) }
         guard next <= now || isPresenceNew && !agenda.isInRound else { return next }
         let image = context.gateway.metadata
-        returns.observe(at: now)
+        returns.observe()
         let renewed = renewedNodes(image)
         let controlGroups = agenda.isInRound ? [] : beginRound(image, renewed: renewed)
         steer(controlGroups + agenda.takeSlice(), image, renewed: renewed, onlyReports: false)

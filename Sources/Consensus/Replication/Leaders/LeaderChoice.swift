@@ -6,12 +6,6 @@ import Raft
 ///
 /// A transfer needs no write on the old leader: the target and one more healthy voter elect the new one.
 public struct LeaderChoice {
-    /// How long a leadership is not returned to the node that it came from. A stopping node gives away all its leaderships, and then stays
-    /// up briefly to redirect its clients.
-    private static let returnMin: Duration = .seconds(5)
-    /// A node that is heard again sooner than this after its loss may only have been overloaded.
-    private static let outageMin: Duration = .seconds(1)
-
     private let core: ReplicationCore
 
     public init(_ core: ReplicationCore) { self.core = core }
@@ -63,22 +57,9 @@ public struct LeaderChoice {
     /// Starts an election if the lost node led the Raft group.
     func noteLoss(of node: NodeID, in replica: Replica) {
         guard replica.raft.leader?.node == node else { return replica.raft.reportUnreachable(node) }
-        if core.ranking.lostLeaders[node] == nil { core.ranking.lostLeaders[node] = core.environment.clock.now }
+        core.nodes.noteLostLeadership(of: node)
         core.elect(replica)
     }
-
-    /// The nodes that have failed while they led a Raft group of this core, since the last call: their connections have closed, or they
-    /// have stayed unresponsive. A node that stops gracefully has transferred its leaderships.
-    public func takeFailedLeaders(at now: Instant) -> [NodeID] {
-        let leaders = core.ranking.lostLeaders
-        guard !leaders.isEmpty else { return [] }
-        let silent = core.nodes.silent()
-        let failed = leaders.filter { node, lostAt in now - lostAt >= Self.outageMin || core.nodes.isLost(node) && !silent.contains(node) }
-        core.ranking.lostLeaders = leaders.filter { failed[$0.key] == nil && silent.contains($0.key) }
-        return failed.keys.sorted()
-    }
-
-    public func forgetLostLeaders() { core.ranking.lostLeaders = [:] }
 
     /// Sets how a member on this node behaves, from the present state of the disks and the group.
     func adapt(_ replica: Replica) {
@@ -125,7 +106,7 @@ public struct LeaderChoice {
         guard own > .suited || preferred.map({ $0 != core.voter.node }) ?? false else { return false }
         // A transfer stops the writes until its target has them all, so a mere preference waits while the link is full.
         if own == .suited, let preferred, core.windows.hasWaitingEntries(for: preferred) { return false }
-        let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + Self.returnMin ? $0.node : nil }
+        let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + PeerTiming.returnMin ? $0.node : nil }
         let heirs = fittest(of: readyVoters(of: replica).filter { $0.id.node != giver }, in: replica)
         guard let best = heirs.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
         if let heir = heirs.first(where: { $0.id.node == preferred }) { return transfer(replica, toOneOf: [heir]) }

@@ -32,8 +32,6 @@ struct LeaderRanking {
     var withBrokenLink: Set<NodeID> = []
     /// The nodes that have failed the check of their clocks or addresses, by the resulting rank.
     var observed: [LeaderRank: Set<NodeID>] = [:]
-    /// The nodes that were lost while they led a Raft group, and when, until it is known whether they have failed.
-    var lostLeaders: [NodeID: Instant] = [:]
 
     func rank(of node: NodeID) -> LeaderRank { max(rankWithoutDisk(of: node), sick[node] ?? .suited) }
 

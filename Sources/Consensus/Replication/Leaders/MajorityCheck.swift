@@ -46,7 +46,7 @@ struct MajorityCheck {
         let presence = core.presence
         if core.featureLevel >= .linkReports { return presence.brokenLinks != before.brokenLinks && presence.hasBrokenLink }
         // Without reports, any node that becomes unresponsive may be behind a broken link.
-        return !before.living.subtracting(presence.living).isDisjoint(with: core.nodes.silent())
+        return before.living.subtracting(presence.living).contains { core.nodes[$0]?.state == .silent }
     }
 
     private func adapt(_ replica: Replica, to majority: Majority, from before: Majority) {

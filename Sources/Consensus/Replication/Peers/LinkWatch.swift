@@ -15,15 +15,6 @@ public struct LinkWatch {
         }
     }
 
-    /// How long a peer's view counts, and how long this node sends its own after the last sign of a fault.
-    private static let viewBeats = 5
-    /// How long views must disagree. Nodes notice a failure at slightly different times, and an old view must expire first.
-    private static let brokenBeats = 10
-    /// A node that nobody has heard for this long was away.
-    private static let awayBeats = 8
-    /// The connections of a node that was away recover one by one. Until then its links are no reason to move leaderships.
-    private static let returnBeats = 40
-
     private let own: NodeID
     private var beat = 0
     private var peerViews: [NodeID: (view: View, beat: Int)] = [:]
@@ -35,14 +26,14 @@ public struct LinkWatch {
     public init(own: NodeID) { self.own = own }
 
     /// Whether to send this node's view to its peers. A healthy cluster sends none.
-    public var sendsView: Bool { lastFaultBeat.map { beat - $0 < Self.viewBeats } ?? false }
+    public var sendsView: Bool { lastFaultBeat.map { beat - $0 < PeerTiming.viewBeats } ?? false }
 
     public mutating func receive(_ view: View, from peer: NodeID) { peerViews[peer] = (view, beat) }
 
     /// Call it with each heartbeat.
     public mutating func look(_ ownView: View) -> BrokenLinks {
         beat += 1
-        peerViews = peerViews.filter { beat - $0.value.beat <= Self.viewBeats && ownView.heard.contains($0.key) }
+        peerViews = peerViews.filter { beat - $0.value.beat <= PeerTiming.viewBeats && ownView.heard.contains($0.key) }
         var views = peerViews.mapValues(\.view)
         views[own] = ownView
         if views.values.contains(where: { !$0.unheard.isEmpty }) { lastFaultBeat = beat }
@@ -60,15 +51,15 @@ public struct LinkWatch {
         let links = Set(views.flatMap { node, view in view.unheard.filter(running.contains).map { BrokenLinks.Link(node, $0) } })
         brokenSince = Dictionary(uniqueKeysWithValues: links.map { ($0, brokenSince[$0] ?? beat) })
         // Only the views of this node's peers are known. So a node without a view counts those that hear it.
-        return classify(brokenSince.filter { beat - $0.value >= Self.brokenBeats }.keys.sorted()) { node in
+        return classify(brokenSince.filter { beat - $0.value >= PeerTiming.brokenBeats }.keys.sorted()) { node in
             1 + (views[node]?.heard.count ?? listeners[node] ?? 0) > cluster.count / 2
         }
     }
 
     private mutating func noteUnheard(_ nodes: [NodeID]) {
         unheardSince = Dictionary(uniqueKeysWithValues: nodes.map { ($0, unheardSince[$0] ?? beat) })
-        for (node, since) in unheardSince where beat - since >= Self.awayBeats { lastAwayBeat[node] = beat }
-        lastAwayBeat = lastAwayBeat.filter { beat - $0.value < Self.returnBeats }
+        for (node, since) in unheardSince where beat - since >= PeerTiming.awayBeats { lastAwayBeat[node] = beat }
+        lastAwayBeat = lastAwayBeat.filter { beat - $0.value < PeerTiming.returnBeats }
     }
 
     /// Both ends of a link are unfit, unless only one of them lacks a majority. Otherwise a node that reaches a single peer would send all

@@ -1,152 +1,184 @@
 public import Environment
 import Synchronization
 
-/// The liveness of the other nodes. The threads that receive frames update it, and all cores read it.
+/// The ``PeerRecord`` of each other node, and how far this node can trust its own observations. The threads that receive frames update it,
+/// and all cores read it.
 public final class PeerTable: Sendable {
-    private enum Standing {
-        case living(heard: Instant)
-        /// `silentSince` is when the node was last heard from, if it became unresponsive with its connections still open.
-        case lost(silentSince: Instant?)
-        /// The node's machine refuses connections, so the process has exited.
-        case gone
+    private struct State {
+        var records: [NodeID: PeerRecord] = [:]
+        var brokenLinks = BrokenLinks()
+        /// When this node last resumed after a stall. What its peers sent before may still be unread.
+        var resumedAt = Instant.origin
+        var afterStall = Patience()
+        /// Since when the time counts for which peers are down. Nil while this node is cut off, and so cannot know which are.
+        var countsSince: Instant?
+
+        func nodes(where isIncluded: (PeerRecord) -> Bool) -> [NodeID] { records.compactMap { isIncluded($1) ? $0 : nil }.sorted() }
+
+        func silence(of record: PeerRecord, at now: Instant) -> Duration { now - max(record.heardAt, resumedAt) }
+
+        func isUnresponsive(_ record: PeerRecord, at now: Instant) -> Bool {
+            record.state == .silent || record.state == .living && silence(of: record, at: now) > PeerTiming.heartbeatGapMax
+        }
+
+        func downTime(of node: NodeID, at now: Instant) -> Duration {
+            guard let awaySince = records[node]?.awaySince, let countsSince else { return .zero }
+            return now - max(awaySince, countsSince)
+        }
+
+        mutating func change(_ node: NodeID, _ timing: PeerTiming, at now: Instant, _ body: (inout PeerRecord) -> Void) {
+            let wasDead = downTime(of: node, at: now) >= timing.metadata.healDelay
+            body(&records[node, default: PeerRecord(at: now)])
+            // A long outage is ending, and its other nodes will probably follow.
+            if wasDead, countsSince != nil, records[node]?.awaySince == nil { countsSince = now }
+        }
     }
 
-    private let nodes = Mutex<[NodeID: Standing]>([:])
-    private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
-    private let patience = Mutex(Patience())
-    private let links = Mutex(BrokenLinks())
+    public let timing: PeerTiming
     public let roundTrips = RoundTrips()
+    private let state = Mutex(State())
+    private let away = Mutex<(all: Set<NodeID>, long: Set<NodeID>)>(([], []))
 
-    public init() {}
+    public init(_ timing: PeerTiming = PeerTiming()) { self.timing = timing }
+
+    // MARK: - Events
 
     /// Records that a frame arrived from the node.
     /// - Returns: true if the node was not known to be alive.
     public func heard(_ node: NodeID, at now: Instant) -> Bool {
-        nodes.withLock { nodes in
-            let known = nodes.updateValue(.living(heard: now), forKey: node)
-            if case .living = known { return false }
-            if case .lost(let since?) = known { patience.withLock { $0.noteReturn(afterSilenceOf: now - since, at: now) } }
-            return true
+        state.withLock { state in
+            let isNew = state.records[node]?.state != .living
+            if isNew {
+                state.change(node, timing, at: now) { $0.hear(timing, at: now) }
+            } else {
+                state.records[node]?.hear(timing, at: now)
+            }
+            return isNew
         }
     }
 
-    /// Records that the connection to the node was closed.
+    /// Records that the connection to the node has ended.
     /// - Returns: true if the node was considered alive until now.
-    public func lose(_ node: NodeID) -> Bool {
-        nodes.withLock { nodes in
-            guard case .living = nodes[node] else { return false }
-            nodes[node] = .lost(silentSince: nil)
+    public func lose(_ node: NodeID, at now: Instant) -> Bool {
+        state.withLock { state in
+            guard state.records[node]?.state == .living else { return false }
+            state.records[node]?.lose(timing, at: now)
             return true
         }
     }
 
-    /// Records a failed attempt to connect to a node that is not heard from.
-    /// - Parameter isRefused: the machine refused the connection, so the process has exited. Otherwise the node may be running, and this
-    ///   one may be cut off.
-    /// - Returns: whether the node's state changed.
-    public func note(_ node: NodeID, isRefused: Bool) -> Bool {
-        nodes.withLock { nodes in
-            switch nodes[node] {
-            case .living: return false
-            case .gone:
-                if !isRefused { nodes[node] = .lost(silentSince: nil) }
-                return !isRefused
-            case .lost, nil:
-                if isRefused { nodes[node] = .gone }
-                return isRefused
-            }
-        }
-    }
-
-    /// Marks the nodes that were not heard from since `time` as lost.
+    /// Loses the nodes that have been silent for longer than `usual`, plus this node's patience with each.
     /// - Returns: those nodes, sorted.
-    public func loseSilent(since time: Instant) -> [NodeID] {
-        nodes.withLock { nodes in
-            let silent = nodes.compactMap { node, standing -> (node: NodeID, heard: Instant)? in
-                if case .living(let heard) = standing, heard < time { (node, heard) } else { nil }
+    public func loseSilent(after usual: Duration, at now: Instant) -> [NodeID] {
+        state.withLock { state in
+            let silent = state.nodes { [state] record in
+                let patience = max(state.afterStall.time(at: now), record.afterFalseAlarm.time(at: now))
+                return record.state == .living && state.silence(of: record, at: now) > usual + patience
             }
-            for (node, heard) in silent { nodes[node] = .lost(silentSince: heard) }
-            return silent.map(\.node).sorted()
+            for node in silent { state.records[node]?.lose(timing, at: now) }
+            return silent
         }
     }
 
-    /// Nodes that became unresponsive with their connections still open, as after a power loss, a network failure or a freeze. Their
-    /// clients get no responses either, and see no connection close.
-    public func silent() -> Set<NodeID> {
-        nodes.withLock { nodes in
-            Set(
-                nodes.compactMap { node, standing in
-                    if case .lost(.some) = standing { node } else { nil }
-                })
+    /// Records a failed attempt to connect to a node.
+    /// - Returns: whether the node's state changed.
+    public func note(_ node: NodeID, isRefused: Bool, at now: Instant) -> Bool {
+        state.withLock { state in
+            let before = state.records[node]?.state ?? .unknown
+            state.change(node, timing, at: now) { $0.failDial(isRefused: isRefused, at: now) }
+            return state.records[node]?.state != before
         }
     }
 
-    /// Whether the node is among ``silent()``, and was last heard from at `time` or later.
-    public func becameSilent(_ node: NodeID, since time: Instant) -> Bool {
-        nodes.withLock { if case .lost(let heard?) = $0[node] { heard >= time } else { false } }
-    }
-
-    /// Whether a node became unresponsive after `time`, or is about to count as such because it was not heard from since `late`. The second
-    /// case matters because a group can elect a new leader just before the node is marked as lost.
-    public func hasSilent(since time: Instant, unheardSince late: Instant) -> Bool {
-        nodes.withLock { nodes in
-            nodes.values.contains { standing in
-                switch standing {
-                case .living(let heard): heard < late
-                case .lost(let since): since.map { $0 >= time } ?? false
-                case .gone: false
+    public func note(_ links: BrokenLinks, seenBy own: NodeID, at now: Instant) {
+        let apart = links.servingNodes(apartFrom: own)
+        state.withLock { state in
+            state.brokenLinks = links
+            for node in apart.union(state.records.keys).sorted() {
+                state.change(node, timing, at: now) {
+                    $0.noteLinks(isApart: apart.contains(node), isUnfit: links.unfit.contains(node), timing, at: now)
                 }
             }
         }
     }
 
-    /// Restarts the timeouts of all live nodes. Call it after this node was paused, because it could not receive their frames meanwhile.
-    public func forgive(at now: Instant) {
-        nodes.withLock { nodes in
-            for (node, standing) in nodes {
-                if case .living = standing { nodes[node] = .living(heard: now) }
+    /// Call it with each heartbeat. The absence of a node that was never heard counts from the first call that names it.
+    public func note(registered peers: [NodeID], isCutOff: Bool, at now: Instant) {
+        state.withLock { state in
+            for node in peers where state.records[node] == nil { state.records[node] = PeerRecord(at: now) }
+            for node in Array(state.records.keys) {
+                if isCutOff { state.records[node]?.excuse() }
+                if !peers.contains(node) { state.records[node]?.noteUnregistered(at: now) }
             }
         }
     }
+
+    func noteLostLeadership(of node: NodeID) { state.withLock { $0.records[node]?.noteLostLeadership() } }
+
+    /// Records that another node has taken over a Raft group that prefers this peer.
+    public func noteYield(of node: NodeID, at now: Instant) { state.withLock { $0.records[node]?.yieldedAt = now } }
+
+    /// Restarts the waits for all live nodes, because this node has stalled.
+    public func forgive(at now: Instant) { state.withLock { $0.resumedAt = now } }
 
     /// Records how late a periodic timer of this node has fired.
     public func noteTimer(due: Instant, at now: Instant) {
-        if now - due >= Patience.stallMin { patience.withLock { $0.noteStall(of: now - due, at: now) } }
-    }
-
-    /// How much longer than usual to wait for a silent node, after stalls of this node and false alarms.
-    public func extraPatience(at now: Instant) -> Duration { patience.withLock { $0.extra(at: now) } }
-
-    /// Whether the node is alive, and was heard from at `time` or later.
-    public func wasHeard(_ node: NodeID, since time: Instant) -> Bool {
-        nodes.withLock { if case .living(let heard) = $0[node] { heard >= time } else { false } }
-    }
-
-    /// The live nodes, sorted.
-    public var living: [NodeID] {
-        nodes.withLock { nodes in
-            nodes.compactMap { node, standing in if case .living = standing { node } else { nil } }.sorted()
+        guard now - due >= PeerTiming.stallMin else { return }
+        let wanted = (now - due) * PeerTiming.stallFactor
+        state.withLock { state in
+            // Much shorter stalls must not keep the patience of a long one alive.
+            if wanted * 4 >= state.afterStall.time(at: now) { state.afterStall.extend(to: wanted, for: PeerTiming.stallMemory, at: now) }
         }
     }
 
+    /// Starts or stops counting the time for which peers are down.
+    public func note(hasMajority: Bool, at now: Instant) { state.withLock { $0.countsSince = hasMajority ? $0.countsSince ?? now : nil } }
+
+    // MARK: - Queries
+
+    public subscript(node: NodeID) -> PeerRecord? { state.withLock { $0.records[node] } }
+
+    /// The nodes whose records match, sorted.
+    public func nodes(where isIncluded: (PeerRecord) -> Bool) -> [NodeID] { state.withLock { $0.nodes(where: isIncluded) } }
+
+    /// The live nodes, sorted.
+    public var living: [NodeID] { nodes { $0.state == .living } }
+
+    /// The nodes that are known to be unreachable.
+    public var lost: Set<NodeID> { Set(nodes { $0.isLost }) }
+
     /// Whether the node is known to be unreachable. False if nothing is known about it.
-    public func isLost(_ node: NodeID) -> Bool {
-        nodes.withLock { nodes in
-            switch nodes[node] {
-            case .lost, .gone: true
-            case .living, nil: false
+    public func isLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }
+
+    /// Whether the node is alive, and would be so without any patience.
+    public func wasHeard(_ node: NodeID, within time: Duration, at now: Instant) -> Bool {
+        state.withLock { state in state.records[node].map { $0.state == .living && state.silence(of: $0, at: now) <= time } ?? false }
+    }
+
+    /// Whether the node is silent, or about to count as such. An election or another timeout can come before this node's patience ends.
+    public func isUnresponsive(_ node: NodeID, at now: Instant) -> Bool {
+        state.withLock { state in state.records[node].map { state.isUnresponsive($0, at: now) } ?? false }
+    }
+
+    /// Whether clients may still be waiting for an unresponsive node.
+    public func hasUnresponsive(at now: Instant) -> Bool {
+        state.withLock { state in
+            state.records.values.contains {
+                state.isUnresponsive($0, at: now) && (!$0.isLost || now - $0.lostAt <= PeerTiming.silenceMemory)
             }
         }
     }
 
-    /// The nodes that are known to be unreachable.
-    public var lost: Set<NodeID> {
-        nodes.withLock { nodes in
-            Set(nodes.compactMap { node, standing in if case .living = standing { nil } else { node } })
+    /// The longest further wait for any silent node, after stalls of this node and false alarms.
+    public func extraPatience(at now: Instant) -> Duration {
+        state.withLock { state in state.records.values.reduce(state.afterStall.time(at: now)) { max($0, $1.afterFalseAlarm.time(at: now)) }
         }
     }
 
-    /// The nodes that are no longer advertised to clients. See ``AbsenceWatch``.
+    /// For how long this node has known the node to be down.
+    public func downTime(of node: NodeID, at now: Instant) -> Duration { state.withLock { $0.downTime(of: node, at: now) } }
+
+    /// The nodes that are no longer advertised to clients, as of the last heartbeat. See ``PeerRecord/Listing``.
     public var absent: Set<NodeID> { away.withLock { $0.all } }
 
     /// Those of ``absent`` that Kafka would not list either.
@@ -156,21 +188,16 @@ public final class PeerTable: Sendable {
         away.withLock { $0 = (nodes, nodes.subtracting(recentlyLost)) }
     }
 
-    public func note(_ brokenLinks: BrokenLinks) { links.withLock { $0 = brokenLinks } }
-
     /// A copy of all nodes' liveness, so that a caller can decide about many groups without locking each time.
     public func presence(seenBy own: NodeID) -> Presence {
         var presence = Presence(own: own)
-        nodes.withLock { nodes in
-            for (node, standing) in nodes {
-                switch standing {
-                case .living: presence.living.insert(node)
-                case .gone: presence.gone.insert(node)
-                case .lost: break
-                }
+        state.withLock { state in
+            for (node, record) in state.records {
+                if record.state == .living { presence.living.insert(node) }
+                if record.state == .gone { presence.gone.insert(node) }
             }
+            presence.brokenLinks = state.brokenLinks
         }
-        presence.brokenLinks = links.withLock { $0 }
         guard !presence.brokenLinks.all.isEmpty else { return presence }
         presence.apart = presence.brokenLinks.servingNodes(apartFrom: own).subtracting(presence.living)
         // A firewall has refused the connections to a node that others hear.

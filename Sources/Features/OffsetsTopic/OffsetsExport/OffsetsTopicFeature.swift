@@ -80,7 +80,7 @@ private final class OffsetsTopicHost: FeatureObserver {
         guard !isChangingTopic else { return }
         isChangingTopic = true
         let id = context.gateway.topicCreator.newTopicID()
-        let conditions = context.liveCluster.conditions(in: image)
+        let conditions = context.liveCluster.conditions(in: image, at: now)
         controller.perform { image in
             OffsetsTopic.followSetting(in: image, id: id, conditions: conditions)
         } done: { [weak self] (result: Result<String?, MetadataError>) in

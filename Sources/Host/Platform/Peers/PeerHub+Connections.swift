@@ -83,7 +83,7 @@ extension PeerHub {
             ClientBootstrap(group: connector)
                 .connectTimeout(.nanoseconds(limits.connectMax.nanosecondsSaturating))
                 .channelOption(.autoRead, value: false)
-                .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try PeerSocket.prepare(channel, limits) } }
+                .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try PeerSocket.prepare(channel) } }
         }
         connector.execute { [connector] in
             bootstrap().connect(resolving: dialled.address.host, port: dialled.address.port, on: connector).whenComplete { result in

@@ -86,7 +86,7 @@ package final class PeerMesh: PeerLinks {
                 }
             }
             .handOverSockets { channel in
-                try PeerSocket.prepare(channel, configuration.limits)
+                try PeerSocket.prepare(channel)
             } to: { socket in
                 loop.adopt(socket, buffers: PeerSocket.buffers(configuration.limits)) { channel in
                     guard let hub = hub.value else { return channel.close(promise: nil) }

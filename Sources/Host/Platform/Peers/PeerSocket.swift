@@ -71,7 +71,7 @@ final class PeerSocket: ChannelInboundHandler {
     var remote: String { dialled.map { "\($0.address)" } ?? context?.remoteAddress?.ipAddress ?? "unknown" }
 
     /// Whether only keepalive probes have been sent lately.
-    var isIdle: Bool { hub.clock.now - lastSent >= Self.idleTime(hub.limits) }
+    var isIdle: Bool { hub.clock.now - lastSent >= PeerTiming.keepaliveIdle }
 
     var isWritable: Bool { context?.channel.isWritable ?? false }
     var channel: (any Channel)? { context?.channel }

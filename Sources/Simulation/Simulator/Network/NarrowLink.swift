@@ -7,7 +7,7 @@ import Replication
 struct NarrowLink {
     /// Smaller than a real MTU, because a simulated topic may accept only small batches.
     static let payloadBytesMax = 400
-    static let timeout = PeerLimits().receiptMax.nanosecondsSaturating
+    static let timeout = PeerTiming.receiptMax.nanosecondsSaturating
 
     let ends: Set<Int>
     /// The simulated time at which the link is fixed.

@@ -59,11 +59,11 @@ import Testing
     @Test func aNodeThatIsHeardAgainLeadsWhatItLed() {
         let reported = Told()
         elect(1)
-        fixture.leaders.note(NodeID(1), isLost: true)
+        fixture.leaders.note(NodeID(1), awaySince: .origin)
         wait(for: [1], 1, reported)
         fixture.settle()
         #expect(reported.order == [])
-        fixture.leaders.note(NodeID(1), isLost: false)
+        fixture.leaders.note(NodeID(1), awaySince: nil)
         fixture.settle()
         #expect(reported.order == [1])
     }

@@ -90,37 +90,4 @@ import Testing
             try cluster.run(until: "both leaderships have returned") { led == 2 }
         }
     }
-
-    // MARK: - The waits
-
-    private func time(_ seconds: Int) -> Instant { Instant.origin + .seconds(seconds) }
-
-    @Test func eachCrashDoublesTheWaitUpToALimit() {
-        var backoff = CrashBackoff(initial: .seconds(30))
-        let waits = (0..<7).map { _ in backoff.noteCrash(of: NodeID(1)).components.seconds }
-        #expect(waits == [0, 30, 60, 120, 240, 480, 480])
-        #expect(!backoff.holdsBack(NodeID(2)))
-    }
-
-    @Test func aNodeMustStayUpForItsWholeWait() {
-        let node = NodeID(1)
-        var backoff = CrashBackoff(initial: .seconds(30))
-        for _ in 0..<2 { _ = backoff.noteCrash(of: node) }
-        let steps: [(second: Int, isUp: Bool, isHeld: Bool)] = [
-            (0, true, true), (20, false, true), (25, true, true), (54, true, true), (55, true, false), (60, false, false),
-            (61, true, false),
-        ]
-        for step in steps {
-            backoff.note(living: step.isUp ? [node] : [], at: time(step.second))
-            #expect(backoff.holdsBack(node) == step.isHeld, "at \(step.second) s")
-        }
-    }
-
-    @Test(arguments: [(479, 30), (480, 0)]) func crashesAreForgottenAfterTheLongestWait(upFor: Int, wait: Int) {
-        let node = NodeID(1)
-        var backoff = CrashBackoff(initial: .seconds(30))
-        _ = backoff.noteCrash(of: node)
-        for second in [0, upFor] { backoff.note(living: [node], at: time(second)) }
-        #expect(backoff.noteCrash(of: node) == .seconds(wait))
-    }
 }

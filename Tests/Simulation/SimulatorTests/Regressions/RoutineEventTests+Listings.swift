@@ -109,7 +109,7 @@ extension RoutineEventTests {
             try #require(try send(request, version: 2, on: links[coordinator - 1]).errorCode.isNone)
         }
         // The homes of the shards have settled by then.
-        try cluster.run(for: LeaderTable.electionMax)
+        try cluster.run(for: PeerTiming.electionMax)
         return links
     }
 

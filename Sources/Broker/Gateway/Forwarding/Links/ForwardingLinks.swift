@@ -76,7 +76,7 @@ package final class ForwardingLinks {
 
     private func ending(of link: ForwardingLink) -> ChannelEnding {
         if link.token == 0 { return .neverConnected }
-        return !link.key.isOutgoing && liveCluster.isSilent(link.key.node) ? .entryNodeSilent : .broken
+        return !link.key.isOutgoing && liveCluster.isSilent(link.key.node, at: runtime.now) ? .entryNodeSilent : .broken
     }
 
     // MARK: - Receiving
