@@ -50,6 +50,8 @@ final class SimulatedNode {
         /// The simulated time of each core's current deadline event. Events for other times are stale.
         var deadlines: [Int64?]
         var spins = SpinCheck()
+        /// By peer: the simulated time since which its machine has acknowledged no packet.
+        var unacknowledgedSince: [Int: Int64] = [:]
 
         init(_ environment: SimulatedEnvironment, _ node: Node, _ cores: [NodeCore], _ observers: [CoreObserver]) {
             self.environment = environment
@@ -85,6 +87,9 @@ final class SimulatedNode {
         self.disk = disk
         self.random = random
     }
+
+    /// Whether the machine is off. A paused or killed process leaves a kernel that acknowledges packets.
+    var isPoweredOff: Bool { alive == nil && !hasPower }
 
     var key: NodeKey { NodeKey(node: index, life: life) }
 

@@ -28,6 +28,8 @@ struct Profile: Sendable {
     var hasNetworkDrill = false
     /// The listener is a single-address listener, and each connection of a client lands on a random node.
     var hasSingleAddress = false
+    /// Groups have Kafka's default timeouts, and clients get no sign of a power loss. Otherwise a run is too short for their timeouts.
+    var hasDefaultTimeouts = false
     /// See ``EdgeCaseWorkload``.
     var edgeCases: [EdgeCase] = []
 
@@ -126,7 +128,7 @@ struct Profile: Sendable {
 
     /// The broker settings of all nodes that depend on the profile.
     var settings: [String: String] {
-        var settings = GroupTraffic.settings
+        var settings = hasDefaultTimeouts ? [:] : GroupTraffic.settings
         settings["log.index.interval.bytes"] = "\(indexIntervalBytes)"
         // These limits apply only without a delay. At their defaults, the delay keeps its default too.
         let defaults = GroupLimits()

@@ -36,7 +36,7 @@ extension SimulatedWorld {
     }
 
     private func accept(_ client: Int, _ number: UInt64, on node: SimulatedNode, _ event: Event) {
-        if isPaused(node.key, event) { return }
+        if isPaused(node.key, event) || node.isPoweredOff && profile.hasDefaultTimeouts { return }
         guard let alive = node.alive, alive.isOpen else {
             if let obstacle = node.alive?.node.obstacle() { trace.note("\(queue.now) node \(node.index) is not open: \(obstacle)") }
             return queue.post(after: network.clientDelay(), .closed(client, connection: number))
@@ -62,11 +62,22 @@ extension SimulatedWorld {
     /// Simulates reconnection attempts. A running machine without the process refuses the connection. Other attempts get no response.
     func dial() {
         for (from, to) in nodes.flatMap({ from in nodes.map { (from, $0) } }) where from.index != to.index {
+            timeOutConnection(of: from, to: to)
             let isCut = network.isCut(from: from.index, to: to.index) || network.isCut(from: to.index, to: from.index)
             guard let alive = from.alive, from.pausedUntil <= queue.now, to.alive == nil || isCut else { continue }
             alive.node.unreachable(to.configuration.id, isRefused: to.alive == nil && to.hasPower && !isCut)
         }
         queue.post(after: Self.dialPause, .dials)
+    }
+
+    /// Closes a connection whose packets are not acknowledged, as `TCP_USER_TIMEOUT` does.
+    private func timeOutConnection(of node: SimulatedNode, to peer: SimulatedNode) {
+        guard let alive = node.alive else { return }
+        let isAcknowledged = !peer.isPoweredOff && !network.isCut(from: peer.index, to: node.index)
+        let since = isAcknowledged ? nil : alive.unacknowledgedSince[peer.index] ?? queue.now
+        alive.unacknowledgedSince[peer.index] = since
+        guard let since, queue.now - since >= NarrowLink.timeout, node.pausedUntil <= queue.now else { return }
+        alive.node.disconnected(from: peer.configuration.id)
     }
 
     /// Notifies the clients of a stopping node that their connections have closed.

@@ -336,7 +336,7 @@ final class SimulatedWorld {
         let node = nodes[index]
         guard node.alive != nil else { return }
         trace.note("\(queue.now) node \(index): \(power ? "loses its power" : "is killed")")
-        breakConnections(of: node)
+        if !power || !profile.hasDefaultTimeouts { breakConnections(of: node) }
         readOnlyHistory.ended(node.key, at: queue.now)
         // Peers notice a killed process at once, because its connections break. A machine without power just stops responding.
         for other in nodes.indices where other != index && !power && !network.isCut(from: index, to: other) {
