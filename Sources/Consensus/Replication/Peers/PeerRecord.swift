@@ -3,7 +3,7 @@ public import Environment
 /// All that a node remembers about one peer: what it last did, when, and how often it has failed or was wrongly given up. Pure.
 ///
 /// Whether the peer is lost or silent, is advertised to clients, or may lead again follows from this record and ``PeerTiming``. No verdict
-/// depends on which timer fires first: a peer that stops sending is silent, whether this node's patience or a socket's timeout ends the wait.
+/// depends on which timer fires first: a peer that stops sending is silent, whether patience or a socket's timeout ends the wait.
 public struct PeerRecord: Sendable {
     public enum State: Sendable {
         /// Registered, but not heard from since this node started.

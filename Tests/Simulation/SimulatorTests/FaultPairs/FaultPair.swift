@@ -7,8 +7,8 @@ import Testing
 
 /// Two faults in a row. The seed chooses their nodes, their lengths and the time between them.
 ///
-/// The law: every group commits again within ``bound`` of the second fault, and its member keeps its partitions. The cluster is large enough
-/// to keep a healthy majority, except during a stall of all nodes, so the bound counts from the end of such a stall.
+/// The law: every group commits again within ``bound`` of the second fault, and its member keeps its partitions. The cluster is large
+/// enough to keep a healthy majority, except during a stall of all nodes, so the bound counts from the end of such a stall.
 final class FaultPair {
     enum Fault: String, CaseIterable, Sendable {
         case kill, powerLoss, pause, stall, brokenLink, slowDisk, restart, drain

@@ -7,8 +7,8 @@ import Testing
 
 /// Faults in pairs. See ``FaultPair`` for the law.
 ///
-/// `MARTLET_FAULT_PAIRS=all` runs all 64 ordered pairs with seeds 1 to 20. A list such as `stall-powerLoss,pause-kill` runs those pairs, and
-/// `MARTLET_SEEDS=A..B` chooses other seeds.
+/// `MARTLET_FAULT_PAIRS=all` runs all 64 ordered pairs with seeds 1 to 20. A list such as `stall-powerLoss,pause-kill` runs those pairs,
+/// and `MARTLET_SEEDS=A..B` chooses other seeds.
 @Suite(.slow) struct FaultPairTests {
     private static let chosen = ProcessInfo.processInfo.environment["MARTLET_FAULT_PAIRS"]
 
@@ -40,14 +40,15 @@ import Testing
         if Self.chosen != nil { print("\(pair): the longest pause was \(longest.milliseconds) ms") }
     }
 
-    /// The stall makes the nodes wait for a silent peer for longer than their sockets do.
-    @Test func aPowerLossAfterAStallStrandsNoConsumer() throws {
+    /// The stall makes the nodes as patient as they get. After a power loss their sockets time out first, and during a pause they do not.
+    @Test(arguments: [FaultPair.Fault.powerLoss, .pause]) func aSilentNodeAfterAStallStrandsNoConsumer(fault: FaultPair.Fault) throws {
         let pair = try FaultPair(nodes: 3, seed: 1)
         try pair.strike(.stall, on: 1, length: .milliseconds(600))
         try pair.run(for: .milliseconds(1100))
-        try pair.strike(.powerLoss, on: 3)
+        try pair.strike(fault, on: 3, length: .seconds(9))
         let (pause, violation) = try pair.observe()
-        try #require(pause.nanosecondsSaturating >= NarrowLink.timeout, "a socket's timeout reveals the loss")
         #expect(violation == nil)
+        let wait = fault == .pause ? PeerTiming.silenceMax + PeerTiming.patienceMax : PeerTiming.receiptMax
+        #expect(pause >= wait && pause < wait + .seconds(1), "that timer ends the wait")
     }
 }
