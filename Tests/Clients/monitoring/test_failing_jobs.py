@@ -3,7 +3,6 @@
 import dataclasses
 import pathlib
 import re
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -121,15 +120,16 @@ def test_a_node_that_restarts_while_the_provider_is_down_keeps_its_keys(new_node
     until("the node is ready", lambda: ask(node, "/ready")[0] == 200)
 
 
-def test_a_node_without_token_keys_stops_a_rolling_restart(new_cluster: Callable[..., Cluster], provider: Provider) -> None:
-    """Its saved keys are too old. Its other listeners keep working."""
+@pytest.mark.parametrize("flaw", ["too old", "damaged"])
+def test_a_node_without_token_keys_stops_a_rolling_restart(new_cluster: Callable[..., Cluster], provider: Provider, flaw: str) -> None:
+    """Its saved keys have a flaw. Its other listeners keep working."""
     cluster = new_cluster(config=oauth(provider))
     first, second, _ = cluster.nodes
     saved = first.directory / "data/token-keys-0"
     until("the keys are saved", saved.exists)
     first.stop()
-    address, _, keys = saved.read_text().split("\n", 2)
-    saved.write_text(f"{address}\n{int(time.time() - 2 * 86400) * 1000}\n{keys}")
+    address, saved_at, keys = saved.read_text().split("\n", 2)
+    saved.write_text(f"{address}\n{int(saved_at) - 2 * 86_400_000}\n{keys}" if flaw == "too old" else f"{address}\n{saved_at}\n{keys[:-9]}")
     provider.reports_healthy = False
     first.start()
     until("the verdict names the node", lambda: ("token_keys_missing", 1) in problems(second), pause=0.3)

@@ -1,4 +1,3 @@
-import CChecksums
 package import Environment
 
 /// Keeps a second copy, with a checksum, of the files `identity` and `cluster`, and repairs either from the other.
@@ -7,8 +6,6 @@ package import Environment
 package struct IdentityCopies {
     private static let suffix = ".copy"
     private static let bytesMax = 1 << 17
-    /// The size of the line with the checksum.
-    private static let checksumBytes = 16
 
     private let environment: any NodeEnvironment
     private var disk: any Disk { environment.disk }
@@ -27,7 +24,7 @@ package struct IdentityCopies {
 
     private func reconcile(_ path: String, isValid: (String) -> Bool) throws(DiskError) {
         let original = try read(path).flatMap { isValid(String(decoding: $0, as: UTF8.self)) ? $0 : nil }
-        let copy = try read(path + Self.suffix).flatMap(Self.verified)
+        let copy = try read(path + Self.suffix).flatMap(ChecksumLine.verified)
         guard original != copy else { return }
         if let original, copy.map({ Self.isReplacement(original, of: $0) }) ?? true { return try writeCopy(of: path, original) }
         guard let copy else { return }
@@ -43,7 +40,7 @@ package struct IdentityCopies {
     /// A node must start on a full disk, so the copy can wait for a later start.
     private func writeCopy(of path: String, _ bytes: [UInt8]) throws(DiskError) {
         do throws(DiskError) {
-            try disk.replace(path + Self.suffix, with: bytes + Self.checksumLine(of: bytes))
+            try disk.replace(path + Self.suffix, with: ChecksumLine.appended(to: bytes))
         } catch {
             guard error.kind != .syncFailed else { throw error }
             environment.log(.warning, "cannot write a copy of the file `\(path)`: \(error)")
@@ -58,15 +55,5 @@ package struct IdentityCopies {
             guard error.kind == .notFound || error.isReadFailure else { throw error }
             return nil
         }
-    }
-
-    private static func verified(_ copy: [UInt8]) -> [UInt8]? {
-        let bytes = Array(copy.dropLast(checksumBytes))
-        return copy == bytes + checksumLine(of: bytes) ? bytes : nil
-    }
-
-    private static func checksumLine(of bytes: [UInt8]) -> [UInt8] {
-        let digits = String(bytes.withUnsafeBytes { martlet_crc32c(0, $0.baseAddress, $0.count) }, radix: 16)
-        return Array("crc32c \(String(repeating: "0", count: 8 - digits.count))\(digits)\n".utf8)
     }
 }

@@ -3,6 +3,7 @@ import Coordination
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import SimulatedDisk
 import Storage
 import TestTraits
 import Testing
@@ -160,6 +161,29 @@ import Testing
         try cluster.run(for: .seconds(1))
         try setClocks(of: [1], days: 30, restarts: true, in: cluster)
         #expect(try survivors(in: cluster) == ["record", "offset"])
+    }
+
+    enum FileFault: CaseIterable { case missing, flippedBit, unreadable }
+
+    /// Node 1 coordinates again afterwards, and its peers give it the corrections.
+    @Test(arguments: FileFault.allCases) func aNodeRepairsTheHistoryOfItsClock(fault: FileFault) throws {
+        let cluster = try makeCluster()
+        try setClocks(of: cluster.nodeIDs, days: -30, restarts: false, in: cluster)
+        try commitOffset(in: cluster)
+        try setClocks(of: cluster.nodeIDs, days: 30, restarts: false, in: cluster)
+        let known = try #require(cluster.node(2)).environment.clock.corrections
+        cluster.kill(1)
+        let disk = cluster.world.nodes[0].disk
+        switch fault {
+        case .missing: try disk.remove(ClockFile.path)
+        case .flippedBit: disk.damage(ClockFile.path, at: 8, xor: 1)
+        case .unreadable: disk.failReads(of: 0..<1, in: ClockFile.path)
+        }
+        cluster.start(1)
+        try cluster.run(until: "node 1 coordinates again") { coordinator(in: cluster) == 1 }
+        #expect(try survivors(in: cluster) == ["record", "offset"])
+        #expect(cluster.node(1)?.environment.clock.corrections == known && cluster.node(1)?.environment.clock.hasGoneBack == false)
+        #expect(try disk.contents(ClockFile.path, max: 4096).flatMap(ChecksumLine.verified) != nil)
     }
 
     @Test func aNodeThatWasDownLearnsThatTheClocksWereBehind() throws {
