@@ -167,6 +167,8 @@ def extensions() -> dict[str, Case]:
     ranged = authority("ranged", ROOT, permitted=["example.com", "127.0.0.0/8"])
     domain, plain = authority("domain", ROOT, permitted=["example.com"]), authority("plain", identifiers=False)
     of_rsa = authority("rsa", ROOT, key=RSA_KEY)
+    points = x509.CRLDistributionPoints([x509.DistributionPoint([x509.UniformResourceIdentifier("http://localhost/crl")], None, None, None)])
+    policies = x509.CertificatePolicies([x509.PolicyInformation(x509.ObjectIdentifier("1.2.3"), None)])
 
     def signed_with_salt(length: int) -> list[Certificate]:
         return under(of_rsa, scheme=padding.PSS(padding.MGF1(hashes.SHA256()), length))
@@ -183,6 +185,11 @@ def extensions() -> dict[str, Case]:
         "DNS constraints, CN only with dots": Case([ROOT], under(domain, name="leaf.example.com", names=[]), is_for_clients=True),
         "DNS constraints, CN only": Case([ROOT], under(domain, names=[]), "name constraints", is_for_clients=True),
         "DNS constraints, CN only in another domain": Case([ROOT], under(domain, name="a.example.org", names=[]), "name constraints", is_for_clients=True),
+        "critical policies": Case([ROOT], under(MID, critical=[policies])),
+        "critical distribution points": Case([ROOT], under(MID, critical=[points]), "unhandled critical extension"),
+        "critical distribution points of a CA": Case([ROOT], under(authority("sub", ROOT, critical=[points])), "unhandled critical extension"),
+        "critical distribution points of the anchor": Case([anchor := authority("sub", ROOT, critical=[points])], under(anchor)),
+        "critical OCSP exemption": Case([ROOT], under(MID, critical=[x509.OCSPNoCheck()]), "unhandled critical extension"),
         "empty subject": Case([ROOT], under(MID, name="")),
         "PSS signature": Case([ROOT], signed_with_salt(32)),
         "PSS signature, long salt": Case([ROOT], signed_with_salt(222)),

@@ -12,6 +12,11 @@ struct JavaPathRules {
     private static let curves = [NID_secp224r1, NID_X9_62_prime256v1, NID_secp384r1, NID_secp521r1]
     /// Java accepts the obsolete usages of Microsoft's and Netscape's Server Gated Cryptography in place of serverAuth.
     private static let gatedUsages = ["1.3.6.1.4.1.311.10.3.3", "2.16.840.1.113730.4.1"]
+    /// The extensions that may be critical. Libcrypto allows more, such as CRL distribution points, although nothing here obeys them.
+    private static let handledExtensions = [
+        NID_basic_constraints, NID_key_usage, NID_ext_key_usage, NID_subject_alt_name, NID_name_constraints, NID_certificate_policies,
+        NID_policy_constraints, NID_policy_mappings, NID_inhibit_any_policy,
+    ]
 
     /// The peer's own certificate, its issuers up to the anchor, and then the anchor's trusted issuers.
     let path: [DecodedCertificate]
@@ -31,7 +36,9 @@ struct JavaPathRules {
         }
         for index in 0...anchor {
             try checkKey(at: index)
-            if index < anchor { try checkDigest(at: index) }
+            guard index < anchor else { continue }
+            try checkDigest(at: index)
+            try checkCriticalExtensions(at: index)
         }
         for index in path.indices.dropFirst() { try checkConstraints(of: index) }
     }
@@ -83,6 +90,17 @@ struct JavaPathRules {
         var digest = NID_undef
         guard X509_get_signature_info(path[index].handle, &digest, nil, nil, nil) == 1, Self.digests.contains(digest) else {
             throw fault(.invalid, at: index, "is signed with an insecure or unsupported digest")
+        }
+    }
+
+    private func checkCriticalExtensions(at index: Int) throws(ChainFault) {
+        let certificate = path[index].handle
+        for position in 0..<max(0, X509_get_ext_count(certificate)) {
+            let item = X509_get_ext(certificate, position)
+            let identifier = OBJ_obj2nid(X509_EXTENSION_get_object(item))
+            if X509_EXTENSION_get_critical(item) == 1, !Self.handledExtensions.contains(identifier) {
+                throw fault(.invalid, at: index, "is invalid: \(PathValidation.text(of: X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION))")
+            }
         }
     }
 
