@@ -101,8 +101,25 @@ def test_the_script_revokes_every_certificate_of_a_stolen_key(new_node: Callable
     assert pathlib.Path(certificates.key("alice")).read_bytes() != stolen_key
     assert pki.refusal(node.mutual_port, certificates.context("alice")) is None
     certificates.make("drop-old-ca")
-    assert (certificates.directory / "crl.pem").read_text().count("BEGIN X509 CRL") == 1
     wait_for_problems(node)
+
+
+def test_a_node_that_still_trusts_a_dropped_ca_keeps_its_revocations(new_node: Callable[..., Node], certificates: Certificates) -> None:
+    certificates.make("client", "alice")
+    stolen, lists = certificates.context("alice"), certificates.directory / "crl.pem"
+    for step in (["revoke", "alice"], ["new-ca"], ["renew"]):
+        certificates.make(*step)
+    stolen.load_verify_locations(certificates.ca)
+    stolen.maximum_version = ssl.TLSVersion.TLSv1_2
+    both = pki.write(lists.parent.parent, pathlib.Path(certificates.ca).read_bytes())
+    for step in (["drop-old-ca"], ["drop-old-ca"], ["revoke", "client"]):
+        certificates.make(*step)
+    node = new_node({"tls.ca": both, "tls.crl": lists}, certificates=certificates)
+    assert "ALERT_CERTIFICATE_REVOKED" in (pki.refusal(node.mutual_port, stolen) or "")
+    # The next rotation removes the list.
+    for step in (["new-ca"], ["renew"], ["drop-old-ca"]):
+        certificates.make(*step)
+    assert lists.read_text().count("BEGIN X509 CRL") == 2
 
 
 def test_the_script_says_what_it_cannot_revoke(certificates: Certificates) -> None:
