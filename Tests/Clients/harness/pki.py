@@ -55,10 +55,11 @@ class Certificate:
         identifiers: bool = True,
         critical: Sequence[x509.ExtensionType] = (),
         scheme: padding.PSS | None = None,
+        serial: int | None = None,
     ):
         self.key = key or ec.generate_private_key(ec.SECP256R1())
         self.subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)] if name else [])
-        self.serial = x509.random_serial_number()
+        self.serial = serial or x509.random_serial_number()
         issuer = issuer or self
         builder = x509.CertificateBuilder(issuer.subject, self.subject, self.key.public_key(), self.serial, *map(from_now, days))
         if ca is not None:

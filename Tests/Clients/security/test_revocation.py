@@ -153,6 +153,17 @@ def test_a_revoked_intermediate_takes_its_certificates_along(node: Node, lists: 
     assert node.says("the CA certificate (CN=mid) in the chain of its certificate (CN=bob) is revoked")
 
 
+def test_a_ca_with_a_new_key_revokes_the_certificates_of_its_old_key(
+    new_node: Callable[..., Node], certificates: Certificates, lists: pathlib.Path
+) -> None:
+    successor = Certificate("root", ca=True)
+    thief, old, new = Certificate("thief", ROOT), Certificate("old", ROOT, serial=7), Certificate("new", successor, serial=7)
+    replace(lists, revocation_list(successor, [thief, new]))
+    node = new_node({"tls.ca": pki.bundle(lists.parent, [ROOT, successor]), "tls.crl": lists}, certificates=certificates)
+    contexts = [pki.presenting(pki.identity(lists.parent, [each])) for each in (thief, old, new)]
+    assert [pki.refusal(node.mutual_port, context) is None for context in contexts] == [False, True, False]
+
+
 def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists: pathlib.Path) -> None:
     thief, honest = Certificate("thief", ROOT), Certificate("honest", ROOT)
     contexts = [pki.presenting(pki.identity(lists.parent, [each])) for each in (thief, honest)]

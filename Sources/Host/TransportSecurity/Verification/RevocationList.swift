@@ -92,9 +92,15 @@ final class RevocationList: Sendable {
         return !named.isEmpty && !named.contains(where: isSigned)
     }
 
-    /// - Parameter authority: the certificate's issuer, if it is known. The two CAs of a rotation may share a name and serial numbers.
+    /// A serial number of this length is random, so it belongs to only one certificate.
+    private static let uniqueSerialBytesMin = 8
+
+    /// A CA may sign its list with another key than the certificate, as after a change of keys (RFC 5280, section 6.3.3). But two CAs with
+    /// one name may also count their serial numbers separately, so a short one is revoked only by the list of the same key.
+    /// - Parameter authority: the certificate's issuer, if it is known.
     func revokes(_ certificate: DecodedCertificate, issuedBy authority: DecodedCertificate?) -> Bool {
         guard X509_CRL_get0_by_cert(handle, nil, certificate.handle) == 1 else { return false }
+        if ASN1Values.bytes(X509_get0_serialNumber(certificate.handle)).count >= Self.uniqueSerialBytesMin { return true }
         defer { ERR_clear_error() }
         let namesSameKey = hasKey(X509_get0_authority_key_id(certificate.handle))
         guard let authority else { return namesSameKey ?? true }
