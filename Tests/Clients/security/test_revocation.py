@@ -177,7 +177,8 @@ def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists:
 
     good = revocation_list(MID, []) + revocation_list(ROOT, [thief])
     forged = revocation_list(Certificate("root", ca=True), [honest])
-    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), (None, "No such file")):
+    partial = (revocation_list(MID, []), "lacks the revocation list of CN=root")
+    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), partial, (None, "No such file")):
         lists.unlink() if content is None else replace(lists, content)
         assert node.says(cause) and cause in wait_for_problems(node, "reload_failed")
         assert served() == [False, True]

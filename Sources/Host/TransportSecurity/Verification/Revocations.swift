@@ -64,6 +64,14 @@ final class Revocations: Sendable {
         if let forged = lists.first(where: { $0.isForged(among: authorities) }) {
             throw TLSProblem("the revocation list of \(forged.issuer) in \(path) was not signed by that CA")
         }
+        // A file that is assembled from several lists may lack a whole one, and shows no damage then.
+        let trusted = Set(authorities.map(\.subject))
+        let present = Set(lists.map(\.issuer))
+        for list in current?.lists ?? [] where list.count > 0 && trusted.contains(list.issuer) && !present.contains(list.issuer) {
+            throw TLSProblem(
+                "\(path) lacks the revocation list of \(list.issuer), which has revoked certificates: add it, or remove that CA from tls.ca"
+            )
+        }
         let open = state.withLock { state in
             state.lists = lists
             return Array(state.open.values)
