@@ -101,8 +101,25 @@ def test_the_script_revokes_every_certificate_of_a_stolen_key(new_node: Callable
     assert pathlib.Path(certificates.key("alice")).read_bytes() != stolen_key
     assert pki.refusal(node.mutual_port, certificates.context("alice")) is None
     certificates.make("drop-old-ca")
-    assert (certificates.directory / "crl.pem").read_text().count("BEGIN X509 CRL") == 1
     wait_for_problems(node)
+
+
+def test_a_node_that_still_trusts_a_dropped_ca_keeps_its_revocations(new_node: Callable[..., Node], certificates: Certificates) -> None:
+    certificates.make("client", "alice")
+    stolen, lists = certificates.context("alice"), certificates.directory / "crl.pem"
+    for step in (["revoke", "alice"], ["new-ca"], ["renew"]):
+        certificates.make(*step)
+    stolen.load_verify_locations(certificates.ca)
+    stolen.maximum_version = ssl.TLSVersion.TLSv1_2
+    both = pki.write(lists.parent.parent, pathlib.Path(certificates.ca).read_bytes())
+    for step in (["drop-old-ca"], ["drop-old-ca"], ["revoke", "client"]):
+        certificates.make(*step)
+    node = new_node({"tls.ca": both, "tls.crl": lists}, certificates=certificates)
+    assert "ALERT_CERTIFICATE_REVOKED" in (pki.refusal(node.mutual_port, stolen) or "")
+    # The next rotation removes the list.
+    for step in (["new-ca"], ["renew"], ["drop-old-ca"]):
+        certificates.make(*step)
+    assert lists.read_text().count("BEGIN X509 CRL") == 2
 
 
 def test_the_script_says_what_it_cannot_revoke(certificates: Certificates) -> None:
@@ -136,6 +153,17 @@ def test_a_revoked_intermediate_takes_its_certificates_along(node: Node, lists: 
     assert node.says("the CA certificate (CN=mid) in the chain of its certificate (CN=bob) is revoked")
 
 
+def test_a_ca_with_a_new_key_revokes_the_certificates_of_its_old_key(
+    new_node: Callable[..., Node], certificates: Certificates, lists: pathlib.Path
+) -> None:
+    successor = Certificate("root", ca=True)
+    thief, old, new = Certificate("thief", ROOT), Certificate("old", ROOT, serial=7), Certificate("new", successor, serial=7)
+    replace(lists, revocation_list(successor, [thief, new]))
+    node = new_node({"tls.ca": pki.bundle(lists.parent, [ROOT, successor]), "tls.crl": lists}, certificates=certificates)
+    contexts = [pki.presenting(pki.identity(lists.parent, [each])) for each in (thief, old, new)]
+    assert [pki.refusal(node.mutual_port, context) is None for context in contexts] == [False, True, False]
+
+
 def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists: pathlib.Path) -> None:
     thief, honest = Certificate("thief", ROOT), Certificate("honest", ROOT)
     contexts = [pki.presenting(pki.identity(lists.parent, [each])) for each in (thief, honest)]
@@ -149,7 +177,8 @@ def test_a_faulty_list_is_reported_and_changes_nobodys_access(node: Node, lists:
 
     good = revocation_list(MID, []) + revocation_list(ROOT, [thief])
     forged = revocation_list(Certificate("root", ca=True), [honest])
-    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), (None, "No such file")):
+    partial = (revocation_list(MID, []), "lacks the revocation list of CN=root")
+    for content, cause in ((good[:-100], "is damaged"), (b"", "holds no"), (forged, "was not signed by that CA"), partial, (None, "No such file")):
         lists.unlink() if content is None else replace(lists, content)
         assert node.says(cause) and cause in wait_for_problems(node, "reload_failed")
         assert served() == [False, True]
