@@ -15,6 +15,8 @@ package protocol PeerEvents: AnyObject, Sendable {
     /// The control lane closed. This is immediate if the peer's process died, because its kernel closes the sockets. A machine or network
     /// failure is detected only by a timeout.
     func disconnected(from peer: NodeID)
+    /// The peer's machine has stopped acknowledging packets on the control lane. `disconnected` follows.
+    func timedOut(_ peer: NodeID)
     /// An attempt to connect has failed.
     /// - Parameter isRefused: the peer's machine has refused the connection, so its process is not running. Otherwise its state is
     ///   unknown, also after a refusal that may come from a firewall.

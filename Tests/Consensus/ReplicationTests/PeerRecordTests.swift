@@ -49,6 +49,14 @@ struct PeerRecordTests {
         #expect(table[peer]?.state == .silent)
     }
 
+    /// This node resumes at second 8. It reads what the peer sent before its power loss, and then the socket's error.
+    @Test func framesThatWaitedDuringAPauseDoNotHideATimeout() {
+        hear(at: 8)
+        #expect(table.lose(peer, isTimeout: true, at: time(8)))
+        #expect(table[peer]?.state == .silent)
+        #expect(listing(at: 9.5) == .silent)
+    }
+
     @Test func anUnheardPeerIsUnresponsiveBeforeItIsLost() {
         #expect(!table.hasUnresponsive(at: time(0.1)) && table.hasUnresponsive(at: time(0.48)))
         #expect(table.isUnresponsive(peer, at: time(0.48)) && loseSilent(at: 0.6) == [peer])

@@ -76,6 +76,8 @@ package final class PeerEventRouter: PeerEvents {
         node?.disconnected(from: peer)
     }
 
+    package func timedOut(_ peer: NodeID) { state.withLock { $0.node }?.disconnected(from: peer, isTimeout: true) }
+
     package func unreachable(_ peer: NodeID, isRefused: Bool) {
         let node = state.withLock { state in
             state.tried.insert(peer)

@@ -85,8 +85,9 @@ extension Node {
     }
 
     /// The connection to a peer has ended.
-    package func disconnected(from peer: NodeID) {
-        if nodes.lose(peer, at: environment.clock.now) { lost(peer) }
+    /// - Parameter isTimeout: the peer's machine has stopped acknowledging packets.
+    package func disconnected(from peer: NodeID, isTimeout: Bool = false) {
+        if nodes.lose(peer, isTimeout: isTimeout, at: environment.clock.now) { lost(peer) }
     }
 
     /// An attempt to connect to a node has failed.

@@ -88,8 +88,9 @@ public struct PeerRecord: Sendable {
     }
 
     /// The connection to a living peer has ended, or this node's patience has.
-    mutating func lose(_ timing: PeerTiming, at now: Instant) {
-        state = now - heardAt >= PeerTiming.silenceMax ? .silent : .disconnected
+    /// - Parameter isTimeout: the socket has timed out. After a pause, this node reads old frames first, so `heardAt` may hide a silence.
+    mutating func lose(_ timing: PeerTiming, isTimeout: Bool = false, at now: Instant) {
+        state = isTimeout || now - heardAt >= PeerTiming.silenceMax ? .silent : .disconnected
         lostAt = now
         settle(timing, at: now)
     }

@@ -59,10 +59,10 @@ public final class PeerTable: Sendable {
 
     /// Records that the connection to the node has ended.
     /// - Returns: true if the node was considered alive until now.
-    public func lose(_ node: NodeID, at now: Instant) -> Bool {
+    public func lose(_ node: NodeID, isTimeout: Bool = false, at now: Instant) -> Bool {
         state.withLock { state in
             guard state.records[node]?.state == .living else { return false }
-            state.records[node]?.lose(timing, at: now)
+            state.records[node]?.lose(timing, isTimeout: isTimeout, at: now)
             return true
         }
     }

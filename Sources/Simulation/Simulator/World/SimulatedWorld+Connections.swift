@@ -77,7 +77,7 @@ extension SimulatedWorld {
         let since = isAcknowledged ? nil : alive.unacknowledgedSince[peer.index] ?? queue.now
         alive.unacknowledgedSince[peer.index] = since
         guard let since, queue.now - since >= NarrowLink.timeout, node.pausedUntil <= queue.now else { return }
-        alive.node.disconnected(from: peer.configuration.id)
+        alive.node.disconnected(from: peer.configuration.id, isTimeout: true)
     }
 
     /// Notifies the clients of a stopping node that their connections have closed.

@@ -88,6 +88,7 @@ final class TestPeer: PeerEvents {
     func introduced(_ peer: PeerIntroduction) { heard.value.withLock { $0.introduced.append(peer) } }
     func connected(to peer: VoterID) { heard.value.withLock { $0.connected.append(peer) } }
     func disconnected(from peer: NodeID) { heard.value.withLock { $0.disconnected.append(peer) } }
+    func timedOut(_ peer: NodeID) {}
 
     func unreachable(_ peer: NodeID, isRefused: Bool) { heard.value.withLock { $0.refusals[peer] = isRefused } }
 
