@@ -20,9 +20,16 @@ struct MajorityWatch {
     private var presence: Presence?
     private var version: UInt64?
     private var lines: [String] = []
+    /// The nodes that counted as missing at the last look.
+    private var missing: Set<NodeID> = []
 
+    /// - Parameter brieflyAway: these do not count as missing yet, so that a brief loss of a majority, as while nodes start, is not logged.
     /// - Returns: what to log now.
-    mutating func look(_ image: MetadataImage, _ presence: Presence) -> [String] {
+    mutating func look(_ image: MetadataImage, _ seen: Presence, brieflyAway: [NodeID]) -> [String] {
+        var presence = seen
+        // A node behind a broken link is missing already when it begins to be away.
+        for node in brieflyAway where image.nodes[node] != nil && !missing.contains(node) { presence.living.insert(node) }
+        missing = Set(image.nodes.keys).subtracting(presence.living)
         guard presence != self.presence || image.version != version else { return [] }
         self.presence = presence
         version = image.version

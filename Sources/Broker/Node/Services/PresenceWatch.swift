@@ -35,11 +35,8 @@ final class PresenceWatch: CoreService {
         if leaders.leader(of: .metadata) != nil, !presence.lacksMajority(gateway.metadata.shards?.replicas ?? []) {
             health.noteMetadata(heardAt: now)
         }
-        // A brief loss of a majority, as while nodes start, is not logged.
-        var lasting = presence
         let brieflyAway = nodes.nodes { record in record.awaySince.map { now - $0 < PeerTiming.outageMin } ?? false }
-        lasting.living.formUnion(brieflyAway.filter { gateway.metadata.nodes[$0] != nil })
-        for line in majorities.look(gateway.metadata, lasting) { context.environment.log(.warning, line) }
+        for line in majorities.look(gateway.metadata, presence, brieflyAway: brieflyAway) { context.environment.log(.warning, line) }
         return nil
     }
 
