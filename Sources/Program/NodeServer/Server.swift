@@ -283,7 +283,6 @@ package struct Server {
     /// node from serving the others.
     private static let leaderTime: Duration = .seconds(5)
 
-    /// Steps the recovery survey once a second, until cancelled.
     private func watchDataDirectory(of node: Node) async {
         let watch = DataDirectoryWatch(node)
         // On a thread of its own, because a check blocks while the disk hangs.
@@ -299,6 +298,7 @@ package struct Server {
         }
     }
 
+    /// Steps the recovery survey once a second, until cancelled.
     private func surveyForRecovery(_ node: Node) async {
         var survey = RecoverySurvey(node)
         var stepTime = Duration.zero

@@ -17,14 +17,17 @@ final class LostManifests {
     private struct Lost {
         var topic: String
         var partition: Int32
+        var directory: String
         var cause: String
         var offer: RebuildOffer
-        /// The other replicas whose last response was that they have no manifest to give. Nil for one that only lacks entries.
+        /// The other replicas whose last response was that they have no manifest to give. Nil for one that has no entries.
         var others: [NodeID: RebuildOffer?] = [:]
         /// The node that must rebuild the manifest. Nil while a replica may still provide one.
         var builder: NodeID?
+        /// A node with more records than the builder. Nothing is rebuilt while there is one.
+        var fuller: NodeID?
         var canRebuild = false
-        /// A manifest may have been rebuilt from damaged files, and so lack records that this replica has.
+        /// Another replica has lost its manifest too. A rebuilt one may lack records that this replica has.
         var keepsFiles = false
         /// Nil while a request or the installation is running.
         var due: Instant? = .origin
@@ -53,7 +56,8 @@ final class LostManifests {
         context.environment.log(.error, "partition \(settings.topicName)-\(settings.index) cannot be opened on this node: \(cause)")
         foundCount += 1
         let offer = RebuildOffer(released: journaled.released, last: journaled.last, offsetCount: nil, isDamaged: false)
-        lost[group] = Lost(topic: settings.topicName, partition: settings.index, cause: cause, offer: offer)
+        lost[group] = Lost(
+            topic: settings.topicName, partition: settings.index, directory: PartitionHost.directory(of: group), cause: cause, offer: offer)
         unopened.putBack(group, journaled)
         context.replication.closedReplicas[group] = journaled.last
     }
@@ -78,6 +82,11 @@ final class LostManifests {
             return "\(lack): restore the node's data from a backup, or delete the topic. That also deletes its "
                 + "archived records, so restore those into another cluster first"
         }
+        if let fuller = entry.fuller {
+            return "\(lack), and node \(fuller) has the most records but lacks the last entries: stop node \(builder), copy the .log files "
+                + "of \(entry.directory) from node \(fuller) to it without overwriting any, and start it. To give up those records "
+                + "instead, stop node \(fuller), move that directory away, and start it"
+        }
         guard builder == context.nodeID else {
             return "\(lack): copy the data directory of node \(builder), which has the most records, and restart that node once with "
                 + "--accept-data-loss. It rebuilds the manifest from its segment files, and this node copies it"
@@ -91,6 +100,7 @@ final class LostManifests {
     /// The response to another replica's request, for a partition that is not open here.
     func respond(to request: RepairRequest, of group: RaftGroupID) -> RepairResponse {
         guard case .manifest = request, let entry = lost[group] else { return .unavailable }
+        lost[group]?.keepsFiles = true
         return .manifestLost(entry.offer)
     }
 
@@ -122,8 +132,11 @@ final class LostManifests {
         let canRebuild = settings.map(ManifestRebuild.isPossible) ?? false
         lost[group]?.builder = builder
         lost[group]?.canRebuild = canRebuild
-        if let builder, entry.others[builder]??.isDamaged == true { lost[group]?.keepsFiles = true }
-        if canRebuild, builder == context.nodeID, context.configuration.acceptsDataLoss {
+        var offers: [NodeID: RebuildOffer] = entry.others.compactMapValues { $0 }.filter { others.contains($0.key) }
+        offers[context.nodeID] = entry.offer
+        let fuller = builder.flatMap { RebuildOffer.fuller(than: $0, among: offers) }
+        lost[group]?.fuller = fuller
+        if canRebuild, fuller == nil, builder == context.nodeID, context.configuration.acceptsDataLoss {
             // A node without an offer may have a new disk, so it joins as a new member does. No data directory has the id 0.
             let voters = others.map { node in
                 entry.others[node]?.flatMap { _ in image.voter(on: node) } ?? VoterID(node: node, directory: 0)
@@ -138,7 +151,9 @@ final class LostManifests {
         link.send(.manifest(including: entry.offer.released), of: group, to: peer) { [weak self] response in
             guard let self else { return }
             switch response {
-            case .manifestLost(let offer): lost[group]?.others[peer] = .some(offer)
+            case .manifestLost(let offer):
+                lost[group]?.others[peer] = .some(offer)
+                lost[group]?.keepsFiles = true
             case .noHealthyCopy: lost[group]?.others[peer] = .some(nil)
             default: lost[group]?.others.removeValue(forKey: peer)
             }
@@ -186,10 +201,12 @@ final class LostManifests {
     private func install(_ copy: ManifestCopy, _ group: RaftGroupID, released: LogPosition) {
         let keepsFiles = lost[group]?.keepsFiles ?? false
         replaceManifest(of: group, on: context.environment.backgroundLane) { disk, directory throws(RecordLogError) in
-            try onDisk { () throws(DiskError) in
+            let kept = try onDisk { () throws(DiskError) in
                 try copy.install(on: disk, directory: directory, checkpointed: released.index.rawValue, keepsFiles: keepsFiles)
             }
-            return "replaced the manifest with that of another replica"
+            let replaced = "replaced the manifest with that of another replica"
+            guard let first = kept.first else { return replaced }
+            return "\(replaced); the segment files that it cannot use are kept for you to delete, such as \(first)"
         }
     }
 

@@ -122,6 +122,7 @@ final class HistoryRepair: CoreService {
             if namesAbsent, case .wait(let nodes) = quarantine.verdict(of: group) { awaited.formUnion(nodes) }
             if quarantine.verdict(of: group) == .needsRecovery { needsRecovery = true }
         }
+        if needsRecovery { history.noteRecoveryNeeded() }
         let cause = history.loss == .suspected ? "may have lost its last writes" : "has lost data that it acknowledged"
         let names = awaited.sorted().map(\.description).joined(separator: ", ")
         let remedy =

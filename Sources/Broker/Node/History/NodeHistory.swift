@@ -24,6 +24,8 @@ package final class NodeHistory: Sendable {
     private let environment: any NodeEnvironment
     private let state = Mutex(State())
     private let losses = Atomic<Int>(0)
+    /// Whether a Raft group has needed an unclean election in this run.
+    private let mayHaveOnlyCopy = Atomic<Bool>(false)
     /// Why the ledger could not be read.
     private let ledgerDamage: String?
 
@@ -187,10 +189,12 @@ package final class NodeHistory: Sendable {
         }
     }
 
-    /// Without other nodes, the files may have the only copy of intact records.
+    func noteRecoveryNeeded() { mayHaveOnlyCopy.store(true, ordering: .releasing) }
+
+    /// Unless other nodes have replaced all that was lost, the files may have the only copy of intact records.
     private func disposeOfDamagedJournal() throws(DiskError) {
         let journal = DamagedJournal(on: environment.disk)
-        guard isAlone else { return try journal.remove() }
+        guard isAlone || mayHaveOnlyCopy.load(ordering: .acquiring) else { return try journal.remove() }
         guard let place = try journal.move(into: LeftoverCleaner.forgottenDirectory(at: environment.clock.wallTime)) else { return }
         environment.log(.warning, "the damaged files of the journal are now in \(place), for you to delete")
     }

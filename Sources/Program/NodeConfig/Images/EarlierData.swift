@@ -60,11 +60,19 @@ struct EarlierData {
     /// Nil if the directory holds no node's data that this user can read.
     private static func owner(of directory: String) throws(ConfigurationError) -> NodeID? {
         let path = "\(directory)/\(DirectoryIdentity.path)"
-        guard FileProblem(path) == nil else { return nil }
+        guard FileProblem(path) == nil else { return ownerInCopy(of: path) }
         do throws(FileProblem) {
-            return DirectoryIdentity.parse(try TextFile.read(path))?.voter.node
+            return DirectoryIdentity.parse(try TextFile.read(path))?.voter.node ?? ownerInCopy(of: path)
         } catch {
-            throw ConfigurationError("\(path) cannot be read: \(error)")
+            guard let owner = ownerInCopy(of: path) else { throw ConfigurationError("\(path) cannot be read: \(error)") }
+            return owner
         }
+    }
+
+    /// The node repairs the file from this copy when it starts. The copy's last line is its checksum.
+    private static func ownerInCopy(of path: String) -> NodeID? {
+        let text: String
+        do throws(FileProblem) { text = try TextFile.read(path + ".copy") } catch { return nil }
+        return DirectoryIdentity.parse(text.split(separator: "\n").dropLast().joined(separator: "\n"))?.voter.node
     }
 }

@@ -18,15 +18,17 @@ package struct ManifestCopy: Sendable {
     /// - Parameters:
     ///   - checkpointed: a Raft index that the lost manifest covered.
     ///   - keepsFiles: the other replica may lack records, so the segment files that the log cannot use are set aside instead of deleted.
-    package func install(on disk: any Disk, directory: String, checkpointed: UInt64, keepsFiles: Bool) throws(DiskError) {
+    /// - Returns: the paths of the files that were set aside.
+    package func install(on disk: any Disk, directory: String, checkpointed: UInt64, keepsFiles: Bool) throws(DiskError) -> [String] {
         try disk.createDirectory(directory)
         let names = try disk.list(directory)
         let reusable = try reusableFiles(among: names, on: disk, directory: directory, checkpointed: checkpointed)
         let kept = Set(reusable + [SegmentFiles.manifest])
+        var setAside: [String] = []
         for name in names where SegmentFiles.isOurs(name) {
             let path = "\(directory)/\(name)"
             if !kept.contains(name) {
-                if keepsFiles, SegmentFiles.id(ofLog: name) != nil { try disk.keepDamagedFile(path) }
+                if keepsFiles, SegmentFiles.id(ofLog: name) != nil { setAside.append(try disk.keepDamagedFile(path)) }
                 try disk.remove(path)
             } else if name != SegmentFiles.manifest {
                 // The new manifest may cover bytes that no checkpoint of this replica has synced.
@@ -36,6 +38,7 @@ package struct ManifestCopy: Sendable {
         try disk.syncDirectory(directory)
         try disk.replace("\(directory)/\(SegmentFiles.manifest)", with: manifest.encoded())
         try disk.syncPath(directory)
+        return setAside
     }
 
     /// Without compaction, a segment file with the same name holds the same committed batches on every replica. Uncommitted batches may

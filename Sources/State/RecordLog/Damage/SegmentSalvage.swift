@@ -106,6 +106,12 @@ package struct SegmentSalvage {
         do throws(RecordLogError) {
             while let frame = try scanner.next() {
                 let header = frame.header
+                // No checksum covers the base offset. If the next batch lies in the gap before this one, this one's is damaged.
+                if header.baseOffset > frame.leastOffset, let following = try scanner.nextBaseOffset(), following > frame.leastOffset,
+                    following < header.nextOffset
+                {
+                    return false
+                }
                 visit(
                     header, header.isControl ? try SegmentRegion(file: file, position: frame.position, count: frame.size).readBytes() : nil)
                 let expected = entry.size > 0 || manifest.segments.isEmpty ? entry.endOffset : manifest.endOffset

@@ -33,4 +33,11 @@ package struct RebuildOffer: Equatable, Sendable {
         let most = eligible.values.compactMap(\.offsetCount).max()
         return eligible.filter { $0.value.offsetCount == most }.keys.min()
     }
+
+    /// A node that has more records than the builder, but cannot rebuild because it lacks the last entries. A rebuild would discard them.
+    package static func fuller(than builder: NodeID, among offers: [NodeID: RebuildOffer]) -> NodeID? {
+        let most = offers.values.compactMap(\.offsetCount).max() ?? 0
+        guard let count = offers[builder]?.offsetCount, count < most else { return nil }
+        return offers.filter { $0.value.offsetCount == most }.keys.min()
+    }
 }

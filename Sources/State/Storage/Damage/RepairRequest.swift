@@ -25,7 +25,8 @@ package enum RepairResponse: Equatable, Sendable {
     case unavailable
     /// See `ChecksumList`.
     case checksums([BatchChecksum], end: Int64)
-    /// This replica has lost its manifest too. A requester of an earlier release cannot decode this, and takes it for `unavailable`.
+    /// This replica has lost its manifest too, or its manifest is too old. A requester of an earlier release cannot decode this, and
+    /// takes it for `unavailable`.
     case manifestLost(RebuildOffer)
 }
 

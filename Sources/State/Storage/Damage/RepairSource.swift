@@ -54,7 +54,12 @@ package struct RepairSource {
         // After a restart, and without a leader, this replica may have the entry and not know that it is committed.
         partition.replica.noteCommitted(position)
         // Only a leader could send the entry.
-        if partition.leader == nil, partition.replica.last < max(position.index, LogIndex(1)) { return .noHealthyCopy }
+        if partition.leader == nil, partition.replica.last < max(position.index, LogIndex(1)) {
+            guard partition.replica.last > .zero else { return .noHealthyCopy }
+            // With these positions this replica is never the builder, but its records count.
+            let count = partition.log.endOffset - partition.log.startOffset
+            return .manifestLost(RebuildOffer(released: .zero, last: .zero, offsetCount: count, isDamaged: false))
+        }
         guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }
