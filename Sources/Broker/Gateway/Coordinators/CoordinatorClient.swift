@@ -119,14 +119,16 @@ package final class CoordinatorClient: CorePart {
     ) {
         if let request, let relay = request.context.relay, relay.isForwarding(to: call.shard) {
             if !relay.takesOver(request) { done(.failure(.notCoordinator(leader: nil))) }
-            return
+            return request.connection.endOperation(on: call.shard)
         }
         on(
             localNode.owner(of: call.shard), { owner, done in owner.perform(call, done) },
             done: { [unowned self] result in
                 guard case .failure(let error) = result else {
                     request?.context.relay?.noteServed()
-                    return done(result)
+                    done(result)
+                    request?.connection.endOperation(on: call.shard)
+                    return
                 }
                 if case .notCoordinator(let leader) = error {
                     let deadline = deadline ?? runtime.now + localNode.limits.groups.electionWaitMax
@@ -138,8 +140,10 @@ package final class CoordinatorClient: CorePart {
                 } else {
                     request?.context.isInDoubt = true
                 }
-                guard let request, request.context.relay?.mayRepeat(request, in: call.shard, after: error) == true else {
-                    return done(result)
+                guard let request else { return done(result) }
+                guard request.context.relay?.mayRepeat(request, in: call.shard, after: error) == true else {
+                    done(result)
+                    return request.connection.endOperation(on: call.shard)
                 }
                 retry(call, number, for: request, until: deadline, relayingAfter: error, done)
             })
@@ -156,19 +160,22 @@ package final class CoordinatorClient: CorePart {
                 self?.send(call, number, for: request, until: deadline, done)
                 return
             }
+            defer { request?.connection.endOperation(on: call.shard) }
             if let request, request.context.relay?.takesOver(request, isOvertaken: isOvertaken) == true { return }
             done(.failure(miss ?? .notCoordinator(leader: nil)))
         }
-        let release: (_ hasMoved: Bool) -> Void = { hasMoved in
-            guard let due = request?.connection.coordinatorRetries[call.shard]?.takeAll() else { return resume(false, hasMoved) }
-            for (operation, isOvertaken) in due { operation(isOvertaken, hasMoved) }
+        let shard = call.shard
+        let due = runtime.now + (miss == nil ? Self.electionRetry : localNode.limits.groups.electionWaitMax)
+        guard let connection = request?.connection else {
+            _ = runtime.setTimer(at: due) { resume(false, false) }
+            return
         }
-        let isFirst = request?.connection.coordinatorRetries[call.shard]?.add(resume, as: number) ?? true
-        // A relayed operation waits only until the later ones have missed the coordinator too.
-        if miss != nil, request?.connection.coordinatorRetries[call.shard]?.isComplete == true { return release(true) }
-        guard isFirst else { return }
-        let pause = miss == nil ? Self.electionRetry : localNode.limits.groups.electionWaitMax
-        _ = runtime.setTimer(at: runtime.now + pause) { release(false) }
+        let isFirst = connection.coordinatorRetries[shard, default: .init()].add(resume, as: number, isMiss: miss != nil)
+        if connection.coordinatorRetries[shard]?.isReadyToRelay == true {
+            connection.resumeOperations(on: shard, hasMoved: true)
+        } else if isFirst {
+            _ = runtime.setTimer(at: due) { connection.resumeOperations(on: shard, hasMoved: false) }
+        }
     }
 
     /// Runs an operation that may give a transactional producer a new id. It is retried while the coordinator waits for the controller to
