@@ -103,6 +103,12 @@ extension ClientTraits {
         if let wrapped, !Self.numbers(in: wrapped).lexicographicallyPrecedes([2, 15]) { insert(.needsSpareBrokers) }
     }
 
+    /// Whether this is the default client id of a library that lacks ``reconnectsPromptly``.
+    static func reconnectsLate(clientID: String) -> Bool {
+        let traits = ClientTraits(software: nil, clientID: clientID)
+        return !traits.isEmpty && !traits.contains(.reconnectsPromptly)
+    }
+
     /// Parses `v2.5.0-RC1` as [2, 5, 0].
     private static func numbers(in text: Substring) -> [Int] {
         text.drop { !$0.isNumber }.prefix { $0.isNumber || $0 == "." }.split(separator: ".").map { Int($0) ?? 0 }

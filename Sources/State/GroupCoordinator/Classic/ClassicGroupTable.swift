@@ -99,8 +99,10 @@ final class ClassicGroupTable {
         guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
         for member in group.inOrder where member.connection == nil {
             var deadline = now + member.sessionTimeout
-            // The image has no library names. The member that has reconnected stands for the others.
-            if !client.traits.contains(.reconnectsPromptly) { deadline = max(deadline, wait.promptUntil) }
+            // The image has no library names. A library shows in its default client id, or in the member that has reconnected.
+            if !client.traits.contains(.reconnectsPromptly) || ClientTraits.reconnectsLate(clientID: member.info.clientID) {
+                deadline = max(deadline, wait.promptUntil)
+            }
             member.sessionDeadline = min(member.sessionDeadline, deadline)
             deadlines.watchSession(of: member, in: group, at: now)
         }

@@ -95,9 +95,9 @@ import Testing
     }
 
     /// A Sarama member that commits finds its coordinator at once, and an idle one only after nearly its whole session timeout.
-    @Test func aMemberOfAnUnknownLibraryHas21SecondsEvenIfAnotherHasReconnected() {
+    @Test(arguments: [false, true]) func aSaramaMemberHas21SecondsEvenIfAnotherHasReconnected(hasDefaultClientID: Bool) {
         let all = members(2)
-        all[0].client.traits = []
+        if hasDefaultClientID { all[1].client.clientID = "sarama" } else { all[0].client.traits = [] }
         coordinator.stable(all)
         coordinator.changeLeader()
         #expect(secondsUntilRebalance(of: all[0]) == 22)
