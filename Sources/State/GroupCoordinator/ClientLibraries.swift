@@ -1,7 +1,8 @@
 // The only file that compares a client's software name or client id (`scripts/check`).
 //
 // Applications rename their library, and proxies hide its name. So a client without traits gets the behaviour that is safe for every
-// library, and a recognized name only selects a speed-up. The one exception is `needsSpareBrokers`, where no behaviour suits all.
+// library, and a recognized name only selects a speed-up. No behaviour suits all for `needsSpareBrokers`, nor for the way in which
+// Java acknowledges assignments (`toleratesShortIntervals`).
 
 /// What a client library is known to tolerate.
 package struct ClientTraits: OptionSet, Sendable {
@@ -36,6 +37,8 @@ package struct ClientTraits: OptionSet, Sendable {
     package static var knowsMartletAdmin: Self { Self(rawValue: 1 << 11) }
     /// A single-address listener lists spare brokers. Many other libraries would list each group once for every broker.
     package static var needsSpareBrokers: Self { Self(rawValue: 1 << 12) }
+    /// A member's connection stays open after a commit for an unknown topic id. Java would repeat that commit for minutes.
+    package static var dropsStaleCommits: Self { Self(rawValue: 1 << 13) }
 }
 
 extension ClientTraits {
@@ -64,13 +67,13 @@ extension ClientTraits {
         // librdkafka's members follow their coordinator, although its other calls do not. It cannot list transactions.
         Row(
             names: ["*rdkafka", "confluent-kafka-*"], clientIDs: ["rdkafka*"],
-            traits: [following, .toleratesDuplicateListings, .neverHalfCloses]),
+            traits: [following, .toleratesDuplicateListings, .neverHalfCloses, .dropsStaleCommits]),
         // confluent-kafka-python uses librdkafka's version numbers. The other wrappers are not tested.
         Row(names: ["librdkafka", "confluent-kafka-python"], since: [2, 0, 2], traits: held),
         // These refresh their coordinator after any error. `kgo` is franz-go.
         Row(
             names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kafka-python-*", "aiokafka-*"],
-            traits: [following, notLibrdkafka, .toleratesDuplicateListings]),
+            traits: [following, notLibrdkafka, .toleratesDuplicateListings, .dropsStaleCommits]),
         // Older versions of the Python libraries are not tested with held heartbeats.
         Row(names: ["kafka-python"], since: [3, 0, 12], traits: held),
         Row(clientIDs: ["aiokafka-*"], since: [0, 14, 0], traits: held),
@@ -83,7 +86,9 @@ extension ClientTraits {
         // Martlet's commands, library and mirror.
         Row(
             names: ["martlet*"],
-            traits: [following, notLibrdkafka, .toleratesShortIntervals, .toleratesDuplicateListings, .knowsMartletAdmin]),
+            traits: [
+                following, notLibrdkafka, .toleratesShortIntervals, .toleratesDuplicateListings, .knowsMartletAdmin, .dropsStaleCommits,
+            ]),
     ]
 
     /// - Parameter software: nil if the client has sent no name.

@@ -140,12 +140,13 @@ def test_an_idempotent_producer_writes_once_and_in_order(martlet, kind):
     assert [b["sequence"] for b in kept] == [b["base"] for b in kept]
 
 
-@pytest.mark.parametrize("member, is_closed", [("member", True), ("", False)])
-def test_a_commit_for_a_deleted_topic_makes_a_member_refresh_its_metadata(martlet, member: str, is_closed: bool) -> None:
+@pytest.mark.parametrize("software, member, is_closed", [("apache-kafka-java", "m", True), ("unknown", "m", True), ("unknown", "", False), ("kgo", "m", False)])
+def test_a_commit_for_a_deleted_topic_makes_a_member_refresh_its_metadata(martlet, software: str, member: str, is_closed: bool) -> None:
     """Java repeats the commit after UNKNOWN_TOPIC_ID, and looks up the topic's id again only when it loses a connection."""
     topic = fresh("deleted")
     martlet.martlet("topics", "create", topic, "--partitions", "1")
     with contextlib.closing(Connection(martlet.address, "client")) as connection:
+        connection.call("ApiVersions", 3, {"ClientSoftwareName": software, "ClientSoftwareVersion": "4.3.0"})
         topic_id = connection.call("Metadata", 12, {"Topics": [{"Name": topic}]})["Topics"][0]["TopicId"]
         martlet.martlet("topics", "delete", topic)
         topics = [{"TopicId": topic_id, "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}]

@@ -84,7 +84,7 @@ struct OffsetCommitHandler: RequestHandler {
     /// commit with the old topic id for minutes, and consume nothing. Only a closed connection makes it ask for metadata.
     static func refreshStaleMetadata(of request: Request, _ message: OffsetCommitRequest, _ metadata: MetadataImage) {
         let connection = request.connection
-        guard request.version >= 10, !connection.isForwarded, !message.memberId.isEmpty,
+        guard request.version >= 10, !connection.isForwarded, !message.memberId.isEmpty, !connection.traits.contains(.dropsStaleCommits),
             message.topics.contains(where: { metadata.topicNames[$0.topicId] == nil })
         else { return }
         connection.finish(.server("the client commits offsets for an unknown topic id, and will refresh its metadata when it reconnects"))
