@@ -1,8 +1,10 @@
 """A node that is dead for longer than a restart takes: tools that ask every node of the list go on, and it is told that one is missing."""
 
 import json
+import struct
 import subprocess
 import time
+from collections.abc import Callable
 
 import pytest
 
@@ -11,7 +13,8 @@ from adapters.groups import ALL
 from harness.cluster import Cluster
 from harness.node import binary
 from harness.records import fresh
-from harness.wire import Wire
+from harness.waiting import until
+from harness.wire import Wire, string
 
 pytestmark = pytest.mark.measures(seconds=30)
 
@@ -62,3 +65,18 @@ def test_administrators_go_on_without_a_dead_node(new_cluster):
     assert "node 2 is down" in doctor.stdout, doctor.stdout + doctor.stderr
     victim.start()
     cluster.wait_healthy()
+
+
+def test_an_offline_partition_does_not_delay_an_unknown_client(new_cluster: Callable[..., Cluster]) -> None:
+    """A relay would wait 3 s for a leader, and hold back the connection's other responses."""
+    cluster = new_cluster()
+    with Wire(cluster.host, cluster.port) as wire:
+        assert wire.create_topic("single", 1, replicas=1) == 0
+    cluster.wait_healthy()
+    cluster.nodes[cluster.partitions("single")[0]["leader"] - 1].kill()
+    until("the partition is offline", lambda: cluster.partitions("single")[0]["leader"] < 0)
+    with Wire(cluster.host, cluster.port) as wire:
+        began = time.monotonic()
+        response = wire.call(2, 1, struct.pack(">ii", -1, 1) + string("single") + struct.pack(">iiq", 1, 0, -1))
+        assert time.monotonic() - began < 2
+        assert response.data[-18:-16] == struct.pack(">h", 6), "NOT_LEADER_OR_FOLLOWER"

@@ -96,6 +96,16 @@ final class CoordinatorRelay {
         return mayRepeat
     }
 
+    /// Whether the partition has no leader, and is not merely electing one. A forwarded request would wait for it in vain, and delay the
+    /// connection's other responses.
+    func hasOutage(topic: String, partition index: Int32) -> Bool {
+        let metadata = forwarder.cluster.metadata
+        guard let partitions = metadata.topics[topic]?.partitions, partitions.indices.contains(Int(index)) else { return false }
+        let partition = partitions[Int(index)]
+        guard forwarder.server(of: .partition(partition)) == nil else { return false }
+        return forwarder.liveCluster.standIn(for: partition, in: metadata, forwarder.cluster.presence) == nil
+    }
+
     /// Call when a request that may be repeated has missed its coordinator or leader.
     /// - Parameter isOvertaken: whether a later request may have taken effect on this node.
     /// - Returns: true if the whole request is forwarded instead, and its handler must not respond.

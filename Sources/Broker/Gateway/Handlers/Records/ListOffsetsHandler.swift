@@ -64,7 +64,10 @@ struct ListOffsetsHandler: RequestHandler, Unaudited {
             Self.look(engine, group, item, committedOnly: isolation == 1, mayFollow: mayFollow, done)
         } done: { (outcomes: [PartitionOutcome<OffsetOutcome>]) in
             // librdkafka passes these errors to an application that reads watermarks, so each pause would fail a reader of lag.
-            if !mayFollow, outcomes.contains(where: Self.hasMissedLeader), request.context.relay?.takesOver(request) == true { return }
+            if !mayFollow, let relay = request.context.relay, outcomes.contains(where: Self.hasMissedLeader) {
+                let hasOutage = items.contains { relay.hasOutage(topic: $0.topic, partition: $0.index) }
+                if !hasOutage, relay.takesOver(request) { return }
+            }
             var response = ListOffsetsResponse()
             for (item, outcome) in zip(items, outcomes) {
                 if response.topics.last?.name.hasSameBytes(as: item.topic) != true {
