@@ -11,6 +11,8 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
     case journal(JournalError)
     /// Synced data is gone, and the node cannot repair that from other nodes.
     case lostHistory(String, isAlone: Bool)
+    /// The device cannot read synced data. That may pass, so the node does not give the data up by itself.
+    case unreadableJournal(String)
     /// The data directory belongs to an earlier cluster epoch.
     case retiredDirectory
     case checkpoint(ImageCheckpointError)
@@ -42,6 +44,9 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
             "\(evidence). Acknowledged data is lost, and nodes repair that only from feature level \(FeatureLevel.journalWitnesses). "
                 + "If the other nodes have a majority without this one, start it with an empty data directory. Otherwise upgrade them, "
                 + "and start this node once with --accept-data-loss [data_lost]"
+        case .unreadableJournal(let evidence):
+            "\(evidence). If the disk recovers, start the node again. Otherwise start it once with --accept-data-loss: it then copies "
+                + "what it lacks from the other nodes, and loses the newest records of partitions that have no other replica [data_lost]"
         case .retiredDirectory:
             // [directory_retired] The cluster has continued without this data directory's history. Remedy: Start the node with its newer
             // directory or an empty one. To return to the old history instead, empty the other nodes and use `--accept-data-loss` once.

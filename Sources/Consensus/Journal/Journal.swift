@@ -97,6 +97,7 @@ public final class Journal: Sendable {
         if let loss = recovery.loss {
             guard acceptsLoss else { throw loss }
             if bridgesDamage, let repaired = try recovery.bridgeDamage(durable: durable ?? 0) { recovery = repaired }
+            if bridgesDamage { recovery.acceptGaps() }
         }
         if recovery.loss != nil { repairs = [try recovery.salvage()] }
         do throws(DiskError) {
@@ -104,6 +105,7 @@ public final class Journal: Sendable {
             if recovery.loss != nil || durable == nil { try mark?.remove() }
         } catch { throw JournalError(error) }
         let groups = try recovery.groups()
+        repairs += recovery.fillings(of: groups)
         var writer = try JournalWriter(recovery, limits: limits, random: random)
         writer.mark = mark
         if let written = try writer.write(repairs) { try writer.sync(written, clock: nil) }

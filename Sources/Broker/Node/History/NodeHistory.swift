@@ -69,6 +69,7 @@ package final class NodeHistory: Sendable {
         if case .lost(let error) = end.condition { evidence = error.description }
         if let evidence {
             guard mayLose else { throw .lostHistory(evidence, isAlone: isAlone) }
+            guard acceptsDataLoss || !end.isUnreadable else { throw .unreadableJournal(evidence) }
             noteLoss(evidence, flush: end.lastFlush)
             do throws(DiskError) { return try ledger.save() } catch { throw .disk(error) }
         }

@@ -14,15 +14,20 @@ public struct JournalEnd: Sendable {
     public var condition: Condition
     /// The number of the last flush that is kept.
     public var lastFlush: UInt64
+
+    /// Whether the loss is a block that the device has failed to read. Unlike wrong bytes, that may pass.
+    public var isUnreadable: Bool {
+        if case .lost(.damaged(_, _, let reason)) = condition { reason == SegmentScan.unreadable } else { false }
+    }
 }
 
 extension JournalRecovery {
-    /// Gives up only the damaged flushes, if that leaves no gap in any group's log.
+    /// Gives up only the damaged flushes, if the gaps that this leaves in the groups' logs can be filled.
     /// - Returns: the recovery of the repaired journal; nil if nothing was changed.
     func bridgeDamage(durable: UInt64) throws(JournalError) -> JournalRecovery? {
         var trial = JournalRecovery(disk: disk, directory: directory)
         try trial.scan(durable: durable, skipsDamage: true)
-        guard trial.loss == nil, !trial.skipped.isEmpty else { return nil }
+        guard trial.loss == nil || trial.hasOnlyFillableGaps, !trial.skipped.isEmpty else { return nil }
         do throws(DiskError) {
             for segment in Set(trial.skipped.map(\.segment)).sorted() {
                 try DamagedJournal(of: directory, on: disk).keep(path(segment), segment: segment, willBeReplaced: true)

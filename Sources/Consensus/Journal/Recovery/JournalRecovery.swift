@@ -27,6 +27,8 @@ struct JournalRecovery {
     private(set) var skipped: [DamagedSpan] = []
     /// The first proof that synced data is damaged or missing.
     private(set) var loss: JournalError?
+    /// Whether empty entries take the place of the missing ones. See ``acceptGaps()``.
+    private var fillsGaps = false
 
     init(disk: any Disk, directory: String) {
         self.disk = disk
@@ -105,6 +107,30 @@ struct JournalRecovery {
 
     private var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
 
+    /// Whether nothing is wrong but gaps that empty entries can fill. The metadata must have none, because its records depend on each other.
+    var hasOnlyFillableGaps: Bool {
+        guard case .inconsistent = loss else { return false }
+        return groupsWithGaps.allSatisfy { $0.group != .metadata && $0.hasOnlySmallGaps }
+    }
+
+    /// Skips the missing entries, as a replica skips one that it cannot apply. The later entries then keep their records and offsets.
+    mutating func acceptGaps() {
+        guard hasOnlyFillableGaps else { return }
+        loss = nil
+        fillsGaps = true
+    }
+
+    /// The first batch to write after ``acceptGaps()``: each log again, from its first gap on.
+    func fillings(of groups: [RaftGroupID: RecoveredGroup]) -> [JournalBatch] {
+        guard fillsGaps else { return [] }
+        var batch = JournalBatch(core: 0, id: nil, priority: .control)
+        for places in groupsWithGaps {
+            guard let gap = places.firstMissing, let entries = groups[places.group]?.entries else { continue }
+            batch.append(places.group, entries.filter { $0.index >= gap })
+        }
+        return [batch]
+    }
+
     /// Gives up what the loss has made unusable.
     /// - Returns: the first batch to write. It drops the entries that no longer continue their groups' logs.
     mutating func salvage() throws(JournalError) -> JournalBatch {
@@ -161,7 +187,7 @@ struct JournalRecovery {
         var wanted: [LiveEntryReader.Wanted] = []
         var counts = [Int](repeating: 0, count: index.places.count)
         for (slot, places) in index.places.enumerated() {
-            guard let places, !places.hasGap else { continue }
+            guard let places, fillsGaps || !places.hasGap else { continue }
             for place in places.entries { wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group)) }
             counts[slot] = places.entryCount
         }
@@ -182,8 +208,10 @@ struct JournalRecovery {
             recovered.hardState = places.hardState?.state
             recovered.released = places.released?.position ?? .zero
             recovered.entries = entries[slot]
-            if !places.hasGap {
+            if fillsGaps || !places.hasGap {
+                if places.hasGap { recovered.fillGaps() }
                 do { try recovered.resolve(places, with: &references) } catch { throw JournalError(error) }
+                if let gap = places.firstMissing { recovered.forgetReferences(from: gap) }
             }
             result[places.group] = recovered
         }
@@ -192,8 +220,18 @@ struct JournalRecovery {
 }
 
 extension GroupPlaces {
-    /// Whether an entry between the released ones and the last one is missing.
-    fileprivate var hasGap: Bool {
-        entries.indices.contains { entries[$0].first != ($0 == 0 ? releasedIndex : entries[$0 - 1].last).next }
+    /// A damaged block holds far fewer entries. A larger gap is what remains of a lost release.
+    private static let gapMax: UInt64 = 100_000
+
+    /// The index at which the record in this place of ``entries`` should begin.
+    private func expectedFirst(_ place: Int) -> LogIndex { (place == 0 ? releasedIndex : entries[place - 1].last).next }
+
+    /// The first entry that is missing between the released ones and the last one.
+    fileprivate var firstMissing: LogIndex? { entries.indices.first { entries[$0].first != expectedFirst($0) }.map(expectedFirst) }
+
+    fileprivate var hasGap: Bool { firstMissing != nil }
+
+    fileprivate var hasOnlySmallGaps: Bool {
+        entries.indices.allSatisfy { entries[$0].first.rawValue &- expectedFirst($0).rawValue <= Self.gapMax }
     }
 }

@@ -35,6 +35,8 @@ private struct Row {
     /// What three nodes may lose besides.
     var losesOnAll: Set<Loss> = []
     var faults = Set(FileFault.allCases)
+    /// A bad block may become readable again, so even a node with peers waits for the operator.
+    var readErrorNeedsConsent = false
 
     func matches(_ path: String) -> Bool { suffix.map { path.hasPrefix(prefix) && path.hasSuffix($0) } ?? (path == prefix) }
 }
@@ -78,10 +80,10 @@ private let table: [Row] = [
         name: "the journal's directory", prefix: "journal", alone: [.acceptLoss], onAll: [.recover], loses: [.lateRecords], faults: ofNames),
     Row(
         name: "a journal write that a checkpoint covers", prefix: "journal/", suffix: ".journal", text: "second", alone: [.acceptLoss],
-        onAll: [.recover], losesOnAll: [.lateRecords], faults: ofBytes),
+        onAll: [.recover], losesOnAll: [.lateRecords], faults: ofBytes, readErrorNeedsConsent: true),
     Row(
         name: "a journal write with the only copy", prefix: "journal/", suffix: ".journal", text: "in the journal", alone: [.acceptLoss],
-        onAll: [.recover], loses: [.lateRecords]),
+        onAll: [.recover], loses: [.lateRecords], readErrorNeedsConsent: true),
     Row(name: "the journal's preallocated zeros", prefix: "journal/", suffix: ".journal", text: "", faults: ofBytes),
     Row(name: "the journal's durable mark", prefix: "journal.durable"),
     Row(name: "a link of the journal", prefix: "journal.links/", suffix: ".log", faults: ofNames),
@@ -281,7 +283,8 @@ private final class Trial {
                 if fault.isPermission {
                     #expect(trial.remedies.allSatisfy { $0 == .removeCause }, cell)
                 } else {
-                    #expect(trial.remedies == (hasCopy ? [] : scope == .allThree ? row.onAll : row.alone), cell)
+                    let consent: [Remedy] = fault == .badBlock && row.readErrorNeedsConsent && scope != .singleNode ? [.acceptLoss] : []
+                    #expect(trial.remedies == consent + (hasCopy ? [] : scope == .allThree ? row.onAll : row.alone), cell)
                 }
                 try trial.expectData(
                     losing: hasCopy || fault.isPermission ? [] : row.loses.union(scope == .allThree ? row.losesOnAll : []), cell)
