@@ -135,7 +135,9 @@ def test_a_cluster_repairs_journals_and_identities_and_names_the_node_that_rebui
     until("the node has the records", lambda: VALUES[10] in journal.read_bytes())
     first.kill()
     break_block(first, journal, journal.read_bytes().index(VALUES[10]))
-    first.start()
+    first.launch()
+    expect_stop(first, "If the disk recovers, start the node again")
+    start_with_consent(first)
     assert first.says("the disk cannot read a block") and first.says("vote again")
     first.environment.clear()
     wait_for_healthy_status(first)
@@ -162,6 +164,62 @@ def test_a_cluster_repairs_journals_and_identities_and_names_the_node_that_rebui
     wait_for_healthy_status(first)
     write(cluster.address, [b"late"])
     expect(cluster.address, [*VALUES, b"late"])
+
+
+def test_a_read_error_that_passes_costs_a_sole_replica_nothing(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster()
+    fill(cluster.nodes[0])
+    owner = cluster.leader("t", 0)
+    until("the nodes witness each other", (data(owner) / "history/checkpoint").exists)
+    owner.kill()
+    [journal] = data(owner).glob("journal/*.journal")
+    break_block(owner, journal, journal.read_bytes().index(VALUES[10]))
+    owner.launch()
+    expect_stop(owner, "If the disk recovers, start the node again")
+    owner.environment.clear()
+    owner.start()
+    expect(cluster.address, VALUES)
+
+
+@pytest.mark.parametrize("remedy", ["copy the files", "give up the records"])
+def test_no_manifest_is_rebuilt_while_a_lagging_replica_has_more_records(new_cluster: Callable[..., Cluster], remedy: str) -> None:
+    cluster = new_cluster()
+    first, second, lagging = cluster.nodes
+    fill(first, replicas=3)
+    until("the last node has the records", lambda: any(VALUES[-1] in log.read_bytes() for log in data(lagging).glob("partitions/*/*.log")))
+    assert lagging.stop() == 0
+    write(first.address, [b"missed"])
+    for node in (first, second):
+        assert node.stop() == 0
+        shutil.rmtree(next(data(node).glob("partitions/*")))
+    [directory] = data(lagging).glob("partitions/*")
+    for node in cluster.nodes:
+        node.launch()
+    for node in cluster.nodes:
+        node.wait_ready()
+
+    def advised(pattern: str) -> Node:
+        found = until(pattern, lambda: re.search(pattern, lagging.martlet("cluster", "status", status=None)), pause=0.3)
+        return cluster.nodes[int(found[1]) - 1]
+
+    stopped = advised(r"node 3 has the most records but lacks the last entries: stop node (\d)")
+    if remedy == "give up the records":
+        stopped = lagging
+    assert stopped.stop() == 0
+    if stopped is lagging:
+        directory.rename(lagging.directory / "given-up")
+    else:
+        target = data(stopped) / "partitions" / directory.name
+        target.mkdir(exist_ok=True)
+        for log in directory.glob("*.log"):
+            shutil.copy(log, target)
+    stopped.start()
+    builder = advised(r"data directory of node (\d), which has the most records")
+    assert builder.stop() == 0
+    start_with_consent(builder)
+    wait_for_healthy_status(first)
+    write(cluster.address, [b"late"])
+    expect(cluster.address, [b"late"] if stopped is lagging else [*VALUES, b"late"])
 
 
 def test_a_rebuild_keeps_the_damaged_file_and_serves_its_other_batches(new_node: NewNode) -> None:
