@@ -57,8 +57,8 @@ package final class DataDirectoryWatch: Sendable {
         node.checkpointAll(until: deadline) { environment.crash(reason) }
     }
 
-    // [data_removed] Files of the data directory were removed while the node was running. Remedy: Find what removes them, and start the node
-    // again. See docs/operate/recovery.md.
+    // [data_removed] Files of the data directory were removed while the node was running. Remedy: Find what removes them, and start the
+    // node again. See docs/operate/recovery.md.
     private static func describeRemoval(of path: String) -> String {
         "`\(path)` was removed from the data directory while this node was running: stop whatever removes files there, and start this "
             + "node again. If the directory was emptied and no other node has the data, restore a backup first [data_removed]"

@@ -197,7 +197,8 @@ public final class Journal: Sendable {
 
     public var offlineGroups: Set<RaftGroupID> { shared.withLock { $0.offline } }
 
-    /// The path of a segment file that the journal needs, but that has lost its name. What was written to it ends with this process. Blocks.
+    /// The path of a segment file that the journal needs, but that has lost its name. What was written to it ends with this process.
+    /// Blocks.
     public func findMissingFile() throws(DiskError) -> String? {
         for path in writer.withLock({ $0.segmentPaths }) where try !disk.exists(path) {
             // The file may have been recycled meanwhile.

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
+from harness.admin import Metrics, ask
 from harness.cluster import Cluster
 from harness.health import problems, run
 from harness.node import ROOT, Node
-from harness.admin import Metrics, ask
 from harness.provider import AUDIENCE, ISSUER, Provider
 from harness.waiting import until
 

@@ -107,7 +107,8 @@ struct JournalRecovery {
 
     private var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
 
-    /// Whether nothing is wrong but gaps that empty entries can fill. The metadata must have none, because its records depend on each other.
+    /// Whether nothing is wrong but gaps that empty entries can fill. The metadata must have none, because its records depend on each
+    /// other.
     var hasOnlyFillableGaps: Bool {
         guard case .inconsistent = loss else { return false }
         return groupsWithGaps.allSatisfy { $0.group != .metadata && $0.hasOnlySmallGaps }
