@@ -17,8 +17,8 @@ import subprocess
 import sys
 from collections.abc import Iterable
 
-BUDGET_SECONDS = 22 * 60
-"""What remains of 70 minutes on two slow cores, after the builds, scripts/test and the slow Swift tests (about 46), and 2 to spare."""
+BUDGET_SECONDS = 23 * 60
+"""What remains of 70 minutes on two slow cores, after the builds, scripts/test and the slow Swift tests (about 46), and 1 to spare."""
 
 RECENT_COMMITS = 100
 """A fresh clone does not say which commits are new. A push of this many, with all its merged branches, is covered."""
