@@ -51,11 +51,13 @@ def floor(library: str, kills: int, how: str) -> list[float]:
 
 
 def away(cluster: Cluster, victim: Node, how: str) -> None:
-    """The node no longer coordinates: it is killed, stopped or drained."""
+    """The node no longer coordinates: it is killed, stopped, frozen or drained."""
     if how == "drain":
         administer(cluster, "drain", victim)
     elif how == "SIGTERM":
         victim.stop()
+    elif how == "SIGSTOP":
+        cluster.pause(victim)
     else:
         victim.kill()
 
@@ -64,6 +66,8 @@ def back(cluster: Cluster, victim: Node, how: str) -> None:
     """It may coordinate again."""
     if how == "drain":
         administer(cluster, "activate", victim)
+    elif how == "SIGSTOP":
+        cluster.resume(victim)
     else:
         victim.start()
     cluster.wait_healthy()
@@ -94,7 +98,7 @@ def commits(cluster: Cluster, library: str, kills: int, how: str) -> list[float]
             longest.append(max(gaps(members, began)))
             errors = [e for member in members for e in member.errors()]
             # A graceful stop must cause no error in the application.
-            if how != "SIGKILL":
+            if how not in ("SIGKILL", "SIGSTOP"):
                 errors += [e["what"] for member in members for e in member.all("refused")]
             assert not errors, errors[:3]
         assert [member.generation() for member in members] == generations, "somebody rebalanced"
@@ -135,6 +139,7 @@ def main() -> None:
     parser.add_argument("--library", default="confluent", choices=["confluent", "kafka-python", "aiokafka", "java", "java-2.6"])
     how = parser.add_mutually_exclusive_group()
     how.add_argument("--graceful", dest="how", action="store_const", const="SIGTERM", default="SIGKILL", help="stop the node with SIGTERM")
+    how.add_argument("--freeze", dest="how", action="store_const", const="SIGSTOP", help="freeze the node with SIGSTOP")
     how.add_argument("--drain", dest="how", action="store_const", const="drain", help="have its leaderships moved by `martlet cluster drain`")
     parser.add_argument("--transactions", action="store_true", help="of a program that reads, changes and writes, and its transactions' coordinator")
     parser.add_argument("--floor", action="store_true", help="measure the library with a stand-in that fails over at once")
