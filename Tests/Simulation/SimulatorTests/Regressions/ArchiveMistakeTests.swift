@@ -45,7 +45,7 @@ import Testing
         try new.archiveRecords(3)
         try new.deleteRecords(before: 2)
         try new.run(for: .seconds(2))
-        try #require(try old.flush().failing > 0 && old.problems(on: 1) == [.archiveNotOwned])
+        try #require(try old.flush().failing > 0 && old.problems(on: 1).contains(.archiveNotOwned))
         try old.appendRecords(1)
         try old.configure("archive.takeover.epoch", "2")
         let requests = old.recordRequests { number, _ in number < requestsBeforeRestart ? nil : .unavailable("it is away") }

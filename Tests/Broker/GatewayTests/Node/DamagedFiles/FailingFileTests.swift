@@ -12,8 +12,6 @@ import Testing
 /// Files that fail while a node runs, and damage to several files at once.
 @Suite struct FailingFileTests {
     private static let records = SmallCluster.early + SmallCluster.late
-    /// A third of what the tests write. The journal acts on its limit of 128 KiB only every 16 flushes.
-    private static let journalBytesMax: Int64 = 400_000
 
     private func start(nodes: Int32, damage: (Int32, SimulatedDisk) throws -> Void = { _, _ in }) throws -> SmallCluster {
         let disks = try SmallCluster.prepare(nodes: nodes)
@@ -38,6 +36,16 @@ import Testing
         for number in 0..<150 { try cluster.commit(Int64(number), group: String(repeating: "g", count: 4000)) }
     }
 
+    /// The journal acts on its limit only every 16 flushes, so its size varies. One that is pinned grows by 600 kB in each round.
+    private func expectBoundedJournal(in cluster: SmallCluster) throws {
+        var sizes: [Int64] = []
+        for _ in 0..<6 {
+            try commitOften(in: cluster)
+            sizes.append(try journalBytes(on: 1, of: cluster))
+        }
+        #expect(sizes.allSatisfy { $0 < sizes[0] + 300_000 }, "\(sizes)")
+    }
+
     // MARK: - Checkpoints
 
     @Test(.slow, arguments: [1, 3] as [Int32], [true, false])
@@ -51,9 +59,7 @@ import Testing
         #expect(cluster.messages.map(\.node) == [1])
         #expect(cluster.messages.first?.text.contains("partition t-0 is offline (its checkpoints keep failing") == true)
         #expect(try cluster.tryWrite("meanwhile") == (nodes == 3))
-        try commitOften(in: cluster)
-        let bytes = try journalBytes(on: 1, of: cluster)
-        #expect(bytes < Self.journalBytesMax)
+        try expectBoundedJournal(in: cluster)
 
         if isKilled { try cluster.restart(1, checkpoints: false) }
         try cluster.disk(of: 1).faults = .none
@@ -73,13 +79,12 @@ import Testing
         try cluster.fixture.run(until: "the checkpoint is repeated") { cluster.replica(on: 1)?.isCoveredByCheckpoint == true }
     }
 
-    @Test func metadataWhoseCheckpointsFailDoesNotPinTheJournal() throws {
+    @Test(.slow) func metadataWhoseCheckpointsFailDoesNotPinTheJournal() throws {
         let cluster = try start(nodes: 1) { _, disk in disk.faults.unwritable = ["metadata"] }
         try cluster.awaitHealth()
         for _ in 0..<2 { try commitOften(in: cluster) }
         try #require(cluster.replica(of: .metadata, on: 1)?.hasFailedCheckpoint == true)
-        let bytes = try journalBytes(on: 1, of: cluster)
-        #expect(bytes < Self.journalBytesMax)
+        try expectBoundedJournal(in: cluster)
         try cluster.disk(of: 1).faults = .none
         try cluster.fixture.run(until: "the checkpoint is repeated") { cluster.replica(of: .metadata, on: 1)?.hasFailedCheckpoint == false }
     }
