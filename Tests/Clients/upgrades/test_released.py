@@ -204,7 +204,9 @@ def test_the_stored_offset_history_is_there_and_undoes_its_reset(new_node: Calla
     assert [found[key] for key in ("current", "entries")] == [expected[key] for key in ("current", "entries")]
     node.martlet("groups", "undo-reset", "ledger-audit", "--execute")
     offsets = contents(node.address)["groups"]["ledger-audit"]
-    assert [offset for _, _, offset, _ in offsets] == [each["committed"] for each in expected["entries"][0]["partitions"]]
+    # In 0.7.0's data, one partition had no offset before the reset.
+    before = {each["partition"]: each["committed"] for each in expected["entries"][0]["partitions"] if "committed" in each}
+    assert before and {partition: offset for _, partition, offset, _ in offsets} == before
 
 
 class Commits:
