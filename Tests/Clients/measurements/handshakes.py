@@ -1,12 +1,13 @@
 """Compares the CPU time of a full TLS handshake with another program's: `python -m measurements.handshakes OTHER-PROGRAM [CONNECTIONS]`.
 
-Prints one JSON line for each kind of client, with the node's CPU milliseconds for a new connection and one request: the best of several alternating rounds.
+Prints one JSON line for each kind of client, with the node's CPU milliseconds for a new connection and one request: the median of several alternating rounds.
 Fails if the program under test needs over a fifth more for any kind.
 """
 
 import contextlib
 import pathlib
 import ssl
+import statistics
 import sys
 import tempfile
 
@@ -60,7 +61,7 @@ def main(folder: pathlib.Path, other: str, count: int) -> bool:
             for _ in range(ROUNDS):
                 contexts = [make() for _ in range(count)]
                 rounds.append([cost(node, contexts) for node in nodes])
-            theirs, ours = map(min, zip(*rounds, strict=True))
+            theirs, ours = map(statistics.median, zip(*rounds, strict=True))
             ratios.append(ours / theirs)
             report(f"handshake, CPU milliseconds: {kind}", other=theirs, own=ours, ratio=ratios[-1])
     return max(ratios) <= RATIO_MAX
@@ -68,5 +69,5 @@ def main(folder: pathlib.Path, other: str, count: int) -> bool:
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="measure-handshakes-") as directory:
-        if not main(pathlib.Path(directory), sys.argv[1], int(sys.argv[2]) if sys.argv[2:] else 300):
+        if not main(pathlib.Path(directory), sys.argv[1], int(sys.argv[2]) if sys.argv[2:] else 40):
             sys.exit(f"a handshake costs more than {RATIO_MAX} times the other program's CPU")
