@@ -1,8 +1,7 @@
 // The only file that compares a client's software name or client id (`scripts/check`).
 //
 // Applications rename their library, and proxies hide its name. So a client without traits gets the behaviour that is safe for every
-// library, and a recognized name only selects a speed-up. No behaviour suits all for `needsSpareBrokers`, nor for the way in which
-// Java acknowledges assignments (`toleratesShortIntervals`).
+// library, and a recognized name only selects a speed-up.
 
 /// What a client library is known to tolerate.
 package struct ClientTraits: OptionSet, Sendable {
@@ -15,6 +14,7 @@ package struct ClientTraits: OptionSet, Sendable {
     /// The same for static members, which close without leaving.
     package static var toleratesHeldStaticHeartbeats: Self { Self(rawValue: 1 << 1) }
     /// Members of the newer group protocols get short intervals and held heartbeats. Others may time out after one interval.
+    /// At that pace, the next assignment often overtakes an acknowledgement, so these members must confirm every revocation.
     package static var toleratesShortIntervals: Self { Self(rawValue: 1 << 2) }
     /// Classic members find a new coordinator without rejoining, so they need no relay.
     package static var membersFollowCoordinator: Self { Self(rawValue: 1 << 3) }
@@ -35,8 +35,8 @@ package struct ClientTraits: OptionSet, Sendable {
     package static var neverHalfCloses: Self { Self(rawValue: 1 << 10) }
     /// ApiVersions lists Martlet's private API, even on a node that is cut off.
     package static var knowsMartletAdmin: Self { Self(rawValue: 1 << 11) }
-    /// A single-address listener lists spare brokers. Many other libraries would list each group once for every broker.
-    package static var needsSpareBrokers: Self { Self(rawValue: 1 << 12) }
+    /// A single-address listener lists no spare brokers, each of which costs a connection when the client lists groups.
+    package static var toleratesOneBroker: Self { Self(rawValue: 1 << 12) }
     /// A member's connection stays open after a commit for an unknown topic id. Java would repeat that commit for minutes.
     package static var dropsStaleCommits: Self { Self(rawValue: 1 << 13) }
 }
@@ -51,12 +51,14 @@ extension ClientTraits {
         var exceptClientID: String?
         /// The oldest version with these traits.
         var since: [Int] = []
+        /// The oldest version without them.
+        var before = [Int.max]
         var traits: ClientTraits
     }
 
     private static var following: Self { [.membersFollowCoordinator, .reconnectsPromptly] }
     private static var held: Self { [.toleratesHeldHeartbeats, .toleratesHeldStaticHeartbeats] }
-    private static var notLibrdkafka: Self { [.retriesElsewhere, .toleratesEarlyUnlisting, .neverHalfCloses] }
+    private static var notLibrdkafka: Self { [.retriesElsewhere, .toleratesEarlyUnlisting, .neverHalfCloses, .toleratesOneBroker] }
 
     /// A client has the traits of all rows that match. `test_heartbeats.py` tests the held heartbeats with the real libraries.
     private static let table: [Row] = [
@@ -70,6 +72,8 @@ extension ClientTraits {
             traits: [following, .toleratesDuplicateListings, .neverHalfCloses, .dropsStaleCommits]),
         // confluent-kafka-python uses librdkafka's version numbers. The other wrappers are not tested.
         Row(names: ["librdkafka", "confluent-kafka-python"], since: [2, 0, 2], traits: held),
+        // From 2.15 on, librdkafka discards all brokers when each has lost its connection. Other wrappers send their own versions.
+        Row(names: ["librdkafka", "confluent-kafka-python", "confluent-kafka-go"], before: [2, 15], traits: .toleratesOneBroker),
         // These refresh their coordinator after any error. `kgo` is franz-go.
         Row(
             names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kafka-python-*", "aiokafka-*"],
@@ -95,17 +99,10 @@ extension ClientTraits {
     package init(software: (name: String, version: String)?, clientID: String) {
         self = []
         let version = Self.numbers(in: (software?.version ?? clientID)[...])
-        for row in Self.table where !version.lexicographicallyPrecedes(row.since) {
+        for row in Self.table where !version.lexicographicallyPrecedes(row.since) && version.lexicographicallyPrecedes(row.before) {
             let isMatch = software.map { row.names.contains(where: $0.name.fits) } ?? row.clientIDs.contains(where: clientID.fits)
             if isMatch, row.exceptClientID.map(clientID.fits) != true { formUnion(row.traits) }
         }
-        // From 2.15 on, librdkafka discards all brokers when each has lost its connection. Wrappers of any name send versions such as
-        // `1.9.0-librdkafka-2.16.0`.
-        guard let software else { return }
-        let words = software.version.split(separator: "-")
-        let isWrapper = software.name.fits("*rdkafka") || software.name.fits("confluent-kafka-*")
-        let wrapped = zip(words, words.dropFirst()).filter { $0.0.hasSuffix("rdkafka") }.last?.1 ?? (isWrapper ? words.first : nil)
-        if let wrapped, !Self.numbers(in: wrapped).lexicographicallyPrecedes([2, 15]) { insert(.needsSpareBrokers) }
     }
 
     /// Whether this is the default client id of a library that lacks ``reconnectsPromptly``.

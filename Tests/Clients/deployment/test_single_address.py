@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator
 
 import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from adapters.base import Client, ClientError
 from adapters.confluent import Confluent
@@ -25,6 +26,7 @@ from harness.health import doctor, kinds
 from harness.load import ConfluentLoad, IdempotentSaramaLoad, JavaLoad, KafkaPythonLoad, Load
 from harness.logins import SCRAM_256, Login
 from harness.members import Group
+from harness.name_hiding import NameHidingProxy
 from harness.node import NODES, ROOT, Node, binary, free_ports
 from harness.records import Record, fresh
 from harness.released import V0_2
@@ -229,6 +231,38 @@ def test_a_node_that_was_paused_does_not_forward_an_old_request(tmp_path: pathli
             assert closed == [True, True]
     finally:
         cluster.end()
+
+
+@pytest.mark.parametrize("name", ["renamed", "nameless"])
+def test_librdkafka_under_any_name_outlives_its_entry_node(balancer: Balancer, name: str) -> None:
+    """With one broker, it would discard that broker, and keep it in its cache of coordinators."""
+    topic, group = create_topic(balancer.cluster, name, 1), fresh(name)
+    settings = {"bootstrap.servers": balancer.address, "client.id": "app", "client.software.name": "ClickHouse", "client.software.version": "v25.8.1"}
+    with contextlib.closing(NameHidingProxy(balancer.host, [balancer.port])) as proxy:
+        if name == "nameless":
+            settings["bootstrap.servers"] = proxy.address
+        producer = Producer({**settings, "transactional.id": group})
+        with contextlib.closing(Consumer({**settings, "group.id": group})) as consumer:
+            metadata = consumer.consumer_group_metadata()
+        producer.init_transactions(DEADLINE)
+        assert len(producer.list_topics(topic, DEADLINE).brokers) == 8
+
+        def commit(offset: int) -> None:
+            producer.begin_transaction()
+            producer.produce(topic, b"result")
+            producer.send_offsets_to_transaction([TopicPartition(topic, 0, offset)], metadata, DEADLINE)
+            producer.commit_transaction(DEADLINE)
+
+        commit(0)
+        for offset, node in enumerate(balancer.cluster.nodes, 1):
+            node.kill()
+            try:
+                until("HAProxy avoids the node", lambda: not balancer.uses(node))  # noqa: B023
+                commit(offset)
+            finally:
+                node.start()
+            until("HAProxy uses the node again", lambda: balancer.uses(node))  # noqa: B023
+            balancer.cluster.wait_healthy()
 
 
 def test_nothing_is_lost_duplicated_or_reordered_while_nodes_are_killed_and_paused(balancer: Balancer) -> None:

@@ -33,7 +33,10 @@ import Testing
         #expect(!traits("apache-kafka-java", "4.3.0", clientID: "app-StreamThread-1-consumer").contains(.toleratesHeldHeartbeats))
     }
 
-    @Test func aWrapperOfAnyNameShowsItsLibrdkafkaInItsVersion() {
-        #expect(traits("karafka", "v2.5.0-rdkafka-ruby-v0.22.0-librdkafka-v2.16.1") == .needsSpareBrokers)
+    @Test func librdkafkaToleratesOneBrokerOnlyInVersionsThatKeepIt() {
+        #expect(traits("librdkafka", "2.14.9").contains(.toleratesOneBroker))
+        #expect(!traits("librdkafka", "2.15.0-RC1").contains(.toleratesOneBroker))
+        #expect(!traits("confluent-kafka-javascript", "1.9.0-librdkafka-2.16.0").contains(.toleratesOneBroker))
+        #expect(!ClientTraits(software: nil, clientID: "rdkafka").contains(.toleratesOneBroker))
     }
 }

@@ -109,7 +109,7 @@ struct CreateTopicsHandler: RequestHandler {
         var creation = TopicCreation(topic, id: topicCreator.newTopicID())
         creation.configs = PublishingTargets(access: accessControl.access(of: request)).attributed(creation.configs)
         // The client has counted the brokers, and wants a replica on each.
-        if creation.replicationFactor == ClusterState.singleAddressIDs.count, cluster.listsSpareBrokers(for: request) {
+        if creation.replicationFactor == ClusterState.singleAddressIDs.count, cluster.mayListSpareBrokers(for: request) {
             creation.replicationFactor = min(creation.replicationFactor, Int16(clamping: cluster.metadata.nodes.count))
         }
         let assignments = creation.assignments

@@ -127,10 +127,10 @@ package final class ClusterState {
         return node.rawValue
     }
 
-    /// Whether the client sees all of ``singleAddressIDs``. Fewer than three nodes survive no failure anyway.
-    package func listsSpareBrokers(for request: Request) -> Bool {
+    /// Whether the client may see all of ``singleAddressIDs``. Fewer than three nodes survive no failure anyway.
+    package func mayListSpareBrokers(for request: Request) -> Bool {
         localNode.isSingleAddress(request.context.listener) && metadata.nodes.count >= 3
-            && request.connection.traits.contains(.needsSpareBrokers)
+            && !request.connection.traits.contains(.toleratesOneBroker)
     }
 
     /// Whether a client that wants this broker has reached the right node.
@@ -159,7 +159,8 @@ package final class ClusterState {
     ///   - keepsSilent: whether to include an unresponsive node for as long as Kafka does, whatever the client.
     package func nodes(listedFor request: Request, withAbsent: Bool = false, keepsSilent: Bool = false) -> [ListedNode] {
         if let broker = singleBroker(for: request) {
-            guard listsSpareBrokers(for: request) else { return [broker] }
+            // Only a client that bootstraps again (KIP-1102) discards its brokers. Older ones would list each group once for every broker.
+            guard request.apiKey == .metadata, request.version >= 13, mayListSpareBrokers(for: request) else { return [broker] }
             return Self.singleAddressIDs.map { id in
                 var listed = broker
                 listed.record.id = id

@@ -59,15 +59,16 @@ import Testing
         #expect(codes == [.notLeaderOrFollower, .none, .notLeaderOrFollower, .none])
     }
 
-    @Test func aSingleAddressHasSpareBrokersOnlyForRecentLibrdkafka() throws {
+    @Test func aSingleAddressHasSpareBrokersForEveryClientThatMayDiscardItsOnlyOne() throws {
         let nodes = try SingleAddressCluster()
         for (name, version, count) in [
             ("librdkafka", "2.16.0", 8), ("confluent-kafka-python", "2.16.0-rdkafka-2.16.0", 8), ("any", "1.0-librdkafka-2.15.1", 8),
-            ("librdkafka", "2.14.0", 1), ("node-rdkafka", "3.6.0-librdkafka-2.12.0", 1), ("apache-kafka-java", "4.3.0", 1), ("any", "9", 1),
+            ("librdkafka", "2.14.0", 1), ("apache-kafka-java", "4.3.0", 1), ("ClickHouse", "v25.8.1", 8), ("", "hidden", 8),
         ] {
             let client = try nodes.connect(to: 1)
-            _ = try client.send(hello(name, version), version: 3)
-            #expect(try metadata(client).brokers.count == count, "\(name) \(version)")
+            _ = try client.send(hello(name, version), version: name.isEmpty ? 2 : 3)
+            #expect(try client.send(MetadataRequest(), version: 13).brokers.count == count, "\(name) \(version)")
+            #expect(try metadata(client).brokers.count == 1, "a client with an older version never bootstraps again")
             try create("\(name)-\(version)", replicas: Int16(count), on: client)
         }
     }
