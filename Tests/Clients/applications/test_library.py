@@ -1,6 +1,5 @@
 """The Swift library, through the program in Examples/Lines. MARTLET_EXAMPLE names another build of it."""
 
-import os
 import pathlib
 import subprocess
 import threading
@@ -13,7 +12,7 @@ from harness.acls import ALICE, CONFIG, acls, add_users
 from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.members import Group
-from harness.node import ROOT, Node
+from harness.node import ROOT, Node, example
 from harness.records import fresh
 from harness.transforming import Transformation
 from harness.waiting import DEADLINE
@@ -25,8 +24,7 @@ class Lines:
     """One run of the example."""
 
     def __init__(self, *words: str):
-        program = os.environ.get("MARTLET_EXAMPLE", ROOT / ".build/release/lines-example")
-        self.process = subprocess.Popen([program, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.process = subprocess.Popen([example(), *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.said: list[str] = []
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()

@@ -38,6 +38,11 @@ def binary() -> str:
     return str(built)
 
 
+def example() -> str:
+    """The program in Examples/Lines, which uses the Swift library: MARTLET_EXAMPLE, else the one that scripts/build has made."""
+    return os.environ.get("MARTLET_EXAMPLE", str(ROOT / ".build/release/lines-example"))
+
+
 @functools.cache
 def options(program: str) -> str:
     """The help of `serve`, to see what this build can be told."""

@@ -1,6 +1,7 @@
 """An outgoing connection sends nothing to a server whose certificate is not for the name that was dialled."""
 
 import contextlib
+import os
 import pathlib
 import subprocess
 from collections.abc import Callable, Iterator
@@ -8,7 +9,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from harness import pki, store
-from harness.node import Node, binary, free_ports
+from harness.node import Node, binary, example, free_ports
 from harness.pki import Certificate, Recorder
 from harness.provider import AUDIENCE, ISSUER
 from harness.waiting import DEADLINE, until
@@ -61,7 +62,35 @@ def object_store(folder: pathlib.Path, address: str, trust: str) -> contextlib.A
     return running(folder, {"archive": "s3://records/test", "archive.endpoint": f"https://{address}"}, AWS_CA_BUNDLE=trust, **store.VARIABLES)
 
 
-@pytest.mark.parametrize("dial", [command, mirror, token_keys, object_store])
+@contextlib.contextmanager
+def seaweedmq_broker(folder: pathlib.Path, address: str, trust: str) -> Iterator[None]:
+    config = {"seaweedmq.broker": f"SSL://{address}", "seaweedmq.filer": f"127.0.0.1:{free_ports(1)[0]}", "seaweedmq.tls.ca": trust}
+    with running(folder, config) as node:
+        node.wait_ready()
+        node.martlet("topics", "create", "orders", "--partitions", "1", "--config", "seaweedmq.topic=shop/orders")
+        node.martlet("produce", "orders", stdin="first order\n")
+        yield
+
+
+@contextlib.contextmanager
+def seaweedmq_filer(folder: pathlib.Path, address: str, trust: str) -> Iterator[None]:
+    config = {"seaweedmq.broker": f"127.0.0.1:{free_ports(1)[0]}", "seaweedmq.filer": f"https://{address}", "seaweedmq.tls.ca": trust}
+    with running(folder, config) as node:
+        node.wait_ready()
+        node.martlet("mirror", "create", "weed", "--from", "seaweedmq://shop", "--topics", "orders", "--timeout", "2", status=None)
+        yield
+
+
+@contextlib.contextmanager
+def library(folder: pathlib.Path, address: str, trust: str) -> Iterator[None]:
+    with subprocess.Popen([example(), address, "create", "orders"], env=os.environ | {"LINES_CA": trust}) as program:
+        try:
+            yield
+        finally:
+            program.kill()
+
+
+@pytest.mark.parametrize("dial", [command, mirror, token_keys, object_store, seaweedmq_broker, seaweedmq_filer, library])
 @pytest.mark.parametrize(("host", "is_accepted"), [("localhost", False), ("127.0.0.1", True)])
 def test_a_certificate_for_an_address_passes_only_for_that_address(
     tmp_path: pathlib.Path, dial: Callable[..., contextlib.AbstractContextManager[object]], host: str, is_accepted: bool

@@ -68,6 +68,16 @@ private struct Listener {
     #expect(openings == 2)
 }
 
+@Test(.realTime) func everyCallOfABrokerHasAUserAgent() async throws {
+    let seaweed = try await StandIn()
+    defer { seaweed.close() }
+    var listener = Listener(seaweed.publisher())
+    listener.send(0..<1)
+    #expect(await listener.next { $0 == .taken(before: 1) } == .taken(before: 1))
+    let userAgents = seaweed.disk.withLock { $0.userAgents }
+    #expect(userAgents == ["Martlet"])
+}
+
 @Test(.realTime) func morePartitionsThanAConnectionAllowsArePublished() async throws {
     let seaweed = try await StandIn(streamsMax: 8)
     defer { seaweed.close() }

@@ -37,6 +37,7 @@ final class StandIn: Sendable {
         var generation: Int64 = 1_798_147_000_000_000_000
         var makings = 0
         var openings = 0
+        var userAgents: Set<String> = []
         /// By range's beginning: what is in memory, and the files.
         var buffers: [Int32: [MQPublishRequest.Record]] = [:]
         var files: [Int32: [(name: String, highest: Int64?, content: ByteBuffer)]] = [:]
@@ -153,6 +154,7 @@ private final class BrokerCall: ChannelInboundHandler {
         switch unwrapInboundIn(data) {
         case .headers(let part):
             path = part.headers.first(name: ":path") ?? ""
+            owner.disk.withLock { _ = $0.userAgents.insert(part.headers.first(name: "user-agent") ?? "") }
             context.writeAndFlush(wrapOutboundOut(.headers(.init(headers: [":status": "200"]))), promise: nil)
         case .data(let part):
             guard case .byteBuffer(let bytes) = part.data else { return }
