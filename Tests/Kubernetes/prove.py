@@ -16,6 +16,7 @@ from installation import Development, Manual
 from machines import DownPod, LostMachine, Throttling
 from operations import Operations
 from release import Failure, Release
+from revocation import Revocation
 from rotation import Rotation
 from scenario import Options, Scenario, Tally
 from undo import Authentication, Declarations, Pods, Replicas
@@ -30,6 +31,7 @@ SCENARIOS: dict[str, type[Scenario]] = {
     "declarations": Declarations,
     "replicas": Replicas,
     "rotation": Rotation,
+    "revocation": Revocation,
     "former-chart": FormerChart,
     "down-pod": DownPod,
     "throttling": Throttling,
