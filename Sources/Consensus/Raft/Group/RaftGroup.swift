@@ -109,3 +109,289 @@ public struct RaftGroup: Sendable {
         if membership.current.isSingleVoter(id) { campaign() }
     }
 }
+
+/// The entry point for incoming messages.
+extension RaftGroup {
+    /// Handles a message. No input can cause a trap: a misaddressed or malformed message is dropped.
+    /// - Parameter resends: false if the sender cannot store entries now. Its heartbeat response then shows only that it is alive.
+    /// - Parameter isEager: the sender uses entries before it can acknowledge them. Each heartbeat response then gets it another append.
+    public mutating func step(_ message: RaftMessage, resends: Bool = true, isEager: Bool = false) {
+        guard violation == nil, message.to == id, message.from != id, message.term < .limit else { return }
+        if leaseRefuses(message) { return }
+        switch message.kind {
+        case .preVote(let last):
+            return receivePreVote(message, last: last)
+        case .preVoteResponse(true):
+            // A grant carries the term of the planned campaign. Ignore grants from earlier pre-votes.
+            if role == .preCandidate && message.term == term.next { receiveBallot(from: message.from, granted: true) }
+            return
+        default: break
+        }
+        if message.term < term { return refuseOldTerm(message) }
+        if message.term > term { becomeFollower(message.term, leader: nil) }
+        stepInTerm(message, resends: resends, isEager: isEager)
+    }
+
+    private mutating func stepInTerm(_ message: RaftMessage, resends: Bool, isEager: Bool) {
+        switch message.kind {
+        case .preVote: break
+        case .preVoteResponse(let granted):
+            if role == .preCandidate && !granted { receiveBallot(from: message.from, granted: false) }
+        case .vote(let last, _):
+            wakeFollower()
+            receiveVote(message, last: last)
+        case .voteResponse(let granted):
+            if role == .candidate { receiveBallot(from: message.from, granted: granted) }
+        case .append(let append):
+            guard append.isWellFormed(term: message.term), follow(message.from) else { return }
+            // An append that tells nothing new may have been overtaken by the heartbeat that put this member to sleep.
+            if !append.entries.isEmpty || append.previous.index > commit { isQuiescent = false }
+            receiveAppend(append, from: message.from)
+        case .heartbeat(let heartbeat):
+            guard follow(message.from) else { return }
+            receiveHeartbeat(heartbeat, from: message.from)
+        case .snapshotOffer(let mark):
+            guard mark.index < .limit, mark.term <= message.term, follow(message.from) else { return }
+            isQuiescent = false
+            receiveOffer(mark, from: message.from)
+        case .appendResponse(let response):
+            if role == .leader { receiveAppendResponse(response, from: message.from) }
+        case .heartbeatResponse(let readRound):
+            if role == .leader { receiveHeartbeatResponse(readRound, from: message.from, resends: resends, isEager: isEager) }
+        case .snapshotResponse(let progress):
+            if role == .leader { receiveSnapshotResponse(progress, from: message.from) }
+        case .timeoutNow:
+            receiveTimeoutNow()
+        }
+    }
+
+    /// Accepts the sender of an append, heartbeat or snapshot offer in the current term as the leader.
+    /// - Returns: false if the term already has a different leader. That is a safety violation, and the group halts.
+    private mutating func follow(_ sender: VoterID) -> Bool {
+        if let leader, leader != sender {
+            violation = .twoLeaders(term, leader, sender)
+            return false
+        }
+        if role != .follower || leader == nil {
+            becomeFollower(term, leader: sender)
+        } else {
+            electionElapsed = 0
+        }
+        return true
+    }
+
+    /// Sends our term to a leader or candidate of an older term. Otherwise a member that returns with a higher term would be stuck: it
+    /// cannot follow the leader's lower term, and cannot win while the others hear from that leader.
+    private mutating func refuseOldTerm(_ message: RaftMessage) {
+        switch message.kind {
+        case .append, .heartbeat, .snapshotOffer:
+            send(to: message.from, .appendResponse(.rejected(previous: .zero, hint: .zero)))
+        case .vote:
+            send(to: message.from, .voteResponse(granted: false))
+        default: break
+        }
+    }
+
+    private mutating func wakeFollower() {
+        if role == .follower { isQuiescent = false }
+    }
+
+    // MARK: Sending
+
+    mutating func send(to receiver: VoterID, term: Term? = nil, _ kind: RaftMessage.Kind) {
+        messages.append(RaftMessage(from: id, to: receiver, term: term ?? self.term, kind: kind))
+    }
+
+    /// Queues a message that is sent only after the current hard state and log are durable.
+    mutating func sendBound(to receiver: VoterID, _ kind: RaftMessage.Kind) {
+        boundMessages.append(RaftMessage(from: id, to: receiver, term: term, kind: kind))
+    }
+}
+
+/// The group's output to its host.
+extension RaftGroup {
+    /// Whether ``takeReady(into:)`` would return any work.
+    public var hasReady: Bool {
+        if violation != nil || leadership != reported || offerIsNew { return true }
+        if !messages.isEmpty || !boundMessages.isEmpty || !reads.isEmpty { return true }
+        if hasUnjournaled || applicable > handedToApply { return true }
+        guard role == .leader else { return false }
+        return leading.wantsFlush || (leading.reads.last?.round == 0 && isEstablished)
+    }
+
+    /// Clears `ready` and fills it with the pending work. Each item is returned once.
+    public mutating func takeReady(into ready: inout Ready, gate: (any AppendGate)? = nil) {
+        ready.clear()
+        if let violation {
+            ready.violation = violation
+            return
+        }
+        if role == .leader {
+            startReadRound()
+            flushAppends(into: &ready.messages, gate: gate)
+        }
+        if leadership != reported {
+            reported = leadership
+            ready.leadership = reported
+        }
+        messages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
+        invariant(applied <= handedToApply && handedToApply <= commit, "only committed entries may be applied")
+        invariant(commit <= log.last.index, "the commit index must not be past the end of the log")
+        invariant(stable <= handedToJournal && handedToJournal <= log.last.index, "only journaled entries of the log may count as durable")
+        takeWrite(into: &ready)
+        let through = applicable
+        log.copy(from: handedToApply.next, through: through, into: &ready.committed)
+        handedToApply = max(handedToApply, through)
+        if offerIsNew {
+            offerIsNew = false
+            ready.offer = offer.value
+        }
+        if !reads.isEmpty {
+            ready.reads.append(contentsOf: reads)
+            reads.removeAll(keepingCapacity: true)
+        }
+    }
+
+    /// Reports that the write with this token, and all earlier writes, are durable. A repeated or unknown token is ignored.
+    public mutating func persisted(_ token: PersistToken) {
+        guard violation == nil, let last = writes.finish(token) else { return }
+        stable = max(stable, last)
+        if role == .leader {
+            advanceLeaderCommit()
+        } else if role == .candidate, !hardStateDirty, writes.durableSequence >= hardStateSequence {
+            castOwnBallot()
+        }
+    }
+
+    /// The last entry to apply. Unless `appliesBeforeSync` is set, the state never runs ahead of the journal from which it is rebuilt.
+    private var applicable: LogIndex { appliesBeforeSync ? commit : min(commit, stable) }
+
+    private var hasUnjournaled: Bool { hardStateDirty || installed.isPresent || handedToJournal < log.last.index }
+
+    private mutating func takeWrite(into ready: inout Ready) {
+        guard hasUnjournaled || (!boundMessages.isEmpty && !writes.isEmpty) else {
+            // Everything that these messages depend on is already durable.
+            return boundMessages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
+        }
+        let last = log.last.index
+        ready.token = writes.begin(last: last)
+        ready.installed = installed.value
+        installed = .missing
+        if hardStateDirty {
+            hardStateDirty = false
+            hardStateSequence = writes.sequence
+            ready.hardState = hardState
+        }
+        log.copy(from: handedToJournal.next, through: last, into: &ready.entries)
+        handedToJournal = last
+        boundMessages.move(to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
+    }
+}
+
+extension [RaftMessage] {
+    /// Moves all messages. With `keepsBuffer`, a small array keeps its capacity for reuse.
+    fileprivate mutating func move(to other: inout [RaftMessage], keepsBuffer: Bool) {
+        if isEmpty { return }
+        other.append(contentsOf: self)
+        removeAll(keepingCapacity: keepsBuffer && capacity <= 4)
+    }
+}
+
+extension RaftMessage {
+    fileprivate var isElection: Bool {
+        switch kind {
+        case .vote, .voteResponse: true
+        default: false
+        }
+    }
+}
+
+/// The journal writes that are not yet known to be durable, oldest first.
+///
+/// A late acknowledgement must not count for entries that have replaced the written ones, even if the index has the same term again. So a
+/// truncation lowers the last index of every pending write.
+struct WriteQueue: Sendable {
+    private struct Write: Sendable {
+        var sequence: UInt64
+        /// The log is durable through this index once the write completes.
+        var last: LogIndex
+    }
+
+    private var writes: [Write] = []
+    /// The sequence number of the newest write.
+    private(set) var sequence: UInt64 = 0
+    /// All writes through this sequence number are durable.
+    private(set) var durableSequence: UInt64 = 0
+
+    var isEmpty: Bool { writes.isEmpty }
+
+    /// Registers a write after which the journal holds the log through `last`.
+    mutating func begin(last: LogIndex) -> PersistToken {
+        sequence += 1
+        writes.append(Write(sequence: sequence, last: last))
+        return PersistToken(sequence: sequence)
+    }
+
+    /// - Returns: the index through which the log is now durable, or nil if the token acknowledges nothing new.
+    mutating func finish(_ token: PersistToken) -> LogIndex? {
+        guard token.sequence > durableSequence, token.sequence <= sequence else { return nil }
+        durableSequence = token.sequence
+        var last: LogIndex?
+        var done = 0
+        while done < writes.count && writes[done].sequence <= token.sequence {
+            last = writes[done].last
+            done += 1
+        }
+        if done == writes.count { writes.removeAll(keepingCapacity: true) } else { writes.removeFirst(done) }
+        return last
+    }
+
+    /// Frees memory that an idle group does not need.
+    mutating func shrink() {
+        if writes.isEmpty { writes = [] }
+    }
+
+    /// Limits all pending writes to `last`, after the log was truncated.
+    mutating func clamp(to last: LogIndex) {
+        for i in writes.indices where writes[i].last > last { writes[i].last = last }
+    }
+}
+
+/// The part of ``RaftLimits`` that the algorithm uses. Every group has a copy, so it leaves out those of the host.
+struct MemberLimits: Sendable {
+    let appendBytesMax: Int
+    let electionTicks: Int
+    let heartbeatTicks: Int
+    let inFlightAppendsMax: Int
+    let uncommittedBytesMax: Int
+
+    init(_ limits: RaftLimits) {
+        appendBytesMax = limits.appendBytesMax
+        electionTicks = limits.electionTicks
+        heartbeatTicks = limits.heartbeatTicks
+        inFlightAppendsMax = limits.inFlightAppendsMax
+        uncommittedBytesMax = limits.uncommittedBytesMax
+    }
+}
+
+/// An optional that is almost always missing, and is stored on the heap. This keeps `RaftGroup` small, as a node has thousands of them.
+enum Rare<Value: Sendable>: Sendable {
+    case missing
+    indirect case present(Value)
+
+    init(_ value: Value?) { self = value.map { .present($0) } ?? .missing }
+
+    var value: Value? {
+        switch self {
+        case .missing: nil
+        case .present(let value): value
+        }
+    }
+
+    var isPresent: Bool {
+        switch self {
+        case .missing: false
+        case .present: true
+        }
+    }
+}
