@@ -18,24 +18,24 @@ package enum RaftInvariants {
             audit.check(group.vote == group.id, "a candidate or leader must have voted for itself")
         }
         if group.role == .leader { return checkLeader(group, &audit) }
-        audit.check(group.leading.progress.isEmpty && group.leading.reads.isEmpty, "only a leader may track members and reads")
+        audit.check(group.leaderState.progress.isEmpty && group.leaderState.reads.isEmpty, "only a leader may track members and reads")
     }
 
     private static func checkLeader(_ group: RaftGroup, _ audit: inout InvariantAudit) {
-        let leading = group.leading
+        let leaderState = group.leaderState
         let last = group.log.last
         audit.check(last.term == group.term, "a leader's log must end with an entry of its own term")
         audit.check(!group.isInstalling, "a leader must not install a snapshot")
         audit.check(
-            leading.uncommittedBytes == group.log.cost(from: group.commit.next, through: last.index),
+            leaderState.uncommittedBytes == group.log.cost(from: group.commit.next, through: last.index),
             "a leader's uncommitted bytes must be the sum of its uncommitted entries")
         audit.check(
-            group.membership.current.members.allSatisfy { $0 == group.id || leading.progressIndex($0) != nil },
+            group.membership.current.members.allSatisfy { $0 == group.id || leaderState.progressIndex($0) != nil },
             "a leader must track every other member")
-        for progress in leading.progress {
+        for progress in leaderState.progress {
             audit.check(progress.match <= last.index, "a member cannot match more entries than the leader has")
             audit.check(progress.match < progress.next, "a leader must not send entries that a member has acknowledged")
-            audit.check(progress.readRound <= leading.readRound, "a member cannot confirm a read round that has not begun")
+            audit.check(progress.readRound <= leaderState.readRound, "a member cannot confirm a read round that has not begun")
             audit.check(progress.state == .replicate || progress.inFlight.isEmpty, "appends may be pipelined only in the replicate state")
         }
     }

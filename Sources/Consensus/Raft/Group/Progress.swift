@@ -1,7 +1,20 @@
 public import Environment
 
+// What a leader knows of the other members, and how much it may send to each.
+//
+// A new leader does not know where a member's log matches its own, and a member may be slow, full or gone. Sending blindly would fill the
+// network with entries that are dropped. So each member is in one of three states, as in etcd's `tracker.Progress`:
+//
+// - `probe`: the leader sends one append, and waits for a response. A rejection moves `next` back. An acknowledgement leads to `replicate`.
+// - `replicate`: the leader pipelines appends. A rejection, or the loss of the member's node, leads back to `probe`.
+// - `snapshot`: the member needs entries that the leader no longer has. It gets none until it has installed a snapshot.
+//
+// Invariants:
+// - `match < next`, and `match` counts only what the member has acknowledged as durable.
+// - `inFlight` is empty outside the `replicate` state.
+
 /// State that only a leader has. It is reset for each term, and is empty in other roles.
-struct Leading: Sendable {
+struct LeaderState: Sendable {
     /// A read that waits for a quorum to confirm the leadership.
     struct PendingRead: Sendable {
         var token: UInt64
@@ -17,7 +30,7 @@ struct Leading: Sendable {
     /// Cost of the entries after the commit index.
     var uncommittedBytes = 0
     /// The configuration entry that this leader appended in this term and may still cancel, if any.
-    var ownChange: LogIndex?
+    var cancellableChange: LogIndex?
     /// In request order, so reads that have a round come first.
     var reads: [PendingRead] = []
     var readRound: UInt64 = 0
@@ -30,7 +43,7 @@ struct Leading: Sendable {
     func progressIndex(_ id: VoterID) -> Int? { progress.firstIndex { $0.id == id } }
 
     /// Counts a tick, and returns whether a heartbeat is due.
-    /// - Parameter spares: wait longer while no message can have been lost. A heartbeat then only has to prevent an election.
+    /// - Parameter spares: send fewer heartbeats while all members have the whole log. They then only have to prevent an election.
     mutating func tickHeartbeat(_ limits: MemberLimits, last: LogIndex, spares: Bool) -> Bool {
         heartbeatElapsed += 1
         guard heartbeatElapsed >= limits.heartbeatTicks else { return false }
@@ -57,12 +70,12 @@ struct Progress: Sendable {
     /// Probe state: an append was sent, and the next one waits for any response.
     var isPaused = false
     /// Replicate state: send an append even if there are no new entries, so that the member can reject it if it lacks some.
-    var isPoked = false
-    /// Probe state: the entries from `next` on may be on their way already, so the next probe has none.
+    var needsEmptyAppend = false
+    /// Probe state: an earlier probe carried the entries from `next` on. They may still be on their way, so the next probe is empty.
     var wasProbed = false
-    /// The member lacks entries, and has stored none since an empty probe. It may be dropping them, so at most one append is in flight,
-    /// and the host still sees it as being probed.
-    var isUnproven = false
+    /// The member lacks entries, and has stored none since an empty probe. It may be dropping them, for example because its disk is full.
+    /// Until it stores one, at most one append is in flight, and the host sees the member as being probed.
+    var mayDropEntries = false
     /// `match` at the member's last heartbeat response.
     var matchAtHeartbeat: LogIndex = .zero
     /// Heard from since the last quorum check.
@@ -72,15 +85,17 @@ struct Progress: Sendable {
     /// Snapshot state: ticks since the offer.
     var offerElapsed: Int32 = 0
 
-    func hasRoom(_ limits: MemberLimits) -> Bool { inFlight.count < (isUnproven ? 1 : max(1, limits.inFlightAppendsMax)) }
+    /// Whether another append may be in flight.
+    func hasRoom(_ limits: MemberLimits) -> Bool { inFlight.count < (mayDropEntries ? 1 : max(1, limits.inFlightAppendsMax)) }
 
-    /// Each heartbeat repeats a probe, even while the last one still waits in a queue.
+    /// Records that a probe is sent. Each heartbeat response causes another, even if the last one is still in a queue, so only the first
+    /// has entries.
     /// - Returns: whether this probe may have entries.
     mutating func beginProbe() -> Bool {
         isPaused = true
-        isUnproven = wasProbed
+        mayDropEntries = wasProbed
         wasProbed = true
-        return !isUnproven
+        return !mayDropEntries
     }
 
     /// Handles a heartbeat response, which allows the next probe.
@@ -92,7 +107,7 @@ struct Progress: Sendable {
         if isEager, !hasRoom(limits) { inFlight.removeFirst() }
         // No progress since the last heartbeat, so the appends in flight may be lost. The response to an empty append either acknowledges
         // them all, or shows the gap.
-        if state == .replicate, match.next < next, match == matchAtHeartbeat { isPoked = true }
+        if state == .replicate, match.next < next, match == matchAtHeartbeat { needsEmptyAppend = true }
         matchAtHeartbeat = match
         return match < last || state == .probe
     }
@@ -146,7 +161,7 @@ struct Progress: Sendable {
     mutating func accept(_ index: LogIndex) -> Bool {
         let isNew = index > match
         // An empty probe ends before `next`. A later index shows stored entries, even if their probe has been repeated meanwhile.
-        if state == .probe ? index >= next : isNew { isUnproven = false }
+        if state == .probe ? index >= next : isNew { mayDropEntries = false }
         if isNew { match = index }
         if next <= match { next = match.next }
         var answered = 0

@@ -13,14 +13,14 @@ extension RaftGroup {
 
     /// Whether the term, the vote and a log that is at least as up to date as `position` are durable.
     public func isDurable(through position: LogPosition) -> Bool {
-        guard !hardStateDirty, writes.durableSequence >= hardStateSequence, let term = log.term(at: stable) else { return false }
-        return LogPosition(index: stable, term: term).isAtLeastAsUpToDate(as: position)
+        guard !hardStateDirty, writes.durableSequence >= hardStateSequence, let term = log.term(at: durableIndex) else { return false }
+        return LogPosition(index: durableIndex, term: term).isAtLeastAsUpToDate(as: position)
     }
 
     /// Makes a leader forget what `member` has acknowledged.
     public mutating func forgetProgress(of member: VoterID) {
-        guard let i = leading.progressIndex(member) else { return }
-        leading.progress[i].restart(at: log.last.index.next)
+        guard let i = leaderState.progressIndex(member) else { return }
+        leaderState.progress[i].restart(at: log.last.index.next)
         wakeIfAsleep()
     }
 }

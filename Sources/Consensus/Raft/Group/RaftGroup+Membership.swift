@@ -23,7 +23,7 @@ extension RaftGroup {
         let isSimple = current.voterDifference(to: wanted) <= 1
         let first = isSimple ? wanted : Configuration(voters: wanted.voters, outgoing: current.voters, learners: wanted.learners)
         let index = appendConfiguration(first)
-        leading.ownChange = index
+        leaderState.cancellableChange = index
         return index
     }
 
@@ -34,23 +34,23 @@ extension RaftGroup {
     /// - Returns: the index of the entry that restores the old voters.
     public mutating func cancelConfigurationChange() throws(MembershipChangeError) -> LogIndex {
         try admitChange()
-        guard let own = leading.ownChange, own == configurationIndex, own > commit, let previous = membership.previous else {
+        guard let own = leaderState.cancellableChange, own == configurationIndex, own > commit, let previous = membership.previous else {
             throw .nothingToCancel
         }
         let current = membership.current
-        leading.ownChange = nil
+        leaderState.cancellableChange = nil
         return appendConfiguration(current.isJoint ? current.reverted : previous)
     }
 
     private func admitChange() throws(MembershipChangeError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
-        if let target = leading.transferTarget { throw .transferring(to: target) }
+        if let target = leaderState.transferTarget { throw .transferring(to: target) }
     }
 
     private mutating func appendConfiguration(_ configuration: Configuration) -> LogIndex {
         var payload = ByteBuffer()
         configuration.encode(into: &payload)
-        let index = appendOwn(.configuration, payload)
+        let index = appendAsLeader(.configuration, payload)
         updateProgress()
         // A smaller quorum may commit more entries.
         advanceLeaderCommit()
@@ -60,21 +60,21 @@ extension RaftGroup {
     /// Gives every other member a `Progress`. A removed member keeps its own until the change commits, so that it learns of its removal.
     mutating func updateProgress() {
         let members = membership.current.members
-        for member in members where member != id && leading.progressIndex(member) == nil {
+        for member in members where member != id && leaderState.progressIndex(member) == nil {
             var progress = Progress(id: member, next: log.last.index.next)
             progress.isActive = true
-            leading.progress.append(progress)
+            leaderState.progress.append(progress)
         }
-        for i in leading.progress.indices { leading.progress[i].isLeaving = !members.contains(leading.progress[i].id) }
-        leading.wantsFlush = true
+        for i in leaderState.progress.indices { leaderState.progress[i].isLeaving = !members.contains(leaderState.progress[i].id) }
+        leaderState.wantsFlush = true
     }
 
     /// Called when the commit index advances. Leaves a committed joint configuration, or steps down if this leader is no longer a voter.
-    mutating func continueChange() {
+    mutating func continueMembershipChange() {
         guard commit >= configurationIndex, isEstablished else { return }
         let current = membership.current
         if current.isJoint {
-            leading.ownChange = nil
+            leaderState.cancellableChange = nil
             _ = appendConfiguration(current.completed)
         } else if !current.isVoter(id) {
             stepDownAfterRemoval()
@@ -87,7 +87,7 @@ extension RaftGroup {
         flushAppends(into: &outbox)
         messages += outbox
         var best: Progress?
-        for progress in leading.progress where membership.current.isVoter(progress.id) {
+        for progress in leaderState.progress where membership.current.isVoter(progress.id) {
             if progress.match > best?.match ?? .zero { best = progress }
         }
         if let best { send(to: best.id, .timeoutNow) }

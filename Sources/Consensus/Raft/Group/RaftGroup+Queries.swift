@@ -15,11 +15,11 @@ extension RaftGroup {
     /// The index of the entry that holds ``configuration``, or the log's start if that entry was compacted.
     public var configurationIndex: LogIndex { membership.currentIndex ?? log.start.index }
     /// Whether this member leads and has committed an entry of its term. It then knows every committed entry, and may serve requests.
-    public var isEstablished: Bool { role == .leader && commit >= leading.termStart }
+    public var isEstablished: Bool { role == .leader && commit >= leaderState.termStart }
     /// The index of this leader's first entry; nil on other members.
-    public var firstIndexOfTerm: LogIndex? { role == .leader ? leading.termStart : nil }
+    public var firstIndexOfTerm: LogIndex? { role == .leader ? leaderState.termStart : nil }
     /// Whether ``tick(sparesHeartbeats:)`` has anything to do. False for a quiescent group, and for a leader without other members.
-    public var needsTicks: Bool { !isQuiescent && !(role == .leader && leading.progress.isEmpty) && violation == nil }
+    public var needsTicks: Bool { !isQuiescent && !(role == .leader && leaderState.progress.isEmpty) && violation == nil }
 
     /// The state that the host checks after every step. It is `mutating` only to avoid copying a group stored in a class.
     public mutating func look() -> Look {
@@ -37,16 +37,16 @@ extension RaftGroup {
     }
 
     /// The leader's view of the other members. Empty in other roles.
-    public var replicas: [ReplicaStatus] { leading.progress.map(status) }
+    public var replicas: [ReplicaStatus] { leaderState.progress.map(status) }
     /// The leader's view of another member. Nil in other roles, and if `id` is not a member.
-    public func replica(_ id: VoterID) -> ReplicaStatus? { leading.progressIndex(id).map { status(leading.progress[$0]) } }
+    public func replica(_ id: VoterID) -> ReplicaStatus? { leaderState.progressIndex(id).map { status(leaderState.progress[$0]) } }
 
     /// Whether a leadership transfer is in progress.
-    public var isTransferring: Bool { leading.transferTarget != nil }
+    public var isTransferring: Bool { leaderState.transferTarget != nil }
     /// Whether any journal write is still unconfirmed.
     public var hasPendingWrites: Bool { !writes.isEmpty }
     /// Whether the journal has all applied entries.
-    public var isAppliedDurable: Bool { applied <= stable }
+    public var isAppliedDurable: Bool { applied <= durableIndex }
 
     /// Bytes of the entries in memory.
     public var logBytes: Int { log.byteCount }
@@ -58,9 +58,9 @@ extension RaftGroup {
     /// The lowest match index among all other members, and among those for which `isHere` is true. Nil unless this member is a leader with
     /// other members.
     public func matched(_ isHere: (NodeID) -> Bool) -> (byAll: LogIndex, byThoseHere: LogIndex)? {
-        guard role == .leader, !leading.progress.isEmpty else { return nil }
+        guard role == .leader, !leaderState.progress.isEmpty else { return nil }
         var matched = (byAll: log.last.index, byThoseHere: log.last.index)
-        for progress in leading.progress {
+        for progress in leaderState.progress {
             matched.byAll = min(matched.byAll, progress.match)
             if isHere(progress.id.node) { matched.byThoseHere = min(matched.byThoseHere, progress.match) }
         }
@@ -86,7 +86,7 @@ extension RaftGroup {
 
 extension Progress {
     fileprivate func status(in configuration: Configuration) -> ReplicaStatus {
-        let state = state == .replicate && isUnproven ? .probe : state
+        let state = state == .replicate && mayDropEntries ? .probe : state
         return ReplicaStatus(id: id, isVoter: configuration.isVoter(id), state: state, match: match, isActive: isActive)
     }
 }

@@ -6,12 +6,12 @@ extension RaftGroup {
     /// Whether this leader can safely stop sending heartbeats: every voter and every active learner has the entire log, all entries are
     /// committed and applied, and nothing is pending.
     public var canQuiesce: Bool {
-        guard isEstablished, !isQuiescent, violation == nil, !membership.current.isJoint, leading.transferTarget == nil,
-            leading.reads.isEmpty
+        guard isEstablished, !isQuiescent, violation == nil, !membership.current.isJoint, leaderState.transferTarget == nil,
+            leaderState.reads.isEmpty
         else { return false }
         let last = log.last.index
-        guard commit == last, applied == last, stable == last, writes.isEmpty, !installed.isPresent else { return false }
-        return leading.progress.allSatisfy { progress in
+        guard commit == last, applied == last, durableIndex == last, writes.isEmpty, !installed.isPresent else { return false }
+        return leaderState.progress.allSatisfy { progress in
             if progress.match == last { return progress.state == .replicate && progress.sentCommit == last }
             return !progress.isActive && !membership.current.isVoter(progress.id)
         }
@@ -34,7 +34,7 @@ extension RaftGroup {
         electionElapsed = 0
         guard role == .leader else { return }
         // No heartbeats were sent during the sleep, so silence must not fail the quorum check.
-        for i in leading.progress.indices { leading.progress[i].isActive = true }
+        for i in leaderState.progress.indices { leaderState.progress[i].isActive = true }
         if sendsHeartbeat { broadcastHeartbeat() }
     }
 
@@ -47,7 +47,7 @@ extension RaftGroup {
         log.shrink()
         writes.shrink()
         if messages.isEmpty { messages = [] }
-        if boundMessages.isEmpty { boundMessages = [] }
+        if messagesAfterPersist.isEmpty { messagesAfterPersist = [] }
         if reads.isEmpty { reads = [] }
     }
 }

@@ -7,33 +7,33 @@ extension RaftGroup {
     public mutating func readIndex(token: UInt64) throws(ReadError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
         wakeIfAsleep()
-        leading.reads.append(Leading.PendingRead(token: token, round: 0, index: .zero))
+        leaderState.reads.append(LeaderState.PendingRead(token: token, round: 0, index: .zero))
     }
 
     /// Starts a round for the new reads. They cannot join an older round, whose responses may predate them. A leader that has not committed
     /// an entry of its term does not know the commit index, so its reads wait.
     mutating func startReadRound() {
-        guard let newest = leading.reads.last, newest.round == 0, isEstablished else { return }
-        leading.readRound += 1
-        for i in leading.reads.indices.reversed() {
-            if leading.reads[i].round != 0 { break }
-            leading.reads[i].round = leading.readRound
-            leading.reads[i].index = commit
+        guard let newest = leaderState.reads.last, newest.round == 0, isEstablished else { return }
+        leaderState.readRound += 1
+        for i in leaderState.reads.indices.reversed() {
+            if leaderState.reads[i].round != 0 { break }
+            leaderState.reads[i].round = leaderState.readRound
+            leaderState.reads[i].index = commit
         }
         finishReads()
-        if !leading.reads.isEmpty { broadcastHeartbeat() }
+        if !leaderState.reads.isEmpty { broadcastHeartbeat() }
     }
 
     /// Completes the reads whose round a majority has confirmed.
     mutating func finishReads() {
-        guard !leading.reads.isEmpty else { return }
+        guard !leaderState.reads.isEmpty else { return }
         let confirmed = quorumValue(.readRound)
         var done = 0
-        for read in leading.reads {
+        for read in leaderState.reads {
             if read.round == 0 || read.round > confirmed { break }
             reads.append(ReadResult(token: read.token, index: read.index))
             done += 1
         }
-        leading.reads.removeFirst(done)
+        leaderState.reads.removeFirst(done)
     }
 }

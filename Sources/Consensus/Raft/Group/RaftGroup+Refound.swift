@@ -12,7 +12,7 @@ extension RaftGroup {
         becomeFollower(max(term, self.term).next, leader: nil)
         isQuiescent = false
         // A newcomer may not campaign until it has caught up, and no leader is left to catch up from.
-        arrival = .missing
+        catchUpTarget = .missing
         if let notice { appendToLog(LogEntry(index: log.last.index.next, term: self.term, kind: .normal, payload: notice)) }
         var payload = ByteBuffer()
         Configuration(voters: [id]).encode(into: &payload)

@@ -1,17 +1,41 @@
 public import Environment
 public import NIOCore
 
-/// Proposals.
+// How a leader replicates its log, and when an entry is committed (Raft §5.3 and §5.4).
+//
+// An entry that was acknowledged to a client must survive the loss of any minority of the voters, even if all machines lose power. An entry
+// takes five steps, and this file follows them:
+//
+// 1. `propose` appends it to the leader's log in memory.
+// 2. At the host's next `takeReady`, `flushAppends` sends it to the followers, while the host writes it to the leader's own journal.
+//    Appends are pipelined, within the limits of each member's `Progress`.
+// 3. A follower checks that its log matches the leader's just before the entry, replaces any conflicting entries, and appends. Its
+//    acknowledgement leaves only when its journal has synced the entry (`sendAfterPersist`).
+// 4. The leader records the acknowledgement in the member's `match`. After a rejection, it probes backwards for the point where the logs
+//    match. If it no longer has those entries, it offers a snapshot.
+// 5. When the entry is durable on a majority of the voters, `advanceLeaderCommit` commits it. The leader counts as one of them once its own
+//    journal has synced (`persisted`). The followers learn the commit index from the next append or heartbeat.
+//
+// Invariants:
+// - Only durable entries count toward a commit.
+// - A leader commits by counting replicas only an entry of its own term. Earlier entries are committed with it.
+// - A leader only appends to its log. A follower truncates only uncommitted entries, and only at the request of its term's leader.
+// - No entry has a later term than the member that holds it, and the commit index never decreases.
+//
+// A peer that contradicts a committed entry does not crash the process. It sets `violation`, which halts this one member.
+
+// MARK: - 1. Proposing
+
 extension RaftGroup {
     static let noPayload = ByteBuffer()
 
     /// Appends an entry. It is committed when it appears in ``Ready/committed`` with the term in which it was proposed. If leadership is
     /// lost before that, the outcome is unknown.
-    /// - Parameter isAdmitted: the entry may exceed the limit of uncommitted bytes, because the work that it completes was within it.
+    /// - Parameter isAdmitted: skips the limit of uncommitted bytes. For an entry that completes work which has already passed that limit.
     /// - Returns: the entry's index.
     public mutating func propose(_ payload: ByteBuffer, isAdmitted: Bool = false) throws(ProposeError) -> LogIndex {
         try admit(cost: isAdmitted ? nil : payload.readableBytes + 32)
-        return appendOwn(.normal, payload)
+        return appendAsLeader(.normal, payload)
     }
 
     /// Appends several entries, all or none.
@@ -19,33 +43,36 @@ extension RaftGroup {
     public mutating func propose(_ payloads: [ByteBuffer]) throws(ProposeError) -> LogIndex {
         try admit(cost: payloads.reduce(0) { $0 + $1.readableBytes + 32 })
         let first = log.last.index.next
-        for payload in payloads { appendOwn(.normal, payload) }
+        for payload in payloads { appendAsLeader(.normal, payload) }
         return first
     }
 
     /// Throws if an entry of this size would be rejected. It is `mutating` only to avoid copying a group stored in a class.
     public mutating func canPropose(bytes: Int) throws(ProposeError) { try admit(cost: bytes + 32) }
 
-    /// With no uncommitted entries, a proposal of any size is admitted. Otherwise an oversized one could never succeed.
+    /// Throws unless this member may accept a proposal of `cost` bytes. Nil skips the limit of uncommitted bytes. So does a log without
+    /// uncommitted entries: an oversized proposal could otherwise never succeed.
     private mutating func admit(cost: Int?) throws(ProposeError) {
         guard role == .leader, violation == nil else { throw .notLeader(hint: leader) }
-        if let target = leading.transferTarget { throw .transferring(to: target) }
-        guard let cost, leading.uncommittedBytes > 0 else { return }
-        if leading.uncommittedBytes + cost > limits.uncommittedBytesMax { throw .uncommittedBytesLimit }
+        if let target = leaderState.transferTarget { throw .transferring(to: target) }
+        guard let cost, leaderState.uncommittedBytes > 0 else { return }
+        if leaderState.uncommittedBytes + cost > limits.uncommittedBytesMax { throw .uncommittedBytesLimit }
     }
 
     @discardableResult
-    mutating func appendOwn(_ kind: LogEntry.Kind, _ payload: ByteBuffer) -> LogIndex {
+    mutating func appendAsLeader(_ kind: LogEntry.Kind, _ payload: ByteBuffer) -> LogIndex {
         invariant(role == .leader, "only a leader may append proposals")
         wake(sendsHeartbeat: false)
         let entry = LogEntry(index: log.last.index.next, term: term, kind: kind, payload: payload)
-        leading.uncommittedBytes += entry.cost
+        leaderState.uncommittedBytes += entry.cost
         appendToLog(entry)
-        leading.wantsFlush = true
+        leaderState.wantsFlush = true
         return entry.index
     }
 
+    /// Appends in any role. A configuration takes effect at once, before it is committed.
     mutating func appendToLog(_ entry: LogEntry) {
+        invariant(entry.term <= term, "no entry may be of a later term than its member")
         log.append(entry)
         if entry.kind == .configuration, let configuration = Configuration(decoding: entry.payload) {
             membership.append(configuration, at: entry.index)
@@ -53,50 +80,56 @@ extension RaftGroup {
     }
 }
 
-/// How the leader replicates its log and advances the commit index.
-extension RaftGroup {
-    // MARK: Sending
+// MARK: - 2. Sending to the followers
 
+extension RaftGroup {
     /// Sends each member the appends that flow control allows.
     mutating func flushAppends(into outbox: inout [RaftMessage], gate: (any AppendGate)? = nil) {
-        guard role == .leader, leading.wantsFlush else { return }
-        leading.wantsFlush = false
+        guard role == .leader, leaderState.wantsFlush else { return }
+        leaderState.wantsFlush = false
         // Members with the same next index share one copy of the entries.
         var shared = SharedSlice()
-        for i in leading.progress.indices { flush(i, &shared, gate, into: &outbox) }
-        if commit >= configurationIndex, leading.progress.contains(where: \.isLeaving) { leading.progress.removeAll(where: \.isLeaving) }
+        for i in leaderState.progress.indices { flush(i, &shared, gate, into: &outbox) }
+        if commit >= configurationIndex, leaderState.progress.contains(where: \.isLeaving) {
+            leaderState.progress.removeAll(where: \.isLeaving)
+        }
     }
 
+    /// The entries that were last copied out of the log for an append, starting at `first`.
     private struct SharedSlice {
         var first = LogIndex.zero
         var entries: [LogEntry] = []
     }
 
+    /// Sends what the state of member `i` allows: nothing while it fetches a snapshot, one probe, or a pipeline of appends.
     private mutating func flush(_ i: Int, _ shared: inout SharedSlice, _ gate: (any AppendGate)?, into outbox: inout [RaftMessage]) {
-        let member = leading.progress[i].id
-        switch leading.progress[i].state {
+        let member = leaderState.progress[i].id
+        switch leaderState.progress[i].state {
         case .snapshot: break
         case .probe:
-            if leading.progress[i].isPaused || !leading.progress[i].wasProbed && gate?.admitsEntries(to: member) == false { return }
-            let hasEntries = leading.progress[i].beginProbe()
+            if leaderState.progress[i].isPaused || !leaderState.progress[i].wasProbed && gate?.admitsEntries(to: member) == false { return }
+            let hasEntries = leaderState.progress[i].beginProbe()
             sendAppend(i, &shared, gate, withEntries: hasEntries, into: &outbox)
         case .replicate:
-            while leading.progress[i].next <= log.last.index, leading.progress[i].hasRoom(limits), gate?.admitsEntries(to: member) != false
+            while leaderState.progress[i].next <= log.last.index, leaderState.progress[i].hasRoom(limits),
+                gate?.admitsEntries(to: member) != false
             {
-                leading.progress[i].isPoked = false
+                leaderState.progress[i].needsEmptyAppend = false
                 sendAppend(i, &shared, gate, into: &outbox)
-                if leading.progress[i].state != .replicate { return }
+                if leaderState.progress[i].state != .replicate { return }
             }
-            let isBehind = leading.progress[i].sentCommit < min(commit, leading.progress[i].next.previous)
-            if isBehind || leading.progress[i].isPoked { sendAppend(i, &shared, gate, withEntries: false, into: &outbox) }
-            leading.progress[i].isPoked = false
+            // An append without entries carries a new commit index, or finds out whether the appends in flight were lost.
+            let lacksCommit = leaderState.progress[i].sentCommit < min(commit, leaderState.progress[i].next.previous)
+            if lacksCommit || leaderState.progress[i].needsEmptyAppend { sendAppend(i, &shared, gate, withEntries: false, into: &outbox) }
+            leaderState.progress[i].needsEmptyAppend = false
         }
     }
 
     private mutating func sendAppend(
         _ i: Int, _ shared: inout SharedSlice, _ gate: (any AppendGate)?, withEntries: Bool = true, into outbox: inout [RaftMessage]
     ) {
-        let first = leading.progress[i].next
+        let first = leaderState.progress[i].next
+        invariant(first > leaderState.progress[i].match, "a leader must not send entries that a member has acknowledged")
         guard let term = log.term(at: first.previous) else { return sendOffer(i, into: &outbox) }
         var entries: [LogEntry] = []
         if withEntries && first <= log.last.index {
@@ -104,46 +137,50 @@ extension RaftGroup {
                 shared = SharedSlice(first: first, entries: log.slice(from: first, bytesMax: limits.appendBytesMax))
             }
             entries = shared.entries
-            gate?.noteSent(bytes: entries.reduce(0) { $0 + $1.cost }, to: leading.progress[i].id)
+            gate?.noteSent(bytes: entries.reduce(0) { $0 + $1.cost }, to: leaderState.progress[i].id)
         }
         let through = entries.last?.index ?? first.previous
         let append = Append(previous: LogPosition(index: first.previous, term: term), commit: commit, entries: entries)
-        outbox.append(RaftMessage(from: id, to: leading.progress[i].id, term: self.term, kind: .append(append)))
-        leading.progress[i].sentCommit = max(leading.progress[i].sentCommit, min(commit, through))
-        if leading.progress[i].state == .replicate && !entries.isEmpty {
-            leading.progress[i].next = through.next
-            leading.progress[i].inFlight.append(through)
+        outbox.append(RaftMessage(from: id, to: leaderState.progress[i].id, term: self.term, kind: .append(append)))
+        leaderState.progress[i].sentCommit = max(leaderState.progress[i].sentCommit, min(commit, through))
+        if leaderState.progress[i].state == .replicate && !entries.isEmpty {
+            leaderState.progress[i].next = through.next
+            leaderState.progress[i].inFlight.append(through)
         }
     }
 
     /// Offers a snapshot, because the entries that the member needs were compacted.
     private mutating func sendOffer(_ i: Int, into outbox: inout [RaftMessage]) {
-        leading.progress[i].becomeSnapshot()
-        outbox.append(RaftMessage(from: id, to: leading.progress[i].id, term: term, kind: .snapshotOffer(logStart)))
+        leaderState.progress[i].becomeSnapshot()
+        outbox.append(RaftMessage(from: id, to: leaderState.progress[i].id, term: term, kind: .snapshotOffer(logStart)))
     }
 
     /// Reports that the ``AppendGate`` may now admit entries that it has held back.
-    public mutating func resumeAppends() { leading.wantsFlush = role == .leader }
+    public mutating func resumeAppends() { leaderState.wantsFlush = role == .leader }
 
+    /// - Parameter quiesce: tells the followers to go to sleep.
     mutating func broadcastHeartbeat(quiesce: Bool = false) {
-        leading.heartbeatElapsed = 0
-        let readRound = leading.reads.isEmpty ? 0 : leading.readRound
-        for progress in leading.progress {
+        leaderState.heartbeatElapsed = 0
+        let readRound = leaderState.reads.isEmpty ? 0 : leaderState.readRound
+        for progress in leaderState.progress {
             let heartbeat = Heartbeat(commit: min(progress.match, commit), readRound: readRound, quiesce: quiesce)
             send(to: progress.id, .heartbeat(heartbeat))
         }
     }
 }
 
-/// How a follower handles the leader's messages.
+// MARK: - 3. On a follower
+
 extension RaftGroup {
+    /// Accepts the entries if this log contains the one before them. Otherwise tells the leader where the logs may still match.
     mutating func receiveAppend(_ append: Append, from sender: VoterID) {
-        if arrival.isPresent { noteArrival(append) }
+        invariant(role == .follower && leader == sender, "a member may accept entries only from the leader that it follows")
+        if catchUpTarget.isPresent { setCatchUpTarget(append) }
         let match = append.entries.last?.index ?? append.previous.index
         if log.contradicts(append.previous, committed: commit) { return violation = .committedOverwritten(at: append.previous.index) }
         if match <= commit {
             // A late or duplicate append. The log matches the leader's through `commit`.
-            return sendBound(to: sender, .appendResponse(.accepted(match: commit)))
+            return sendAfterPersist(to: sender, .appendResponse(.accepted(match: commit)))
         }
         guard append.previous.index < commit || log.term(at: append.previous.index) == append.previous.term else {
             let hint = log.lastPosition(notAfter: append.previous.index, termAtMost: append.previous.term)
@@ -152,16 +189,16 @@ extension RaftGroup {
             let best = hint.map { $0.index > commit ? $0 : agreed } ?? agreed
             return send(to: sender, .appendResponse(.rejected(previous: append.previous.index, hint: best)))
         }
-        guard adopt(append.entries) else { return }
-        if arrival.isPresent { endArrival() }
+        guard mergeEntries(append.entries) else { return }
+        if catchUpTarget.isPresent { clearCatchUpTargetIfReached() }
         advanceFollowerCommit(to: min(append.commit, match))
-        sendBound(to: sender, .appendResponse(.accepted(match: match)))
+        sendAfterPersist(to: sender, .appendResponse(.accepted(match: match)))
     }
 
     /// Removes conflicting entries and appends the new ones (Raft §5.3). A matching entry does not truncate what follows it, because the
     /// message may be stale.
     /// - Returns: false if committed entries would have to be removed.
-    private mutating func adopt(_ entries: [LogEntry]) -> Bool {
+    private mutating func mergeEntries(_ entries: [LogEntry]) -> Bool {
         for entry in entries where entry.index > log.start.index {
             if let existing = log.term(at: entry.index) {
                 if existing == entry.term { continue }
@@ -181,16 +218,17 @@ extension RaftGroup {
         log.truncate(from: index)
         membership.truncate(from: index)
         let last = index.previous
-        stable = min(stable, last)
+        durableIndex = min(durableIndex, last)
         handedToJournal = min(handedToJournal, last)
         writes.clamp(to: last)
     }
 
+    /// Adopts the leader's commit index, and either responds or goes to sleep.
     mutating func receiveHeartbeat(_ heartbeat: Heartbeat, from sender: VoterID) {
         // The leader only sends a commit index that this member has acknowledged as durable.
         if heartbeat.commit > log.last.index {
-            if arrival.isPresent {
-                // A previous incarnation of this replica acknowledged it.
+            if catchUpTarget.isPresent {
+                // This node held the replica before, and acknowledged those entries then. The rejection makes the leader start again.
                 return send(to: sender, .appendResponse(.rejected(previous: heartbeat.commit, hint: log.last)))
             }
             violation = .commitBeyondLog(commit: heartbeat.commit, last: log.last.index)
@@ -198,7 +236,7 @@ extension RaftGroup {
         }
         advanceFollowerCommit(to: heartbeat.commit)
         if heartbeat.quiesce {
-            isQuiescent = commit == log.last.index && heartbeat.commit == commit && stable == commit
+            isQuiescent = commit == log.last.index && heartbeat.commit == commit && durableIndex == commit
             if isQuiescent { shrink() }
         } else {
             isQuiescent = false
@@ -206,106 +244,112 @@ extension RaftGroup {
         }
     }
 
+    /// Asks the host to fetch the offered snapshot, unless this log already reaches its last entry.
     mutating func receiveOffer(_ mark: SnapshotMark, from sender: VoterID) {
         if mark.index <= commit {
-            return sendBound(to: sender, .appendResponse(.accepted(match: commit)))
+            return sendAfterPersist(to: sender, .appendResponse(.accepted(match: commit)))
         }
         if log.term(at: mark.index) == mark.term {
             // The log already has the mark's entry, so no snapshot is needed.
             advanceFollowerCommit(to: mark.index)
-            return sendBound(to: sender, .appendResponse(.accepted(match: mark.index)))
+            return sendAfterPersist(to: sender, .appendResponse(.accepted(match: mark.index)))
         }
         send(to: sender, .snapshotResponse(.fetching))
         if let known = offer.value, known.from == sender, known.mark.index >= mark.index { return }
-        offer = Rare(Ready.Offer(from: sender, mark: mark))
+        offer = BoxedOptional(Ready.Offer(from: sender, mark: mark))
         offerIsNew = true
     }
 }
 
-extension RaftGroup {
-    // MARK: Responses
+// MARK: - 4. The followers' responses
 
+extension RaftGroup {
     mutating func receiveAppendResponse(_ response: AppendResponse, from sender: VoterID) {
-        guard let i = leading.progressIndex(sender) else { return }
-        leading.progress[i].isActive = true
+        invariant(role == .leader, "only a leader may count acknowledgements")
+        guard let i = leaderState.progressIndex(sender) else { return }
+        leaderState.progress[i].isActive = true
         switch response {
         case .accepted(let match):
             // A member cannot have more entries than the leader.
             guard match <= log.last.index else { return }
             receiveAccepted(i, match)
         case .rejected(let previous, let hint):
-            if hint.index < leading.progress[i].match, !membership.current.isVoter(sender) {
+            if hint.index < leaderState.progress[i].match, !membership.current.isVoter(sender) {
                 // A learner rejoined without its log, or the response is stale. Resetting is safe: no quorum counts a learner's entries.
-                leading.progress[i].restart(at: hint.index.next)
-                leading.wantsFlush = true
+                leaderState.progress[i].restart(at: hint.index.next)
+                leaderState.wantsFlush = true
                 return wakeIfAsleep()
             }
             // Find our last entry at or before the hint whose term is not above the hint's. All entries in between conflict.
             let resume = log.lastPosition(notAfter: hint.index, termAtMost: hint.term)?.index ?? min(hint.index, log.start.index.previous)
-            if leading.progress[i].reject(previous: previous, resume: resume) {
-                leading.wantsFlush = true
+            if leaderState.progress[i].reject(previous: previous, resume: resume) {
+                leaderState.wantsFlush = true
                 wakeIfAsleep()
             }
         }
     }
 
+    /// Records that the log of member `i` is durable through `match`, which may commit entries or complete a transfer.
     private mutating func receiveAccepted(_ i: Int, _ match: LogIndex) {
-        let isNew = leading.progress[i].accept(match)
-        if match == log.last.index { leading.progress[i].isUnproven = false }
-        leading.progress[i].replicateIfMatched(at: match, logStart: log.start.index)
-        leading.wantsFlush = true
-        let member = leading.progress[i].id
+        let isNew = leaderState.progress[i].accept(match)
+        if match == log.last.index { leaderState.progress[i].mayDropEntries = false }
+        leaderState.progress[i].replicateIfMatched(at: match, logStart: log.start.index)
+        leaderState.wantsFlush = true
+        let member = leaderState.progress[i].id
         if isNew { advanceLeaderCommit() }
         if role == .leader { continueTransfer(member) }
     }
 
     mutating func receiveHeartbeatResponse(_ readRound: UInt64, from sender: VoterID, resends: Bool, isEager: Bool) {
-        guard let i = leading.progressIndex(sender) else { return }
-        leading.progress[i].isActive = true
-        if readRound > leading.progress[i].readRound && readRound <= leading.readRound {
-            leading.progress[i].readRound = readRound
+        guard let i = leaderState.progressIndex(sender) else { return }
+        leaderState.progress[i].isActive = true
+        if readRound > leaderState.progress[i].readRound && readRound <= leaderState.readRound {
+            leaderState.progress[i].readRound = readRound
             finishReads()
         }
-        if resends, leading.progress[i].resume(last: log.last.index, isEager: isEager, limits) { leading.wantsFlush = true }
+        if resends, leaderState.progress[i].resume(last: log.last.index, isEager: isEager, limits) { leaderState.wantsFlush = true }
     }
 
     mutating func receiveSnapshotResponse(_ progress: SnapshotProgress, from sender: VoterID) {
-        guard let i = leading.progressIndex(sender) else { return }
-        leading.progress[i].isActive = true
-        guard leading.progress[i].state == .snapshot else { return }
+        guard let i = leaderState.progressIndex(sender) else { return }
+        leaderState.progress[i].isActive = true
+        guard leaderState.progress[i].state == .snapshot else { return }
         switch progress {
-        case .fetching: leading.progress[i].offerElapsed = 0
+        case .fetching: leaderState.progress[i].offerElapsed = 0
         case .failed:
             // The next heartbeat response triggers a probe, which leads to a new offer.
-            leading.progress[i].becomeProbe()
-            leading.progress[i].isPaused = true
+            leaderState.progress[i].becomeProbe()
+            leaderState.progress[i].isPaused = true
         }
     }
 
     /// Reports that messages to `node` were lost. The pipelined appends are sent again once the member on that node responds.
     public mutating func reportUnreachable(_ node: NodeID) {
         guard role == .leader else { return }
-        for i in leading.progress.indices where leading.progress[i].id.node == node && leading.progress[i].state == .replicate {
-            leading.progress[i].becomeProbe()
+        for i in leaderState.progress.indices where leaderState.progress[i].id.node == node && leaderState.progress[i].state == .replicate {
+            leaderState.progress[i].becomeProbe()
         }
     }
 }
 
-extension RaftGroup {
-    // MARK: Committing
+// MARK: - 5. Committing
 
-    /// Only an entry of the current term is committed by counting replicas. That commits all earlier entries (Raft §5.4.2, figure 8).
+extension RaftGroup {
+    /// Commits the entries that are durable on a majority. Only an entry of the current term is committed by counting replicas. That
+    /// commits all earlier entries too (Raft §5.4.2, figure 8).
     mutating func advanceLeaderCommit() {
         guard role == .leader else { return }
         let reached = LogIndex(quorumValue(.durable))
         guard reached > commit, log.term(at: reached) == term else { return }
-        leading.uncommittedBytes -= log.cost(from: commit.next, through: reached)
+        leaderState.uncommittedBytes -= log.cost(from: commit.next, through: reached)
+        invariant(leaderState.uncommittedBytes >= 0, "an entry must be committed only once")
         commit = reached
-        leading.wantsFlush = true
-        continueChange()
+        leaderState.wantsFlush = true
+        continueMembershipChange()
     }
 
     mutating func advanceFollowerCommit(to index: LogIndex) {
+        invariant(role != .leader, "a leader may commit only by counting replicas")
         if index > commit { commit = index }
     }
 
@@ -352,16 +396,16 @@ extension RaftGroup {
     private func value(of voter: VoterID, _ measure: QuorumMeasure) -> UInt64 {
         if voter == id {
             switch measure {
-            case .durable: return stable.rawValue
+            case .durable: return durableIndex.rawValue
             case .readRound: return .max
             case .activity: return 1
             }
         }
-        guard let i = leading.progressIndex(voter) else { return 0 }
+        guard let i = leaderState.progressIndex(voter) else { return 0 }
         switch measure {
-        case .durable: return leading.progress[i].match.rawValue
-        case .readRound: return leading.progress[i].readRound
-        case .activity: return leading.progress[i].isActive ? 1 : 0
+        case .durable: return leaderState.progress[i].match.rawValue
+        case .readRound: return leaderState.progress[i].readRound
+        case .activity: return leaderState.progress[i].isActive ? 1 : 0
         }
     }
 }

@@ -42,7 +42,7 @@ extension RaftGroup {
             // extend a suffix that conflicts with the mark.
             log.reset(to: mark.position)
             membership.reset(to: mark.configuration)
-            stable = min(stable, mark.index.previous)
+            durableIndex = min(durableIndex, mark.index.previous)
             writes.clamp(to: mark.index.previous)
             handedToJournal = mark.index
         }
@@ -53,11 +53,11 @@ extension RaftGroup {
             // The snapshot is from a term that this member has not seen.
             becomeFollower(mark.term, leader: nil)
         }
-        endArrival()
-        installed = Rare(Ready.Installed(mark: mark, keepsSuffix: journalAgrees && (installed.value?.keepsSuffix ?? true)))
+        clearCatchUpTargetIfReached()
+        installed = BoxedOptional(Ready.Installed(mark: mark, keepsSuffix: journalAgrees && (installed.value?.keepsSuffix ?? true)))
         offer = .missing
         offerIsNew = false
-        if let leader { sendBound(to: leader, .appendResponse(.accepted(match: mark.index))) }
+        if let leader { sendAfterPersist(to: leader, .appendResponse(.accepted(match: mark.index))) }
         return true
     }
 
@@ -76,7 +76,7 @@ extension RaftGroup {
     /// Drops the entries through `index`, but only those that are applied and durable. Members that still need them get a snapshot offer,
     /// so the host should keep some entries for followers that lag slightly.
     public mutating func compact(to index: LogIndex) {
-        let through = min(index, applied, stable)
+        let through = min(index, applied, durableIndex)
         guard through > log.start.index else { return }
         log.compact(to: through)
         membership.compact(to: through)

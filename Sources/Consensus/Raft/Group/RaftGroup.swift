@@ -1,14 +1,24 @@
 public import Environment
 
-/// One member of one Raft group, as a plain value. It does no I/O, has no clock, and takes all randomness from the given generator.
-///
-/// The host reports events (``step(_:)``, `tick`, ``propose(_:)-(ByteBuffer)``, ``persisted(_:)`` ...). Once per turn, it calls
-/// ``takeReady(into:)`` and does the work returned. Appends, commit indexes and read rounds are batched until then, so a turn sends at most
-/// a few messages per member, regardless of the number of proposals.
-///
-/// Safety depends on ordering. A message that binds this member (a vote, a vote request, an accepted append) is sent only after the journal
-/// write is durable (``Ready/messagesAfterPersist``). Only durable entries count toward a commit. Unless ``appliesBeforeSync`` is set, only
-/// durable entries are applied.
+// The state of one member of a Raft group, its input and its output. Start here, and then read `RaftGroup+Election.swift` and
+// `RaftGroup+Replication.swift`.
+//
+// A node runs thousands of Raft groups on a few threads and one journal, and the simulator must be able to repeat any run. So `RaftGroup`
+// is a plain value: it does no I/O, has no clock, and takes all randomness from a given generator. Its *host*, which is `ReplicationCore`
+// in the module Replication, drives it in a loop:
+//
+// 1. The host reports events: a message (`step`), the passing of time (`tick`), or a client's write (`propose`).
+// 2. Once per turn of its event loop, the host calls `takeReady`. The resulting `Ready` lists what to send, what to write to the journal
+//    and what to apply. Work is batched until then, so a turn sends a few messages per member, however many proposals it had.
+// 3. When the journal has synced the write, the host sends the messages that waited for it, and calls `persisted`.
+//
+// Invariants:
+// - A message that makes a promise (a vote, a vote request or an accepted append) is sent only after the state that it promises is durable.
+// - Only committed entries are applied: `applied <= handedToApply <= commit <= log.last.index`.
+// - Only journaled entries count as durable: `durableIndex <= handedToJournal <= log.last.index`.
+// - Unless `appliesBeforeSync` is set, an entry is applied only when it is also durable on this member.
+
+/// One member of one Raft group, as a plain value. The top of this file describes how a host drives it.
 public struct RaftGroup: Sendable {
     public let id: VoterID
     let limits: MemberLimits
@@ -17,6 +27,7 @@ public struct RaftGroup: Sendable {
     // Persistent state.
     /// The newest term this member has seen.
     public internal(set) var term: Term
+    /// The candidate that this member has voted for in `term`.
     var vote: VoterID?
     var log: EntryLog
     var membership: MembershipHistory
@@ -24,10 +35,13 @@ public struct RaftGroup: Sendable {
     var hardStateDirty = false
     /// The sequence number of the journal write that carried the newest hard state.
     var hardStateSequence: UInt64 = 0
+    /// The last index handed to the host for writing to the journal.
     var handedToJournal: LogIndex
-    var stable: LogIndex
+    /// The last index that the journal has synced. etcd calls it the stable index.
+    var durableIndex: LogIndex
     var writes = WriteQueue()
-    var installed = Rare<Ready.Installed>.missing
+    /// A snapshot that was installed, and has not been handed to the journal yet.
+    var installed = BoxedOptional<Ready.Installed>.missing
 
     // Commit and apply positions.
     /// The highest index that this member knows to be committed.
@@ -42,25 +56,29 @@ public struct RaftGroup: Sendable {
     public internal(set) var role = Role.follower
     /// The leader of the current term, or nil if it is unknown.
     public internal(set) var leader: VoterID?
+    /// Ticks since the last contact with the leader, or since the campaign began. On a leader, since the last quorum check.
     var electionElapsed: Int32 = 0
     var electionTimeout: Int32 = 0
     /// How many more campaigns use the short timeout of one or two ticks.
-    var promptCampaigns: UInt8 = 0
+    var promptCampaignsLeft: UInt8 = 0
     /// Whether the group sleeps, without heartbeats or election timeouts.
     public internal(set) var isQuiescent = false
+    /// The responses to the current pre-vote or vote.
     var ballots: [Ballot] = []
-    var belated = Rare<HeldVote>.missing
-    var leading = Leading()
+    var rejectedPreVote = BoxedOptional<RejectedPreVote>.missing
+    var leaderState = LeaderState()
 
     // Output for the next `takeReady`.
-    var reported: Leadership
+    /// What the host was last told.
+    var reportedLeadership: Leadership
+    /// Once this is set, the member has halted and ignores all input.
     var violation: Violation?
     var messages: [RaftMessage] = []
     /// Messages to send once all earlier journal writes are durable.
-    var boundMessages: [RaftMessage] = []
+    var messagesAfterPersist: [RaftMessage] = []
     var reads: [ReadResult] = []
     /// The snapshot that the host was asked to fetch and has not installed yet.
-    var offer = Rare<Ready.Offer>.missing
+    var offer = BoxedOptional<Ready.Offer>.missing
     var offerIsNew = false
     /// The host is installing a snapshot. This member must not become leader until that is done.
     var isInstalling = false
@@ -71,8 +89,8 @@ public struct RaftGroup: Sendable {
     /// Set by the host: committed entries are handed out for applying before they are durable locally. The host must not checkpoint such a
     /// state (``isAppliedDurable``).
     public var appliesBeforeSync = false
-    /// For a newcomer, the position that its log must reach before it campaigns and votes normally.
-    var arrival = Rare<LogPosition>.missing
+    /// Set only on a newcomer: the position that its log must reach before it campaigns and votes normally.
+    var catchUpTarget = BoxedOptional<LogPosition>.missing
 
     /// Creates a member from recovered or fresh state. A sole voter campaigns at once, without waiting for a tick.
     public init(id: VoterID, recovered: Recovered, limits: RaftLimits, random: SeededRandom) throws(RecoveryError) {
@@ -82,7 +100,7 @@ public struct RaftGroup: Sendable {
         term = recovered.hardState.term
         vote = recovered.hardState.vote
         if recovered.isNewcomer {
-            arrival = Rare(Self.unheard)
+            catchUpTarget = BoxedOptional(Self.unknownCatchUpTarget)
             // A term that the host assigned to the newcomer is not in the journal yet.
             hardStateDirty = term > .zero
         }
@@ -102,22 +120,26 @@ public struct RaftGroup: Sendable {
         applied = max(recovered.applied, recovered.mark.index)
         handedToApply = applied
         commit = max(applied, min(recovered.commit, last.index))
-        stable = last.index
+        durableIndex = last.index
         handedToJournal = last.index
-        reported = Leadership(term: term, role: .follower, leader: nil)
+        reportedLeadership = Leadership(term: term, role: .follower, leader: nil)
         restartElectionTimer()
         if membership.current.isSingleVoter(id) { campaign() }
     }
 }
 
-/// The entry point for incoming messages.
+// MARK: - Input
+
 extension RaftGroup {
     /// Handles a message. No input can cause a trap: a misaddressed or malformed message is dropped.
-    /// - Parameter resends: false if the sender cannot store entries now. Its heartbeat response then shows only that it is alive.
-    /// - Parameter isEager: the sender uses entries before it can acknowledge them. Each heartbeat response then gets it another append.
+    /// - Parameter resends: false if the sender's disk has stalled. Its heartbeat response then shows only that it is alive, and does not
+    ///   make the leader send entries again.
+    /// - Parameter isEager: the sender applies entries before its slow disk lets it acknowledge them. The leader then sends another append
+    ///   for each heartbeat response, even if flow control would wait.
     public mutating func step(_ message: RaftMessage, resends: Bool = true, isEager: Bool = false) {
         guard violation == nil, message.to == id, message.from != id, message.term < .limit else { return }
-        if leaseRefuses(message) { return }
+        if isVoteDuringLease(message) { return }
+        // A pre-vote and its grant carry a term that has not begun, which must not be adopted.
         switch message.kind {
         case .preVote(let last):
             return receivePreVote(message, last: last)
@@ -127,11 +149,12 @@ extension RaftGroup {
             return
         default: break
         }
-        if message.term < term { return refuseOldTerm(message) }
+        if message.term < term { return rejectStaleTerm(message) }
         if message.term > term { becomeFollower(message.term, leader: nil) }
         stepInTerm(message, resends: resends, isEager: isEager)
     }
 
+    /// Dispatches a message of the current term.
     private mutating func stepInTerm(_ message: RaftMessage, resends: Bool, isEager: Bool) {
         switch message.kind {
         case .preVote: break
@@ -143,15 +166,15 @@ extension RaftGroup {
         case .voteResponse(let granted):
             if role == .candidate { receiveBallot(from: message.from, granted: granted) }
         case .append(let append):
-            guard append.isWellFormed(term: message.term), follow(message.from) else { return }
-            // An append that tells nothing new may have been overtaken by the heartbeat that put this member to sleep.
+            guard append.isWellFormed(term: message.term), acceptLeader(message.from) else { return }
+            // Stay asleep if the append has nothing new: it may be older than the heartbeat that put this member to sleep.
             if !append.entries.isEmpty || append.previous.index > commit { isQuiescent = false }
             receiveAppend(append, from: message.from)
         case .heartbeat(let heartbeat):
-            guard follow(message.from) else { return }
+            guard acceptLeader(message.from) else { return }
             receiveHeartbeat(heartbeat, from: message.from)
         case .snapshotOffer(let mark):
-            guard mark.index < .limit, mark.term <= message.term, follow(message.from) else { return }
+            guard mark.index < .limit, mark.term <= message.term, acceptLeader(message.from) else { return }
             isQuiescent = false
             receiveOffer(mark, from: message.from)
         case .appendResponse(let response):
@@ -167,7 +190,7 @@ extension RaftGroup {
 
     /// Accepts the sender of an append, heartbeat or snapshot offer in the current term as the leader.
     /// - Returns: false if the term already has a different leader. That is a safety violation, and the group halts.
-    private mutating func follow(_ sender: VoterID) -> Bool {
+    private mutating func acceptLeader(_ sender: VoterID) -> Bool {
         if let leader, leader != sender {
             violation = .twoLeaders(term, leader, sender)
             return false
@@ -182,7 +205,7 @@ extension RaftGroup {
 
     /// Sends our term to a leader or candidate of an older term. Otherwise a member that returns with a higher term would be stuck: it
     /// cannot follow the leader's lower term, and cannot win while the others hear from that leader.
-    private mutating func refuseOldTerm(_ message: RaftMessage) {
+    private mutating func rejectStaleTerm(_ message: RaftMessage) {
         switch message.kind {
         case .append, .heartbeat, .snapshotOffer:
             send(to: message.from, .appendResponse(.rejected(previous: .zero, hint: .zero)))
@@ -196,27 +219,27 @@ extension RaftGroup {
         if role == .follower { isQuiescent = false }
     }
 
-    // MARK: Sending
-
+    /// Queues a message that need not wait for the journal.
     mutating func send(to receiver: VoterID, term: Term? = nil, _ kind: RaftMessage.Kind) {
         messages.append(RaftMessage(from: id, to: receiver, term: term ?? self.term, kind: kind))
     }
 
     /// Queues a message that is sent only after the current hard state and log are durable.
-    mutating func sendBound(to receiver: VoterID, _ kind: RaftMessage.Kind) {
-        boundMessages.append(RaftMessage(from: id, to: receiver, term: term, kind: kind))
+    mutating func sendAfterPersist(to receiver: VoterID, _ kind: RaftMessage.Kind) {
+        messagesAfterPersist.append(RaftMessage(from: id, to: receiver, term: term, kind: kind))
     }
 }
 
-/// The group's output to its host.
+// MARK: - Output
+
 extension RaftGroup {
     /// Whether ``takeReady(into:)`` would return any work.
     public var hasReady: Bool {
-        if violation != nil || leadership != reported || offerIsNew { return true }
-        if !messages.isEmpty || !boundMessages.isEmpty || !reads.isEmpty { return true }
+        if violation != nil || leadership != reportedLeadership || offerIsNew { return true }
+        if !messages.isEmpty || !messagesAfterPersist.isEmpty || !reads.isEmpty { return true }
         if hasUnjournaled || applicable > handedToApply { return true }
         guard role == .leader else { return false }
-        return leading.wantsFlush || (leading.reads.last?.round == 0 && isEstablished)
+        return leaderState.wantsFlush || (leaderState.reads.last?.round == 0 && isEstablished)
     }
 
     /// Clears `ready` and fills it with the pending work. Each item is returned once.
@@ -230,14 +253,15 @@ extension RaftGroup {
             startReadRound()
             flushAppends(into: &ready.messages, gate: gate)
         }
-        if leadership != reported {
-            reported = leadership
-            ready.leadership = reported
+        if leadership != reportedLeadership {
+            reportedLeadership = leadership
+            ready.leadership = reportedLeadership
         }
         messages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
         invariant(applied <= handedToApply && handedToApply <= commit, "only committed entries may be applied")
         invariant(commit <= log.last.index, "the commit index must not be past the end of the log")
-        invariant(stable <= handedToJournal && handedToJournal <= log.last.index, "only journaled entries of the log may count as durable")
+        invariant(
+            durableIndex <= handedToJournal && handedToJournal <= log.last.index, "only journaled entries of the log may count as durable")
         takeWrite(into: &ready)
         let through = applicable
         log.copy(from: handedToApply.next, through: through, into: &ready.committed)
@@ -255,7 +279,7 @@ extension RaftGroup {
     /// Reports that the write with this token, and all earlier writes, are durable. A repeated or unknown token is ignored.
     public mutating func persisted(_ token: PersistToken) {
         guard violation == nil, let last = writes.finish(token) else { return }
-        stable = max(stable, last)
+        durableIndex = max(durableIndex, last)
         if role == .leader {
             advanceLeaderCommit()
         } else if role == .candidate, !hardStateDirty, writes.durableSequence >= hardStateSequence {
@@ -264,14 +288,15 @@ extension RaftGroup {
     }
 
     /// The last entry to apply. Unless `appliesBeforeSync` is set, the state never runs ahead of the journal from which it is rebuilt.
-    private var applicable: LogIndex { appliesBeforeSync ? commit : min(commit, stable) }
+    private var applicable: LogIndex { appliesBeforeSync ? commit : min(commit, durableIndex) }
 
     private var hasUnjournaled: Bool { hardStateDirty || installed.isPresent || handedToJournal < log.last.index }
 
+    /// Adds the next journal write to `ready`, with the messages that must wait for it.
     private mutating func takeWrite(into ready: inout Ready) {
-        guard hasUnjournaled || (!boundMessages.isEmpty && !writes.isEmpty) else {
+        guard hasUnjournaled || (!messagesAfterPersist.isEmpty && !writes.isEmpty) else {
             // Everything that these messages depend on is already durable.
-            return boundMessages.move(to: &ready.messages, keepsBuffer: !isQuiescent)
+            return messagesAfterPersist.move(to: &ready.messages, keepsBuffer: !isQuiescent)
         }
         let last = log.last.index
         ready.token = writes.begin(last: last)
@@ -284,7 +309,7 @@ extension RaftGroup {
         }
         log.copy(from: handedToJournal.next, through: last, into: &ready.entries)
         handedToJournal = last
-        boundMessages.move(to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
+        messagesAfterPersist.move(to: &ready.messagesAfterPersist, keepsBuffer: !isQuiescent)
     }
 }
 
@@ -305,6 +330,8 @@ extension RaftMessage {
         }
     }
 }
+
+// MARK: - Parts of the state
 
 /// The journal writes that are not yet known to be durable, oldest first.
 ///
@@ -375,7 +402,7 @@ struct MemberLimits: Sendable {
 }
 
 /// An optional that is almost always missing, and is stored on the heap. This keeps `RaftGroup` small, as a node has thousands of them.
-enum Rare<Value: Sendable>: Sendable {
+enum BoxedOptional<Value: Sendable>: Sendable {
     case missing
     indirect case present(Value)
 
