@@ -2,11 +2,26 @@ import DequeModule
 public import Environment
 import Raft
 
-/// Makes the applied state of one core's groups durable, so that the journal can release their entries. Confined to its core.
-///
-/// Only a limited number of partitions are in progress at a time, because each holds files open and delays other background work.
+// How the journal is kept short.
+//
+// An entry is durable once it is in the journal. Applying it writes the state machine's own files, but does not sync them. The journal must
+// therefore keep the entry until a *checkpoint* has synced those files. When the journal is over its limits, it requests checkpoints of the
+// groups that hold it back:
+//
+// 1. `request` queues the partitions. Only a limited number are in progress at a time, because each holds files open and delays other
+//    background work. The metadata and the coordinator shards skip the queue.
+// 2. `begin` lets the state machine capture its state, on the core.
+// 3. A worker thread syncs the files, for several groups together (`CheckpointSet`).
+// 4. `finish`, back on the core, tells the journal to release the entries that the checkpoint covers.
+//
+// Invariants:
+// - A group has at most one checkpoint in progress, and begins none while it installs a snapshot.
+// - A checkpoint covers only entries that are both applied and durable in the journal.
+// - The journal releases entries only after their checkpoint is durable. A failed sync is never retried: it stops the node.
+
+/// Runs the checkpoints of one core's Raft groups. Confined to its core.
 final class Checkpointer {
-    /// One checkpoint takes seconds at most, also behind those of other groups.
+    /// How long checkpoints may go without a success before the health verdict reports them. One takes seconds at most, even in a queue.
     private static let patience: Duration = .seconds(120)
 
     let watch: JobWatch
@@ -25,6 +40,7 @@ final class Checkpointer {
         watch = environment.watch(.checkpoint, patience: Self.patience)
     }
 
+    /// - Parameter always: include groups that have applied nothing since their last checkpoint.
     func request(_ groups: [RaftGroupID], always: Bool, on core: ReplicationCore) {
         var begun: [CheckpointSet.Member] = []
         for group in groups {
@@ -55,6 +71,7 @@ final class Checkpointer {
         beginWaiting(on: core)
     }
 
+    /// Begins as many queued checkpoints as the limit allows, and passes them to the worker threads together with `begun`.
     private func beginWaiting(after begun: [CheckpointSet.Member] = [], on core: ReplicationCore) {
         var members = begun
         if !waiting.isEmpty, core.environment.clock.now >= deadline {
@@ -92,6 +109,7 @@ final class Checkpointer {
 
     private func finish(_ group: RaftGroupID, _ mark: SnapshotMark, _ outcome: CheckpointOutcome, on core: ReplicationCore) {
         if group.isPartition { running -= 1 }
+        invariant(running >= 0, "a checkpoint must finish only once")
         // Refill in large steps, so that the worker threads get many jobs at once.
         defer { if !waiting.isEmpty, running <= runningMax / 2 { beginWaiting(on: core) } }
         guard let replica = core.replicas[group] else { return watch.noteSuccess(of: .group(group)) }

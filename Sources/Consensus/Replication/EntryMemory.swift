@@ -6,7 +6,7 @@ import Raft
 public struct EntryMemory {
     private var share: SharedLimit.Share
     /// Groups that have applied entries in memory. They free memory in round-robin order.
-    private var keepers: Deque<RaftGroupID> = []
+    private var withAppliedEntries: Deque<RaftGroupID> = []
 
     init(_ limit: SharedLimit) { share = SharedLimit.Share(of: limit) }
 
@@ -18,9 +18,9 @@ public struct EntryMemory {
         let now = replica.raft.logBytes
         share.used += now - replica.countedLogBytes
         replica.countedLogBytes = now
-        guard !replica.isKeeper, replica.raft.keepsApplied else { return }
-        replica.isKeeper = true
-        keepers.append(replica.group)
+        guard !replica.isQueuedToFreeMemory, replica.raft.keepsApplied else { return }
+        replica.isQueuedToFreeMemory = true
+        withAppliedEntries.append(replica.group)
     }
 
     /// Subtracts a group that was removed from this core.
@@ -31,9 +31,9 @@ public struct EntryMemory {
 
     /// While the limit is exceeded, each group in turn drops the older half of its applied entries.
     mutating func relieve(_ replicas: [RaftGroupID: Replica]) {
-        while isFull, let group = keepers.popFirst() {
+        while isFull, let group = withAppliedEntries.popFirst() {
             guard let replica = replicas[group] else { continue }
-            replica.isKeeper = false
+            replica.isQueuedToFreeMemory = false
             let start = replica.raft.logStart.index.rawValue
             let applied = replica.raft.applied.rawValue
             guard start < applied else { continue }

@@ -31,22 +31,22 @@ public final class Replica {
     /// The last proposal followed a pause, so the partition sleeps again as soon as all members have it.
     var isRarelyWritten = false
     /// When the last sampled proposal was applied.
-    private var lastTimedAt = Instant.origin
+    private var lastSampleAt = Instant.origin
     /// The term of the last applied entry. A leader serves once this is its own term.
     var appliedTerm = Term.zero
-    /// For diagnostics: how many terms' leaders this replica has known. `ledTerm` is the newest such term.
+    /// For diagnostics: how many terms' leaders this replica has known. `lastTermWithLeader` is the newest such term.
     private(set) var elections: UInt64 = 0
-    private var ledTerm = Term.zero
+    private var lastTermWithLeader = Term.zero
     /// Since when this replica has known no leader. Nil if it knows one.
     private(set) var leaderlessSince: Instant?
     /// The proposal that is sampled for commit latency, and when it was proposed. Only one is sampled at a time.
-    private var timed: (index: LogIndex, since: Instant)?
+    private var latencySample: (index: LogIndex, since: Instant)?
     /// Nil unless the ``ProgressWatch`` has the replica on its list.
     var waits: ReplicaWaits?
     /// The role last reported to the state machine.
     var announcedRole = GroupRole.follower(leader: nil)
     /// The node that transferred the leadership to this one, and when.
-    var giver: (node: NodeID, at: Instant)?
+    var transferredFrom: (node: NodeID, at: Instant)?
     /// Until when the replicas on other nodes count as damaged.
     var damagedUntil: [NodeID: Instant] = [:]
     /// Whether a checkpoint is running on the background thread.
@@ -65,7 +65,7 @@ public final class Replica {
     /// The log bytes that ``EntryMemory`` has counted for this group.
     var countedLogBytes = 0
     /// Whether the replica is in ``EntryMemory``'s queue of groups that can free memory.
-    var isKeeper = false
+    var isQueuedToFreeMemory = false
 
     /// The payload bytes that this replica has proposed since it was opened.
     public private(set) var proposedBytes = 0
@@ -152,10 +152,10 @@ public final class Replica {
     /// Samples a proposal, unless the last sampled one is still uncommitted.
     private func time(_ index: LogIndex) {
         isRarelyWritten = false
-        guard timed == nil else { return }
+        guard latencySample == nil else { return }
         let now = core.environment.clock.now
-        isRarelyWritten = group.isPartition && now - lastTimedAt >= Ticker.rareWritePause && core.featureLevel >= .distantPeers
-        timed = (index, now)
+        isRarelyWritten = group.isPartition && now - lastSampleAt >= Ticker.rareWritePause && core.featureLevel >= .distantPeers
+        latencySample = (index, now)
     }
 
     /// Throws if an entry of this size would be rejected now. Call it before a decision that is expensive to undo.
@@ -201,21 +201,21 @@ public final class Replica {
 
     /// Reports that the entries through `index` are committed and applied.
     /// - Returns: the latency of the sampled proposal, if it is among them.
-    func finishTimed(through index: LogIndex) -> Duration? {
-        guard let (timedIndex, since) = timed, timedIndex <= index else { return nil }
-        timed = nil
-        lastTimedAt = core.environment.clock.now
-        return lastTimedAt - since
+    func finishLatencySample(through index: LogIndex) -> Duration? {
+        guard let (sampledIndex, since) = latencySample, sampledIndex <= index else { return nil }
+        latencySample = nil
+        lastSampleAt = core.environment.clock.now
+        return lastSampleAt - since
     }
 
     /// Updates `leaderlessSince` and the election count.
     func noteLeader(_ raft: RaftGroup.Look) {
         leaderlessSince = raft.leader == nil ? leaderlessSince ?? core.environment.clock.now : nil
-        guard raft.leader != nil, raft.term != ledTerm else { return }
-        ledTerm = raft.term
+        guard raft.leader != nil, raft.term != lastTermWithLeader else { return }
+        lastTermWithLeader = raft.term
         elections += 1
         // A proposal from an earlier term may never be committed.
-        timed = nil
+        latencySample = nil
     }
 
     /// Stops the state machine, and fails the leadership confirmations that are pending.

@@ -37,7 +37,7 @@ extension ReplicationCore {
     public var hasSpaceForRecords: Bool { hasSpace(for: 0) }
 
     /// Whether there is space to journal a leader's entries. Metadata entries are always accepted, because deleting a topic needs them.
-    func takes(_ entries: [LogEntry], of replica: Replica) -> Bool {
+    func canJournal(_ entries: [LogEntry], of replica: Replica) -> Bool {
         let group = replica.group
         if group == .metadata || entries.isEmpty { return true }
         // A halted replica helps a new leader to commit its log. It must not count as a copy of the records that follow.

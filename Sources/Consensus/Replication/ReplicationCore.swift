@@ -4,11 +4,35 @@ public import Journal
 import NIOCore
 public import Raft
 
-/// Drives all Raft groups that one core of a node owns: one journal batch, one frame per peer and one pass of applying per turn.
-///
-/// A turn first drains the inbox (durable batches, peers' frames, finished checkpoints). For each group with work, it then takes the
-/// `Ready`, passes entries to the journal, collects messages and applies committed entries. Applying may propose more entries, so the turn
-/// repeats this a few times and leaves the rest to the next turn.
+// How a proposal becomes durable and is applied: the host of the `RaftGroup`s.
+//
+// A node has thousands of Raft groups: one for the metadata, one for each coordinator shard and one for each partition. A sync and a
+// network write for each would cost far too much. So the groups are divided among a few *cores* (event loops), and each core does the work
+// of all its groups together, in a *turn*. One turn submits one batch to the node's journal for the partitions, one for the other groups,
+// and usually sends one frame to each peer.
+//
+// A write, such as a record batch or an offset commit, takes this path:
+//
+// 1. The state machine calls `Replica.propose`, which appends the entry in memory and marks the replica *dirty*: it has work for the next
+//    turn.
+// 2. `turn` calls `process` for each dirty replica. That takes the group's `Ready`, queues its messages, and adds its entries to
+//    `JournalSubmissions`. At the end of the turn, `submit` hands them to the journal, and the messages leave.
+// 3. On each follower, `receive` passes the append to the group, and step 2 happens there too.
+// 4. The journal syncs on its own thread, and `journaled` is then called. Only now does a follower send its acknowledgement, and only now
+//    does the leader count its own copy.
+// 5. Once a majority has the entry, a later `Ready` lists it as committed. `apply` passes it to `StateMachine.replay`, which responds to
+//    the client. Applying may propose more entries, so a turn has a few rounds.
+//
+// The journal keeps an entry until a checkpoint has made the applied state durable: see `Checkpointer.swift`. When a node is lost,
+// `peerLost` starts the elections, and `announceRole` tells each state machine that it leads.
+//
+// Invariants:
+// - A group's journal writes are submitted in order, also while the disk is full.
+// - A replica is in the list of dirty replicas at most once, and a removed replica never writes to the journal again.
+// - Committed entries are applied in order and without gaps. Those that cannot be applied now wait in `Replica.stalled`.
+// - A state machine is told that it leads only when it has applied an entry of the new term, and so all earlier entries.
+
+/// Drives all Raft groups that one core of a node owns. Confined to that core. The top of this file describes its turn.
 public final class ReplicationCore {
     public let index: Int
     public let environment: any NodeEnvironment
@@ -75,10 +99,11 @@ public final class ReplicationCore {
     private static let roundsTime: Duration = .milliseconds(15)
     /// How long to wait before retrying on a full disk.
     static let stallRetry: Duration = .milliseconds(200)
+    /// When to retry the journal writes and the committed entries that wait for disk space.
     private var stalledUntil: Instant?
     var warnedOfFullDisk = false
     /// True while the current turn has yet to process the dirty groups. New work then needs no extra wake-up.
-    private var isBeforeItsPart = false
+    private var willProcessInThisTurn = false
 
     /// Notified of what the groups do. Nil outside tests.
     public weak var observer: (any ReplicationObserver)?
@@ -162,6 +187,7 @@ public final class ReplicationCore {
         scheduleNextTurn()
     }
 
+    /// Queues the replica for processing. Call it after anything that may have given its Raft group work.
     func markDirty(_ replica: Replica) {
         guard !replica.isDirty else { return }
         replica.isDirty = true
@@ -170,17 +196,17 @@ public final class ReplicationCore {
     }
 
     func scheduleNextTurn() {
-        if !isBeforeItsPart { environment.cores.wake(core: index) }
+        if !willProcessInThisTurn { environment.cores.wake(core: index) }
     }
 
     // MARK: - The turn
 
     /// Announces that ``turn(at:)`` will run later in the core's current turn. Optional: it only avoids wake-ups that would find no work.
-    public func turnBegins() { isBeforeItsPart = true }
+    public func turnBegins() { willProcessInThisTurn = true }
 
     /// - Returns: when the next turn is due; nil if only an event can bring work.
     public func turn(at now: Instant) -> Instant? {
-        isBeforeItsPart = true
+        willProcessInThisTurn = true
         if !newlyLed.isEmpty { newlyLed = [] }
         inbox.drain(for: self)
         ticker.turn(of: self, at: now)
@@ -193,7 +219,7 @@ public final class ReplicationCore {
         let nextWindow = windows.turn(at: now)
         relieveMemory()
         submit(at: now)
-        isBeforeItsPart = false
+        willProcessInThisTurn = false
         if !dirty.isEmpty { scheduleNextTurn() }
         ticker.resume(at: now)
         announceLeaders(at: now)
@@ -206,6 +232,7 @@ public final class ReplicationCore {
 
     private func processDirty(at now: Instant) {
         for replica in dirty.take(partitionsMax: limits.raft.groupsPerTurn / Self.roundsMax) {
+            invariant(replica.isDirty, "a replica must be in the list of dirty replicas at most once")
             replica.isDirty = false
             // A removed replica must not write to the journal again.
             guard replicas[replica.group] === replica else { continue }
@@ -213,6 +240,7 @@ public final class ReplicationCore {
         }
     }
 
+    /// Does the work in the group's `Ready`: sends, journals, applies, and reports a change of role.
     func process(_ replica: Replica, at now: Instant) {
         defer { entryMemory.count(replica) }
         adaptToSickDisk(replica)
@@ -242,6 +270,7 @@ public final class ReplicationCore {
 
     // MARK: - Applying
 
+    /// Passes committed entries to the state machine. Those that it cannot apply now wait in `Replica.stalled`, and are retried.
     func apply(_ entries: [LogEntry], to replica: Replica, at now: Instant) {
         guard replica.stalled.isEmpty, replica.fetch?.isInstalling != true else {
             replica.stalled += entries
@@ -265,12 +294,13 @@ public final class ReplicationCore {
         }
     }
 
+    /// Reports the applied entries to Raft, and drops those from memory that no member needs.
     func didApply(through position: LogPosition, _ replica: Replica) {
         replica.appliedTerm = position.term
         replica.idleSinceRound = ticker.round
         replica.raft.applied(through: position.index)
         replica.raft.compact(to: max(compactionPoint(of: replica), replica.machine.snapshotOnlyThrough))
-        if let took = replica.finishTimed(through: position.index) {
+        if let took = replica.finishLatencySample(through: position.index) {
             tally.commits[GroupKind(replica.group), default: DurationHistogram()].note(nanoseconds: took.nanosecondsSaturating)
         }
         noteApplied(by: replica)
@@ -290,12 +320,14 @@ public final class ReplicationCore {
 
     // MARK: - Leadership
 
+    /// The role that the state machine may act in. An elected leader is still a follower here until it has applied an entry of its term.
     private func role(of replica: Replica, _ raft: RaftGroup.Look) -> GroupRole {
         if raft.isEstablished && replica.appliedTerm == raft.term { return .leader(term: raft.term) }
         if raft.leader == nil, let term = readOnlyTerm(of: replica) { return .readOnly(term: term) }
         return .follower(leader: raft.leader)
     }
 
+    /// Reports a changed role to the node's ``LeaderTable``, to the other nodes and to the state machine.
     private func announceRole(_ replica: Replica, _ raft: RaftGroup.Look, at now: Instant) {
         replica.noteLeader(raft)
         let role = role(of: replica, raft)
@@ -318,6 +350,7 @@ public final class ReplicationCore {
 
     // MARK: - Journal
 
+    /// Hands this turn's writes to the journal. On a full disk they wait. Any other failure stops the node.
     private func submit(at now: Instant) {
         do throws(JournalError) {
             try submissions.submit(to: journal)
@@ -336,7 +369,7 @@ public final class ReplicationCore {
     /// Whether the disk is so full that the journal has rejected admitted entries, or that committed entries cannot be applied.
     public var waitsForSpace: Bool { stalledUntil != nil }
 
-    /// Handles this core's batches that have become durable.
+    /// Called when the journal has synced these batches. Sends the votes and acknowledgements that waited for them, and tells the groups.
     public func journaled(_ batches: [UInt64]) {
         for batch in batches {
             submissions.complete(batch) { replica, token, messages in
@@ -354,7 +387,7 @@ public final class ReplicationCore {
 
     // MARK: - Peers
 
-    /// A frame from a peer.
+    /// Passes a peer's messages to their Raft groups. Entries for which this node has no disk space or memory are dropped first.
     public func receive(_ frame: PeerFrame) {
         for message in frame.snapshots { receive(message, at: environment.clock.now) }
         for message in frame.messages {
@@ -365,7 +398,7 @@ public final class ReplicationCore {
             if slowDisks.discards(message.kind, for: replica, hasMemory: hasMemory(for: replica)) { continue }
             if case .append(var append) = message.kind, !append.entries.isEmpty {
                 // Drop entries that the journal has no space for. The leader sends them again.
-                guard takes(append.entries, of: replica) else {
+                guard canJournal(append.entries, of: replica) else {
                     replica.droppedThrough = append.entries[append.entries.count - 1].index
                     continue
                 }
@@ -374,7 +407,7 @@ public final class ReplicationCore {
                 append.detach()
                 message.kind = .append(append)
             }
-            if case .timeoutNow = message.kind { replica.giver = (message.from.node, environment.clock.now) }
+            if case .timeoutNow = message.kind { replica.transferredFrom = (message.from.node, environment.clock.now) }
             let leadsSickSender = ranking.sick[message.from.node] != nil && replica.raft.role == .leader
             replica.raft.step(
                 message, resends: replica.group == .metadata || !slowDisks.stalled.contains(message.from.node),
@@ -384,6 +417,7 @@ public final class ReplicationCore {
         }
     }
 
+    /// Queues messages for the end of the turn.
     private func route(_ messages: inout [RaftMessage], of replica: Replica) {
         // Drop messages to the voter that this node was before it lost its disk. That voter no longer exists.
         for message in messages where message.to.node != voter.node {
@@ -392,6 +426,8 @@ public final class ReplicationCore {
         messages.removeAll(keepingCapacity: true)
     }
 }
+
+// MARK: - Queries
 
 extension ReplicationCore {
     /// Nil if the group does not run on this core.
@@ -417,14 +453,16 @@ extension ReplicationCore {
         let applied = replica.raft.applied
         let count = limits.raft.appliedEntriesKept
         guard replica.raft.look().needsTicks else { return applied }
-        let little = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
-        guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return little }
+        let shortTail = replica.raft.cut(keepingApplied: count, bytesMax: limits.raft.appliedBytesKept)
+        guard let matched = replica.raft.matched({ presence.isHere($0) }) else { return shortTail }
         // A snapshot takes several round trips, and the entries that were written meanwhile must still be here.
         let limit = replica.group.isPartition ? 16 * count * (1 + ticker.slackMax) : .max
-        let lacked = max(matched.byThoseHere, replica.raft.cut(keepingApplied: limit, bytesMax: .max))
-        return min(applied, max(matched.byAll, min(little, lacked)))
+        let neededByOnline = max(matched.byThoseHere, replica.raft.cut(keepingApplied: limit, bytesMax: .max))
+        return min(applied, max(matched.byAll, min(shortTail, neededByOnline)))
     }
 }
+
+// MARK: - The turn's queues
 
 /// The replicas of one core that have work to do, in the order in which they got it.
 struct DirtyReplicas {
@@ -455,6 +493,7 @@ struct DirtyReplicas {
 /// Control entries (metadata, coordinators) get their own batch, so that the journal can sync them before bulk records. A group always uses
 /// the same priority, which keeps its writes in order.
 struct JournalSubmissions {
+    /// A replica's journal write, and the messages that may leave only when it is durable.
     private struct Waiting {
         var replica: Replica
         var token: PersistToken
@@ -466,7 +505,7 @@ struct JournalSubmissions {
         var batch: JournalBatch
         var waiting: [Waiting] = []
         /// Callbacks to run once the batch's group removals are durable.
-        var forgotten: [() -> Void] = []
+        var afterRemoval: [() -> Void] = []
 
         init(_ priority: JournalBatch.Priority, core: Int) { batch = JournalBatch(core: core, id: nil, priority: priority) }
     }
@@ -474,7 +513,7 @@ struct JournalSubmissions {
     private let core: Int
     private var control: Draft
     private var bulk: Draft
-    private var submitted: [UInt64: (waiting: [Waiting], forgotten: [() -> Void])] = [:]
+    private var submitted: [UInt64: (waiting: [Waiting], afterRemoval: [() -> Void])] = [:]
     private var nextID: UInt64 = 1
     /// Batches that the journal rejected because the disk is full, oldest first. They are resubmitted before any later batch.
     private var refused: [Draft] = []
@@ -514,7 +553,7 @@ struct JournalSubmissions {
     mutating func remove(_ group: RaftGroupID, then: @escaping () -> Void) {
         with(group) {
             $0.batch.remove(group)
-            $0.forgotten.append(then)
+            $0.afterRemoval.append(then)
         }
     }
 
@@ -558,7 +597,7 @@ struct JournalSubmissions {
             guard case .noSpace = error else { throw error }
             return refused.append(draft)
         }
-        submitted[nextID] = (draft.waiting, draft.forgotten)
+        submitted[nextID] = (draft.waiting, draft.afterRemoval)
         nextID += 1
     }
 
@@ -566,6 +605,6 @@ struct JournalSubmissions {
     mutating func complete(_ id: UInt64, _ each: (Replica, PersistToken, inout [RaftMessage]) -> Void) {
         guard let batch = submitted.removeValue(forKey: id) else { return }
         for var entry in batch.waiting { each(entry.replica, entry.token, &entry.messages) }
-        for then in batch.forgotten { then() }
+        for then in batch.afterRemoval { then() }
     }
 }

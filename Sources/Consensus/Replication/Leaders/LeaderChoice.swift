@@ -1,6 +1,22 @@
 public import Environment
 import Raft
 
+// Which replica should lead.
+//
+// Raft elects any voter whose log is up to date. That may be one on a node with a slow disk, a broken link or a drain in progress, and all
+// leaders may gather on one node. One rule decides instead: the in-sync voter with the best `LeaderRank` leads, and among equals the
+// preferred leader. `LeaderRanking` holds the ranks, and `LeaderChoice` applies them in two ways:
+//
+// - In an election, the voters campaign in the order of their ranks. A *sick* node, whose disk is slow or cannot be written, stays out as
+//   long as the healthy voters are a majority.
+// - A leader transfers its leadership to a voter with a better rank. It does so at once for a sick disk or a broken link. For most other
+//   reasons it waits for *steering*, the periodic pass that moves each group towards the placement in the metadata.
+//
+// Invariants:
+// - Ranks only choose who campaigns and where a leadership goes. Raft's own rules decide every vote, so a wrong or stale rank cannot lose
+//   an entry.
+// - Every leadership transfer begins in `transfer`. It needs no disk write on the old leader.
+
 /// How fit a replica is to lead. The best comes first, and a replica has the worst rank that applies to it.
 public enum LeaderRank: Comparable, Sendable {
     case suited
@@ -40,9 +56,9 @@ struct LeaderRanking {
         return max(configured[node] ?? .suited, worst ?? .suited, withBrokenLink.contains(node) ? .brokenLink : .suited)
     }
 
-    /// Whether a sick node should stay out of a group's elections. Without a healthy majority no other leader could commit sooner, and an
-    /// election would also stop the reads.
-    func shuns(_ node: NodeID, in configuration: Configuration, _ presence: Presence) -> Bool {
+    /// Whether a sick node should stay out of a group's elections. It should not if the healthy voters are no majority: no other leader
+    /// could commit sooner, and an election would also stop the reads.
+    func excludes(_ node: NodeID, in configuration: Configuration, _ presence: Presence) -> Bool {
         guard sick[node] != nil else { return false }
         func isHealthy(_ voter: VoterID) -> Bool { presence.isHere(voter.node) && sick[voter.node] == nil }
         return configuration.hasMajority(where: isHealthy)
@@ -61,10 +77,7 @@ struct LeaderRanking {
     }
 }
 
-/// Applies the rule of fitness to the Raft groups of one core: the in-sync voter with the best ``LeaderRank`` leads, and among equals the
-/// preferred leader. Every leadership transfer begins here.
-///
-/// A transfer needs no write on the old leader: the target and one more healthy voter elect the new one.
+/// Applies the ``LeaderRanking`` to the Raft groups of one core.
 public struct LeaderChoice {
     private let core: ReplicationCore
 
@@ -79,7 +92,7 @@ public struct LeaderChoice {
     public func adopt(_ rank: LeaderRank, for nodes: Set<NodeID>) { core.ranking.observed[rank] = nodes.isEmpty ? nil : nodes }
 
     /// Acts at once on a new view of the disks. The host repeats the call while this node is sick, which retries the failed transfers.
-    /// - Parameter number: counts the calls.
+    /// - Parameter number: counts the calls, and so selects the share of the partitions that this call retries.
     public func adopt(_ disks: SlowDisks, unwritable: Set<NodeID>, number: Int) {
         let before = core.ranking.sick
         let own = core.voter.node
@@ -121,17 +134,19 @@ public struct LeaderChoice {
         core.elect(replica)
     }
 
-    /// Sets how a member on this node behaves, from the present state of the disks and the group.
+    /// Tells a Raft member on this node how to behave while the node's disk is sick: whether to leave elections to the others, and whether
+    /// to apply metadata before it is synced.
     func adapt(_ replica: Replica) {
-        replica.raft.defersToOthers = core.ranking.shuns(core.voter.node, in: replica.configuration, core.presence)
+        replica.raft.defersToOthers = core.ranking.excludes(core.voter.node, in: replica.configuration, core.presence)
         // A controller matches entries to waiting requests by index alone, so it must learn that it is deposed before it applies more.
         let isFollower = if case .follower = replica.announcedRole { true } else { false }
         replica.raft.appliesBeforeSync = replica.group == .metadata && isFollower && core.ranking.sick[core.voter.node] != nil
     }
 
-    /// A transfer can reach a node just before its disk is reported. Its higher term deposes the leader, but it cannot win the election.
+    /// Campaigns again if a sick node has just deposed this leader. A transfer can reach a node just before its disk is reported as sick.
+    /// That node's higher term then deposes the leader, although it cannot win the election.
     func campaignIfDeposed(_ replica: Replica, by node: NodeID) {
-        guard replica.raft.leader == nil, core.ranking.shuns(node, in: replica.configuration, core.presence) else { return }
+        guard replica.raft.leader == nil, core.ranking.excludes(node, in: replica.configuration, core.presence) else { return }
         replica.raft.campaign(prompt: true)
     }
 
@@ -140,6 +155,7 @@ public struct LeaderChoice {
         return candidate != replica.node && core.presence.isHere(candidate) && core.ranking.sick[candidate] == nil
     }
 
+    /// On a member that does not lead, reacts to the news of a sick node: starts an election, or watches the sick leader.
     private func replaceLeader(of replica: Replica) {
         let configuration = replica.raft.configuration
         guard let leader = replica.raft.leader else {
@@ -150,7 +166,7 @@ public struct LeaderChoice {
             if configuration.voters.contains(where: { core.ranking.sick[$0.node] != nil }) { core.elect(replica) }
             return
         }
-        guard core.ranking.shuns(leader.node, in: configuration, core.presence) else { return }
+        guard core.ranking.excludes(leader.node, in: configuration, core.presence) else { return }
         // The leader's core may be blocked in a write to a segment. An awake follower then times out and campaigns.
         replica.raft.wake()
         core.markDirty(replica)
@@ -166,11 +182,12 @@ public struct LeaderChoice {
         guard own > .suited || preferred.map({ $0 != core.voter.node }) ?? false else { return false }
         // A transfer stops the writes until its target has them all, so a mere preference waits while the link is full.
         if own == .suited, let preferred, core.windows.hasWaitingEntries(for: preferred) { return false }
-        let giver = replica.giver.flatMap { core.environment.clock.now < $0.at + PeerTiming.returnMin ? $0.node : nil }
-        let heirs = fittest(of: readyVoters(of: replica).filter { $0.id.node != giver }, in: replica)
-        guard let best = heirs.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
-        if let heir = heirs.first(where: { $0.id.node == preferred }) { return transfer(replica, toOneOf: [heir]) }
-        return best < own && transfer(replica, toOneOf: heirs)
+        // Do not return a leadership at once to the node that it came from.
+        let transferredFrom = replica.transferredFrom.flatMap { core.environment.clock.now < $0.at + PeerTiming.returnMin ? $0.node : nil }
+        let targets = fittest(of: readyVoters(of: replica).filter { $0.id.node != transferredFrom }, in: replica)
+        guard let best = targets.first.map({ rank(of: $0, in: replica) }), best <= own else { return false }
+        if let target = targets.first(where: { $0.id.node == preferred }) { return transfer(replica, toOneOf: [target]) }
+        return best < own && transfer(replica, toOneOf: targets)
     }
 
     /// Wakes a leader at the end of a broken link, and transfers to a fitter voter at once. Steering repeats a transfer that fails.
@@ -179,10 +196,11 @@ public struct LeaderChoice {
         core.markDirty(replica)
         guard core.ranking.withBrokenLink.contains(core.voter.node) else { return }
         // The node that has just returned this leadership may be the only one that reaches both ends.
-        replica.giver = nil
+        replica.transferredFrom = nil
         _ = improve(replica, preferred: nil)
     }
 
+    /// Transfers the leadership away from this sick node, if a majority of healthy voters responds.
     private func leaveSickNode(_ replica: Replica) {
         // A node that is online need not be the voter: it may have a new data directory. Only a member that responds can vote.
         let healthy = replica.members.filter {
@@ -205,10 +223,10 @@ public struct LeaderChoice {
     public func resign(from group: RaftGroupID) -> Bool {
         guard let replica = core.replicas[group], replica.raft.role == .leader else { return false }
         // The quorum check clears `isActive` until the next response, and a sleeping group gets none.
-        let heirs = replica.members.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !core.nodes.isLost($0.id.node) }
+        let targets = replica.members.filter { $0.isVoter && ($0.isActive || $0.state == .replicate) && !core.nodes.isLost($0.id.node) }
         let ready = readyVoters(of: replica)
-        transfer(replica, toOneOf: fittest(of: ready.isEmpty ? heirs : ready, in: replica))
-        return !heirs.isEmpty
+        transfer(replica, toOneOf: fittest(of: ready.isEmpty ? targets : ready, in: replica))
+        return !targets.isEmpty
     }
 
     private func rank(of member: ReplicaStatus, in replica: Replica) -> LeaderRank {
@@ -225,15 +243,15 @@ public struct LeaderChoice {
         let configuration = replica.configuration
         return replica.members.filter {
             configuration.voters.contains($0.id) && replica.isUpToDate($0)
-                && !core.ranking.shuns($0.id.node, in: configuration, core.presence)
+                && !core.ranking.excludes($0.id.node, in: configuration, core.presence)
         }
     }
 
     /// Transfers to one of the most up-to-date members. The choice depends on the group id, which spreads the groups over the nodes.
     @discardableResult
-    private func transfer(_ replica: Replica, toOneOf heirs: [ReplicaStatus]) -> Bool {
-        guard let best = heirs.map(\.match).max() else { return false }
-        let complete = heirs.filter { $0.match == best }
+    private func transfer(_ replica: Replica, toOneOf targets: [ReplicaStatus]) -> Bool {
+        guard let best = targets.map(\.match).max() else { return false }
+        let complete = targets.filter { $0.match == best }
         do throws(TransferError) {
             try replica.raft.transferLeadership(to: complete[Int(replica.group.rawValue % UInt64(complete.count))].id)
             core.markDirty(replica)
