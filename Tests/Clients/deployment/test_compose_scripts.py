@@ -107,6 +107,19 @@ def test_only_the_compose_file_that_a_start_wrote_is_replaced_or_removed(tmp_pat
     assert (checkout.root / "compose.yaml").read_text() == "name: mine\n"
 
 
+def test_health_asks_the_first_node_in_its_container_unless_an_address_is_given(tmp_path: Path, new_node: Callable[..., Node]) -> None:
+    """The stand-in publishes no admin port, so only a check inside the container can get its refusal."""
+    node = new_node()
+    checkout = Checkout(tmp_path, node.address)
+    (checkout.state / "nodes").write_text("PLAINTEXT")
+    (checkout.state / "refusal").write_text("the container's node is not ready\n")
+    checkout.run("docker/bin/martlet health")
+    (checkout.state / "demanded").touch()
+    assert checkout.run("docker/bin/martlet health", status=1) == "the container's node is not ready\n"
+    checkout.run(f"docker/bin/martlet health --admin 127.0.0.1:{node.admin_port} --timeout 60")
+    assert (checkout.state / "calls").read_text().splitlines().count("exec node martlet health") == 2
+
+
 @pytest.mark.parametrize("option", ["--group", "--share-group"])
 def test_a_container_commits_no_record_that_a_closed_pipe_did_not_get(tmp_path: Path, new_node: Callable[..., Node], option: str) -> None:
     node, name = new_node({"group.initial.rebalance.delay.ms": 0}), fresh("piped")

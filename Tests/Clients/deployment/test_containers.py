@@ -233,7 +233,8 @@ def test_the_manuals_compose_commands_keep_the_image_files_and_variables_of_the_
         inspected = json.loads(docker("inspect", *NODES))
         return [(node["State"]["Status"], node["Config"]["Image"], sorted(node["Config"]["Env"]), node["HostConfig"]["PortBindings"]) for node in inspected]
 
-    terminal.run("(cd docker && MARTLET_PORT_3=9213 ./up -f compose.plaintext.yaml)\nsource .build/compose/env\n" + blocks("README.md")[1])
+    terminal.run("(cd docker && MARTLET_PORT_3=9213 CONSOLE_PORT_1=9295 ./up -f compose.plaintext.yaml)\nsource .build/compose/env")
+    terminal.run(blocks("README.md")[1] + "martlet health\nMARTLET_IN_CONTAINER=1 martlet health")
     before = nodes()
     for command in quoted_commands("docs/operate/cluster.md", "docker compose"):
         terminal.run(command)
