@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,12 +17,14 @@ import yaml
 
 from adapters.confluent import Confluent
 from harness.certificates import Certificates
+from harness.links import Links
+from harness.manual import FENCED
 from harness.node import ROOT, free_ports
 from harness.records import Record
 from harness.roots import InstalledNode, copy_base_system, inside, run
 from harness.waiting import DEADLINE
 
-pytestmark = pytest.mark.computes(seconds=100)
+pytestmark = pytest.mark.computes(seconds=150)
 
 BUILT = ROOT / ".build/bin/martlet"
 SIMULATE = ("simulate", "--seeds", "1", "--nodes", "1")
@@ -41,6 +44,21 @@ def root(tmp_path: Path) -> Iterator[Path]:
     (tmp_path / "root").mkdir()
     yield tmp_path / "root"
     shutil.rmtree(tmp_path / "root")
+
+
+@pytest.fixture
+def links() -> Iterator[Links]:
+    if not Links.allowed():
+        pytest.skip("network namespaces are not allowed here")
+    made = Links(3)
+    yield made
+    made.end()
+
+
+def service_command(root: Path) -> list[str]:
+    """What systemd would run for the installed unit."""
+    unit = dict(re.findall(r"^(\w+)=(.*)", (root / "lib/systemd/system/martlet.service").read_text(), re.MULTILINE))
+    return [*inside(root), "setpriv", "--reuid", unit["User"], "--regid", unit["User"], "--init-groups", *unit["ExecStart"].split()]
 
 
 @contextlib.contextmanager
@@ -163,8 +181,7 @@ def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Pat
         assert "reset-offsets" in (share / completion).read_text()
     assert rb"martlet groups reset\-offsets" in gzip.decompress((share / "man/man1/martlet.1.gz").read_bytes())
     assert "== swift-nio/NOTICE.txt ==" in (share / "doc/martlet/copyright").read_text()
-    unit = dict(re.findall(r"^(\w+)=(.*)", (root / "lib/systemd/system/martlet.service").read_text(), re.MULTILINE))
-    service = [*inside(root), "setpriv", "--reuid", unit["User"], "--regid", unit["User"], "--init-groups", *unit["ExecStart"].split()]
+    service = service_command(root)
     with serving(tmp_path, *service) as node:
         write_and_read(node)
 
@@ -178,6 +195,62 @@ def test_the_deb_keeps_data_until_a_purge_is_confirmed(packages: Path, root: Pat
         write_and_read(node, rounds_before=1)
     assert "Delete Martlet's data" in run(*asking_dpkg, "--purge", "martlet", stdin="yes\n")
     assert not data.exists()
+
+
+# The machines have no package archive and no systemd, so the test starts the unit's command itself. packaging/smoke uses the real programs.
+STAND_INS = """
+apt() { for name in "${@:2}"; do if [[ $name == *.deb ]]; then dpkg --force-unsafe-io --install "$name"; else command -v "$name"; fi; done; }
+systemctl() { :; }
+"""
+
+
+def blocks_of_section(page: str, heading: str) -> list[str]:
+    section = (ROOT / page).read_text().partition(f"\n{heading}\n")[2].partition("\n## ")[0]
+    return [block["text"] for block in FENCED.finditer(section)]
+
+
+def test_the_manual_sets_up_three_machines_that_have_only_the_deb(packages: Path, root: Path, links: Links, tmp_path: Path) -> None:
+    install, create_certificates, place_certificates, settings, start, create_profile = blocks_of_section("docs/operate/deploy.md", "## systemd")
+    [copy_scripts] = blocks_of_section("docs/start/install.md", "## Package contents")
+    [package] = packages.glob("*.deb")
+    machines = {number: root / f"broker{number}" for number in links.numbers}
+
+    def run_on(number: int, commands: str) -> str:
+        shell = ["timeout", str(2 * DEADLINE), "bash", "-ec", f"{STAND_INS}\ncd /root\n{commands}"]
+        return run(*links.command(number), *inside(machines[number], "HOME=/root", "DEBIAN_FRONTEND=noninteractive"), *shell)
+
+    def for_machine(number: int, text: str) -> str:
+        return re.sub(r"(node-|node\.id: |advertised: broker)1", rf"\g<1>{number}", text)
+
+    for number, machine in machines.items():
+        copy_base_system(machine, "openssl")
+        for folder in ("dev", "root", "tmp"):
+            (machine / folder).mkdir(exist_ok=True)
+        (machine / "dev/fd").symlink_to("/proc/self/fd")
+        (machine / "etc/hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{links.peer_host(n)} broker{n}.example.com\n" for n in machines))
+        os.link(package, machine / "root" / package.name)
+        run_on(number, install)
+    run_on(1, create_certificates)
+    for number, machine in machines.items():
+        if number != 1:
+            (machine / "root/certs").mkdir()
+            for name in ("ca.pem", f"node-{number}.pem", f"node-{number}.key"):
+                shutil.copy(machines[1] / "root/certs" / name, machine / "root/certs")
+        run_on(number, for_machine(number, place_certificates))
+        (machine / "etc/martlet/martlet.yaml").write_text(for_machine(number, settings))
+
+    with contextlib.ExitStack() as stack:
+        for number, machine in machines.items():
+            log = tmp_path / f"broker{number}.log"
+            stack.callback(lambda log=log: print(log.read_text()[-4000:]))
+            output = stack.enter_context(log.open("wb"))
+            command = [*links.command(number), *service_command(machine)]
+            stack.callback(stack.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)).kill)
+        for number in machines:
+            run_on(number, start)
+        assert "all is well" in run_on(2, create_profile + "until martlet cluster status; do sleep 1; done")
+        assert "first order" in run_on(2, "echo 'first order' | martlet produce orders\nmartlet consume orders").splitlines()
+    assert "certs/client.pem" in run_on(3, copy_scripts + "scripts/certs certs")
 
 
 def test_the_defaults_in_the_packaged_settings_are_the_real_ones() -> None:
