@@ -1,6 +1,7 @@
 """The shell blocks of the README and of the manual's procedures work as written, in the order of the page, in Bash and in an interactive zsh."""
 
 import pathlib
+import re
 
 import pytest
 
@@ -38,6 +39,8 @@ def test_the_readme_shows_a_record_and_a_failover_with_the_quickstart(tmp_path: 
     lines = printed_lines("README.md", [Block(0, f"{start}\n"), *blocks_of("README.md"), Block(0, f"{stop}\n")], tmp_path, shell)
     assert {"first order", "failover: the cluster is healthy"} <= set(lines)
     assert any(line.endswith(" after: no rebalance") for line in lines) and any(line.endswith(" 0 lost, 0 repeated") for line in lines)
+    [shown] = [block["text"] for block in FENCED.finditer((ROOT / "README.md").read_text()) if block["language"] == "text"]
+    assert re.sub(r"\d+", "0", shown) in re.sub(r"\d+", "0", "\n".join(lines)), "the README shows this output, with other numbers"
 
 
 def test_the_operating_procedures_keep_the_data_and_a_restore_returns_to_the_backup(tmp_path: pathlib.Path, shell: str) -> None:
