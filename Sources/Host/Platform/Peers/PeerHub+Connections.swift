@@ -213,10 +213,10 @@ extension PeerHub {
     /// Called when the peer's machine has not acknowledged what was sent. The whole link then counts as broken, even if heartbeats pass.
     func timedOut(_ socket: PeerSocket) {
         let node = socket.peer?.voter.node
-        if let node, open[PeerOutbox.Key(node: node, lane: .control)] === socket { events?.timedOut(node) }
+        let isInUse = open.values.contains { $0 === socket }
+        if isInUse, let node, !socket.isIdle || open[PeerOutbox.Key(node: node, lane: .control)] === socket { events?.timedOut(node) }
         // A single lost probe ends an idle connection, and says little about the link.
         guard !socket.isIdle else { return drop(socket) }
-        let isInUse = open.values.contains { $0 === socket }
         broken(socket, "packets were not acknowledged: the node is frozen, the network has failed, or a wrong MTU drops large packets")
         if isInUse, let node, let control = open[PeerOutbox.Key(node: node, lane: .control)] { drop(control) }
     }

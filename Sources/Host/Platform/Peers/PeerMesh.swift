@@ -160,5 +160,5 @@ package final class PeerMesh: PeerLinks {
         try await loop.submit { [hub] in hub.value.take()?.end() }.get()
     }
 
-    private func post(_ work: @escaping @Sendable (PeerHub) -> Void) { loop.execute { [hub] in if let hub = hub.value { work(hub) } } }
+    func post(_ work: @escaping @Sendable (PeerHub) -> Void) { loop.execute { [hub] in if let hub = hub.value { work(hub) } } }
 }

@@ -28,6 +28,21 @@ import Testing
         for peer in all { try await peer.stop() }
     }
 
+    /// After a pause, the kernel reports the timeouts of a peer's connections in any order.
+    @Test(arguments: [PeerFrame.Lane.control, .bulk]) func aTimeoutOfAnyLaneIsReportedAsATimeout(lane: PeerFrame.Lane) async throws {
+        let first = try await TestPeer(1)
+        let second = try await TestPeer(2, peers: [first.address])
+        try await first.wait(for: "the other") { $0.connected.count == 1 }
+        first.say(0..<1, lane, to: second.node)
+        try await second.wait(for: "a frame") { !$0.numbers.isEmpty }
+        first.mesh.post { hub in
+            if let socket = hub.open[PeerOutbox.Key(node: second.node, lane: lane)] { hub.timedOut(socket) }
+        }
+        try await first.wait(for: "the end of the link") { !$0.disconnected.isEmpty }
+        #expect(first.now { $0.timedOut } == [second.node])
+        for peer in [first, second] { try await peer.stop() }
+    }
+
     @Test func theForwardingLaneConnectsAtItsFeatureLevel() async throws {
         let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
         let first = try await TestPeer(1) { $0.features = features }

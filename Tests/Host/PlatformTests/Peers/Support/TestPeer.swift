@@ -13,6 +13,7 @@ final class TestPeer: PeerEvents {
         var introduced: [PeerIntroduction] = []
         var connected: [VoterID] = []
         var disconnected: [NodeID] = []
+        var timedOut: [NodeID] = []
         var estranged: [NodeID] = []
         var levels: [NodeID: FeatureLevel] = [:]
         /// Whether the last attempt to reach a node was refused.
@@ -88,7 +89,7 @@ final class TestPeer: PeerEvents {
     func introduced(_ peer: PeerIntroduction) { heard.value.withLock { $0.introduced.append(peer) } }
     func connected(to peer: VoterID) { heard.value.withLock { $0.connected.append(peer) } }
     func disconnected(from peer: NodeID) { heard.value.withLock { $0.disconnected.append(peer) } }
-    func timedOut(_ peer: NodeID) {}
+    func timedOut(_ peer: NodeID) { heard.value.withLock { $0.timedOut.append(peer) } }
 
     func unreachable(_ peer: NodeID, isRefused: Bool) { heard.value.withLock { $0.refusals[peer] = isRefused } }
 
