@@ -72,11 +72,11 @@ extension ClientTraits {
             traits: [following, .toleratesDuplicateListings, .neverHalfCloses, .dropsStaleCommits]),
         // confluent-kafka-python uses librdkafka's version numbers. The other wrappers are not tested.
         Row(names: ["librdkafka", "confluent-kafka-python"], since: [2, 0, 2], traits: held),
-        // From 2.15 on, librdkafka discards all brokers when each has lost its connection. Other wrappers send their own versions.
-        Row(names: ["librdkafka", "confluent-kafka-python", "confluent-kafka-go"], before: [2, 15], traits: .toleratesOneBroker),
-        // These refresh their coordinator after any error. `kgo` is franz-go.
+        // From 2.15 on, librdkafka discards all brokers when each has lost its connection.
+        Row(names: ["*rdkafka", "confluent-kafka-*"], before: [2, 15], traits: .toleratesOneBroker),
+        // These refresh their coordinator after any error. `kgo` is franz-go, which may send its name only on its first connection.
         Row(
-            names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kafka-python-*", "aiokafka-*"],
+            names: ["kgo", "kafka-python", "aiokafka"], clientIDs: ["kgo", "kafka-python-*", "aiokafka-*"],
             traits: [following, notLibrdkafka, .toleratesDuplicateListings, .dropsStaleCommits]),
         // Older versions of the Python libraries are not tested with held heartbeats.
         Row(names: ["kafka-python"], since: [3, 0, 12], traits: held),
@@ -98,7 +98,8 @@ extension ClientTraits {
     /// - Parameter software: nil if the client has sent no name.
     package init(software: (name: String, version: String)?, clientID: String) {
         self = []
-        let version = Self.numbers(in: (software?.version ?? clientID)[...])
+        // A wrapper appends librdkafka's version to its own, as in `1.9.0-librdkafka-2.16.0`.
+        let version = Self.numbers(in: (software?.version ?? clientID).split(separator: "rdkafka-").last ?? "")
         for row in Self.table where !version.lexicographicallyPrecedes(row.since) && version.lexicographicallyPrecedes(row.before) {
             let isMatch = software.map { row.names.contains(where: $0.name.fits) } ?? row.clientIDs.contains(where: clientID.fits)
             if isMatch, row.exceptClientID.map(clientID.fits) != true { formUnion(row.traits) }

@@ -37,6 +37,9 @@ import Testing
         #expect(traits("librdkafka", "2.14.9").contains(.toleratesOneBroker))
         #expect(!traits("librdkafka", "2.15.0-RC1").contains(.toleratesOneBroker))
         #expect(!traits("confluent-kafka-javascript", "1.9.0-librdkafka-2.16.0").contains(.toleratesOneBroker))
+        #expect(!traits("confluent-kafka-python", "2.14.0-rdkafka-2.16.0").contains(.toleratesOneBroker))
+        #expect(traits("node-rdkafka", "3.6.0-librdkafka-2.12.0").contains(.toleratesOneBroker))
         #expect(!ClientTraits(software: nil, clientID: "rdkafka").contains(.toleratesOneBroker))
+        #expect(ClientTraits(software: nil, clientID: "kgo").contains(.toleratesOneBroker))
     }
 }

@@ -157,10 +157,12 @@ package final class ClusterState {
     /// - Parameters:
     ///   - withAbsent: whether to include nodes that would not respond, as administrators need.
     ///   - keepsSilent: whether to include an unresponsive node for as long as Kafka does, whatever the client.
-    package func nodes(listedFor request: Request, withAbsent: Bool = false, keepsSilent: Bool = false) -> [ListedNode] {
+    ///   - withSpares: whether the client might discard the only broker of a single-address listener.
+    package func nodes(
+        listedFor request: Request, withAbsent: Bool = false, keepsSilent: Bool = false, withSpares: Bool = false
+    ) -> [ListedNode] {
         if let broker = singleBroker(for: request) {
-            // Only a client that bootstraps again (KIP-1102) discards its brokers. Older ones would list each group once for every broker.
-            guard request.apiKey == .metadata, request.version >= 13, mayListSpareBrokers(for: request) else { return [broker] }
+            guard withSpares, mayListSpareBrokers(for: request) else { return [broker] }
             return Self.singleAddressIDs.map { id in
                 var listed = broker
                 listed.record.id = id

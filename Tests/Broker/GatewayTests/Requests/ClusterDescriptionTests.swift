@@ -68,6 +68,8 @@ import Testing
             let client = try nodes.connect(to: 1)
             _ = try client.send(hello(name, version), version: name.isEmpty ? 2 : 3)
             #expect(try client.send(MetadataRequest(), version: 13).brokers.count == count, "\(name) \(version)")
+            let description = MetadataRequest.with { $0.includeClusterAuthorizedOperations = true }
+            #expect(try client.send(description, version: 10).brokers.count == count, "\(name) \(version)")
             #expect(try metadata(client).brokers.count == 1, "a client with an older version never bootstraps again")
             try create("\(name)-\(version)", replicas: Int16(count), on: client)
         }

@@ -215,10 +215,13 @@ struct MetadataHandler: RequestHandler, Unaudited {
     private func describeCluster(_ message: MetadataRequest, _ request: Request) -> MetadataResponse {
         // Java's admin client requests no topics before it lists transactions, and must then ask a paused node too (`ShardHomes`).
         let keepsSilent = message.topics?.isEmpty == true && !request.connection.traits.contains(.toleratesDuplicateListings)
+        // Only a client that can bootstrap again (KIP-1102) discards its brokers. Older ones would list each group once for every spare.
+        // librdkafka falls back to v10 to request the authorized operations, and would drop the spares that this response lacks.
+        let withSpares = request.version >= 13 || message.includeClusterAuthorizedOperations
         return .with {
             $0.clusterId = "\(cluster.metadata.clusterID)"
             $0.controllerId = cluster.controller(listedFor: request)
-            $0.brokers = cluster.nodes(listedFor: request, keepsSilent: keepsSilent).map { node in
+            $0.brokers = cluster.nodes(listedFor: request, keepsSilent: keepsSilent, withSpares: withSpares).map { node in
                 .with {
                     $0.nodeId = node.record.id.rawValue
                     $0.host = node.endpoint.host
