@@ -155,6 +155,14 @@ groups:
           summary: "Node {{ $labels.affected_node }} has been leaving the cluster for six hours."
           description: martlet cluster status shows the details and what to do.
 
+      - alert: MartletLimitNear
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="limit_near"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.affected_node }} uses 80% of a limit on stored state."
+          description: martlet cluster status shows the details and what to do.
+
       - alert: MartletLimitReached
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind="limit_reached"}) > 0
         for: 2m
@@ -290,6 +298,7 @@ groups:
             kind!~"placement_blocked",
             kind!~"disk_filling",
             kind!~"disk_full",
+            kind!~"limit_near",
             kind!~"limit_reached",
             kind!~"audit_incomplete",
             kind!~"certificate_ends",

@@ -6,7 +6,11 @@ public enum FairShare {
     ///   - own: what the user would have after the request.
     ///   - total: what all users would have after it.
     public static func allows(own: Int, total: Int, limit: Int) -> Bool {
-        guard own <= limit / 2, total <= limit else { return false }
-        return total <= limit - limit / 8 || own <= limit / 64
+        guard own <= userMax(of: limit), total <= limit else { return false }
+        return total <= unreserved(of: limit) || own <= limit / 64
     }
+
+    static func userMax(of limit: Int) -> Int { limit / 2 }
+
+    static func unreserved(of limit: Int) -> Int { limit - limit / 8 }
 }

@@ -20,6 +20,8 @@ package struct NodeProblem: Sendable, Equatable {
 
 /// The current problems of a node. Any thread may set, clear and read them.
 package final class NodeProblems: Sendable {
+    /// A limit that is nearly or fully used is a problem too. The health verdict adds those.
+    package let limits = LimitUsages()
     private let byKey = Mutex<[String: NodeProblem]>([:])
     private let jobs: RecurringJobs?
 

@@ -23,6 +23,7 @@ extension NodeProblem.Kind {
         Self("placement_blocked", .warning, mayStop: .anyNode),
         Self("disk_filling", .warning, mayStop: .anyNode),
         Self("disk_full", .unavailable, mayStop: .affectedNode),
+        Self("limit_near", .warning, mayStop: .anyNode),
         Self("limit_reached", .warning, mayStop: .anyNode),
         Self("audit_incomplete", .warning, mayStop: .anyNode),
         Self("certificate_ends", .degraded, mayStop: .noNode),

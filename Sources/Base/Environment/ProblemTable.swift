@@ -60,7 +60,10 @@ extension NodeProblem.Kind {
     /// Less than 2 MiB is free above the reserve. Writes and offset commits fail unless a majority of their replicas has space. Remedy:
     /// Enlarge the disk, delete topics or shorten their retention. Alert: MartletDiskFull.
     package static let diskFull = Self("disk_full", .unavailable, mayStop: .affectedNode)
-    /// New partitions, consumer groups, group settings, ACLs, users, quotas or delegation tokens are rejected. Or a node has rejected a
+    /// Stored state takes 80% of a limit. Remedy: Delete what is unused, or raise the limit that the problem names. Alert:
+    /// MartletLimitNear.
+    package static let limitNear = Self("limit_near", .warning, mayStop: .anyNode)
+    /// A limit on stored state is reached, so new state is rejected, or a partition forgets producers. Or a node has rejected a
     /// connection in the last minute because of `max.connections` or the open file limit, or a request because of a shared limit. Or a
     /// group's regular expression is too costly to match, or a share group has too many unfinished records to get new ones. Remedy: Delete
     /// what is unused, finish the records, or raise the limit that the problem names. Alert: MartletLimitReached.

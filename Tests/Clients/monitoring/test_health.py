@@ -29,7 +29,7 @@ pytestmark = pytest.mark.sleeps(seconds=45)
 Problems = set[tuple[str, int | None]]
 """Kinds, each with the node that it is about."""
 
-WARNINGS = {"node_drained", "too_few_voters", "limit_reached"}
+WARNINGS = {"node_drained", "too_few_voters", "limit_near", "limit_reached"}
 
 
 def reassign(node: Node, partition: TopicPartition, replicas: list[int]) -> object:
