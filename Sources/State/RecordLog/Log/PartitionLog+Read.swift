@@ -62,7 +62,8 @@ extension PartitionLog {
     /// Keeps the open files, indexes and read position of a search, to speed up the next one. Call it on the log's core.
     package func adopt(_ search: LogSearch) {
         guard search.isOfLog else { return }
-        for reader in search.segments { adopt(reader) }
+        // A search by time has a reader for every segment, and each file that the log takes back costs a pass over the segments.
+        for reader in search.segments where reader.wasSearched || reader.failure != nil { adopt(reader) }
         guard let (from, cursor) = search.ended, cursor.offset > startOffset else { return }
         cursors.moved(from: from, to: cursor)
     }

@@ -28,6 +28,8 @@ struct SegmentReader: Sendable {
     var trustedFrom = Int64.max
     /// Why the last search failed.
     private(set) var failure: RecordLogError?
+    /// Whether a search has used this reader. Otherwise it has learned nothing.
+    private(set) var wasSearched = false
 
     init(_ segment: Segment, of log: PartitionLog) {
         disk = log.disk
@@ -107,6 +109,7 @@ struct SegmentReader: Sendable {
     mutating func searching<Value>(
         _ search: (SegmentIndex, any DiskFile) throws(RecordLogError) -> Value
     ) throws(RecordLogError) -> Value {
+        wasSearched = true
         do throws(RecordLogError) {
             let file = try openFile()
             do throws(RecordLogError) {

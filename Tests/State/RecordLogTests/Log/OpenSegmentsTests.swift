@@ -45,6 +45,19 @@ import Testing
         }
     }
 
+    /// Each file that the log takes back costs a pass over its segments.
+    @Test(arguments: [10, 100]) func aSearchByTimeDuringABackfillReturnsOnlyTheFileThatItHasRead(segments: Int) throws {
+        let log = try LogFixture(.small(segmentBytes: 1)).log
+        try log.append(TestBatch.row(from: 0, count: segments))
+        var search = log.searchByTime()
+        #expect(search.segments.count { $0.file != nil } == segments)
+        #expect(try search.firstRecord(atOrAfter: 1002)?.offset == 2)
+        try log.checkpoint(applied: UInt64(segments))
+        log.releaseIdle()
+        log.adopt(search)
+        #expect(log.segments.filter { $0.file != nil }.map(\.baseOffset) == [2])
+    }
+
     @Test(arguments: [false, true])
     func bytesThatAreLostWhileTheirFileIsClosedFailTheSync(isReopened: Bool) throws {
         let fixtures = try logs(2, filesMax: 1)
