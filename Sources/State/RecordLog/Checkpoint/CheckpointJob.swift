@@ -15,7 +15,8 @@ package struct CheckpointJob: Sendable {
     let directory: String
     /// Dirty segment files.
     var files: [DirtySegment] = []
-    var manifest: [UInt8] = []
+    /// The first step calls it.
+    var encodeManifest: (@Sendable () -> [UInt8])?
     /// Segments whose index files must be written. An incomplete index is completed first.
     var unindexed: [SegmentReader] = []
     /// The size of each segment that this checkpoint makes durable.
@@ -30,6 +31,7 @@ package struct CheckpointJob: Sendable {
     var reserve: ManifestReserve?
 
     private var step = Step.writeOut
+    private var manifest: [UInt8] = []
     private var indexed: [SegmentReader] = []
     /// Why the disk could not take the temporary manifest.
     private var shortage: DiskError?
@@ -59,6 +61,7 @@ package struct CheckpointJob: Sendable {
         do throws(DiskError) {
             switch step {
             case .writeOut:
+                if let encode = encodeManifest.take() { manifest = encode() }
                 for file in files { try file.writeOut() }
                 try writeTemporaryManifest()
                 step = .sync

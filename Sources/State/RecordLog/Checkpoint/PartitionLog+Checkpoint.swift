@@ -10,6 +10,13 @@ extension PartitionLog {
     /// - Precondition: no other checkpoint of this log is in progress.
     /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
     package func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
+        try beginCheckpoint(applied: applied) { ownerState }
+    }
+
+    /// Like ``beginCheckpoint(applied:ownerState:)``, but the job encodes the owner's state, so that a large one does not delay the core.
+    package func beginCheckpoint(
+        applied: AppliedPosition, encodeOwnerState: @escaping @Sendable () -> ByteBuffer
+    ) throws(RecordLogError) -> CheckpointJob {
         invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
             try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
@@ -28,7 +35,11 @@ extension PartitionLog {
         }
         WritePlanner(self).abandonPassedFiles()
         job.obsolete = obsolete
-        job.manifest = manifest(applied: applied, ownerState: ownerState).encoded()
+        job.encodeManifest = { [captured = manifest(applied: applied, ownerState: ByteBuffer())] in
+            var manifest = captured
+            manifest.ownerState = Array(encodeOwnerState().readableBytesView)
+            return manifest.encoded()
+        }
         checkpointInFlight = true
         return job
     }

@@ -18,8 +18,11 @@ struct PartitionSnapshotter {
     /// See ``StateMachine/beginCheckpoint(_:)``.
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
         do throws(RecordLogError) {
-            let job = try partition.log.beginCheckpoint(
-                applied: AppliedPosition(mark.position), ownerState: ownerState(mark.configuration, partition.image))
+            let image = partition.image
+            let level = partition.replica.featureLevel
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position)) {
+                Self.ownerState(mark.configuration, image, at: level)
+            }
             return Self.steps(of: job)
         } catch {
             if let failure = Self.lastingFailure(error) {
@@ -49,9 +52,13 @@ struct PartitionSnapshotter {
 
     /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
     func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
+        Self.ownerState(configuration, image, at: partition.replica.featureLevel)
+    }
+
+    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> ByteBuffer {
         var buffer = ByteBuffer()
         configuration.encode(into: &buffer)
-        buffer.writeImmutableBuffer(image.encoded(at: partition.replica.featureLevel))
+        buffer.writeImmutableBuffer(image.encoded(at: level))
         return buffer
     }
 
