@@ -11,6 +11,8 @@ struct NodeShares: Sendable {
     let scrubbing = ScrubPace()
     /// The open partitions, which divide the memory for the newest records.
     let partitions = NodeTotal()
+    /// The producers that count towards ``MemoryLimits/producers``.
+    let extraProducers = NodeTotal()
     let entries: SharedLimit
     let files: SegmentFileLimits
     let manifestReserve: ManifestReserve

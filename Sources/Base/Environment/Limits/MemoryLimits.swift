@@ -4,8 +4,8 @@ public struct MemoryLimits: Sendable {
     /// evicted, oldest first. Other data waits at its source: the client or the other node. Setting: operational.
     public var bytesMax = 1 << 30
     /// Bytes that one coordinator shard keeps for its consumer groups and their offsets, or for its transactional ids. One user may have
-    /// half. Requests that need more are rejected. All shards that a node leads may together keep as much as
-    /// `limits.memory.bytes-max`, but at least 128 MiB. Setting: operational.
+    /// half. Requests that need more are rejected. The shards that a node leads may keep as much as `limits.memory.bytes-max`, but at
+    /// least 128 MiB, for groups, and as much again for transactional ids. Setting: operational.
     public var shardBytesMax = 256 << 20
 
     /// Requests of clients that are not answered yet. At the limit the node reads only from clients that hold little of it.
@@ -22,6 +22,9 @@ public struct MemoryLimits: Sendable {
     /// The delivery state and the sessions of share groups, in addition to the shares above. At the limit, groups with much state get no
     /// new records, and new sessions are rejected.
     public var shareGroups: Int { max(128 << 20, bytesMax / 4) }
+    /// The producers that partitions remember beyond ``RecordLogLimits/producersAssured`` each, in addition to the shares above. At the
+    /// limit, the partitions with the most producers forget some, and the node reports that.
+    public var producers: Int { bytesMax / 8 }
 
     public init() {}
 }

@@ -52,13 +52,14 @@ package struct CoreContext {
     package let index: Int
     package let replication: ReplicationCore
     package let gateway: GatewayCore
-    package let engine = EmbeddedEngine()
+    package let engine: EmbeddedEngine
     package let partitionFeatures = PartitionFeatures()
 
     /// Creates the parts of a core, with no Raft groups and no connections.
     init(_ index: Int, of node: Node) {
         self.node = node
         self.index = index
+        engine = EmbeddedEngine(extraProducers: node.shares.extraProducers)
         replication = ReplicationCore(
             index: index, voter: node.identity.voter, environment: node.environment, inbox: node.replicationInboxes[index],
             journal: node.journal, peers: node.peers, leaders: node.gateway.leaders, nodes: node.nodes, limits: node.configuration.limits,

@@ -32,6 +32,8 @@ final class LogRetention: CoreService {
     private var nextExpiry: Instant?
     private var eagerUntil = Instant.origin
     private var pass: Pass?
+    /// The partition of the current round that is nearest to its limit on producers.
+    private var producerUsage: LimitUsage?
 
     private struct Pass {
         var isRound: Bool
@@ -88,6 +90,7 @@ final class LogRetention: CoreService {
 
     private func endPass() {
         if pass?.isRound == true {
+            context.problems.limits.set("producers-\(context.index)", producerUsage.take().map { [$0] } ?? [])
             stalledTransactions.finishRound()
             hangingTransactions.finishRound()
             fullFollowers.runRound()
@@ -126,6 +129,7 @@ final class LogRetention: CoreService {
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound || nextExpiry != nil { partition.producers.expire(silentFor: expiration) }
             if isRound {
+                producerUsage = partition.producers.usage(above: producerUsage?.ratio ?? -1) ?? producerUsage
                 hangingTransactions.inspect(partition)
                 stalledTransactions.inspect(partition)
                 for observer in featureServices.observers { observer.inspect(partition) }

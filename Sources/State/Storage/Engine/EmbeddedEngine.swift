@@ -13,9 +13,10 @@ package final class EmbeddedEngine: StorageEngine {
     private var sorted: [Partition]?
 
     private var logArchive: (any LogArchive)?
-    private let observer = PartitionObserver()
+    private let observer: PartitionObserver
 
-    package init() {}
+    /// - Parameter extraProducers: shared by the node's engines. See ``MemoryLimits/producers``.
+    package init(extraProducers: NodeTotal) { observer = PartitionObserver(extraProducers: NodeTotal.Part(of: extraProducers)) }
 
     package func register(_ logArchive: any LogArchive) {
         invariant(self.logArchive == nil && partitions.isEmpty, "the archive must register once, before the first partition opens")
@@ -30,6 +31,7 @@ package final class EmbeddedEngine: StorageEngine {
         partition.state.logArchive = logArchive
         partition.state.observer = observer
         partition.state.countFollowerBytes()
+        partition.state.countProducers()
         partitions[partition.group] = partition
         sorted = nil
     }
@@ -160,4 +162,8 @@ final class PartitionObserver {
     var followerBytes = 0 {
         didSet { followerBytesChanged(followerBytes - oldValue) }
     }
+    /// The producers that replicas remember beyond those that are assured.
+    var extraProducers: NodeTotal.Part
+
+    init(extraProducers: NodeTotal.Part) { self.extraProducers = extraProducers }
 }

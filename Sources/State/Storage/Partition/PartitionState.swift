@@ -37,6 +37,7 @@ package final class PartitionState {
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
+    private var countedProducers = 0
     /// Unowned, because the replica owns the partition.
     package internal(set) unowned var replica: Replica!
     private lazy var finishedSearch = FinishedSearch()
@@ -103,13 +104,19 @@ package final class PartitionState {
         image.note(
             ProducerState.Batch(header), producer: header.producerID, epoch: header.producerEpoch, isTransactional: header.isTransactional,
             number: number)
+        countProducers()
     }
 
     func endTransaction(of marker: RecordBatchHeader, serial: UInt64, commits: Bool, coordinatorEpoch: Int32, _: MarkerWriter.WriteKey) {
         image.endTransaction(of: marker, serial: serial, commits: commits, coordinatorEpoch: coordinatorEpoch)
+        countProducers()
     }
 
-    func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) { image.producers.replay(command) }
+    func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) {
+        image.producers.replay(command)
+        countProducers()
+    }
+
     func indexAborted(nextAt offset: Int64, _: AbortIndexer.WriteKey) { image.indexAborted(nextAt: offset) }
 
     func configure(_ settings: PartitionSettings, _: Partition.WriteKey) {
@@ -130,7 +137,19 @@ package final class PartitionState {
         image = new
         deriveRules()
         countFollowerBytes()
+        countProducers()
     }
+
+    /// Updates this replica's part of ``PartitionObserver/extraProducers``.
+    func countProducers() {
+        let extra = isRemoved ? 0 : max(0, image.producers.count - limits.recordLog.producersAssured)
+        guard extra != countedProducers, let observer else { return }
+        observer.extraProducers.set(observer.extraProducers.own + extra - countedProducers)
+        countedProducers = extra
+    }
+
+    /// The part of ``PartitionObserver/extraProducers`` that the node's other replicas have.
+    var extraProducersOfOthers: Int { (observer?.extraProducers.total ?? 0) - countedProducers }
 
     /// Reports the size of a follower's sections. On a leader, the features count them with their other state.
     /// - Parameter change: since the last call, if it is known. That saves a pass over the sections.
@@ -197,6 +216,7 @@ package final class PartitionState {
         let lost = leadership
         role = newRole
         countFollowerBytes()
+        countProducers()
         lost?.failProposals(with: .outcomeUnknown)
     }
 

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 package import KafkaRecords
 import Replication
 
@@ -12,6 +12,10 @@ package final class PartitionProducers {
         fileprivate var ages: LogAges
         /// When a batch that the producer may retry was last rejected: for a leadership transfer, a limit or an unverified transaction.
         fileprivate(set) var refusedAt: Instant?
+        /// The producers below this offset are removed, unless they had an open transaction.
+        fileprivate var evictedBelow: Int64 = 0
+        /// When this leader last logged that it evicts producers.
+        fileprivate var evictionLoggedAt: Instant?
 
         init(end: Int64, at now: Instant) { ages = LogAges(end: end, at: now) }
     }
@@ -22,6 +26,15 @@ package final class PartitionProducers {
         /// The batch is a retry of this one, which is committed or in flight.
         case duplicate(ProducerState.Batch)
     }
+
+    private static let limit = StoredLimit(
+        "partition_producers", counts: "producers", effect: "forgets producers and may write their retries twice",
+        remedy: "reuse producers, lower `producer.id.expiration.ms`, or raise `limits.memory.bytes-max` and "
+            + "`limits.record-log.producers-max`")
+    /// The estimated memory of one producer.
+    private static let producerBytes = 320
+    /// How long an eviction stays in the health verdict, and how often evictions are logged.
+    private static let evictionReported: Duration = .seconds(600)
 
     private let partition: PartitionState
     private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
@@ -190,7 +203,10 @@ package final class PartitionProducers {
         partition.noteBatch(header, opening: number, WriteKey())
     }
 
-    func replay(_ command: ProducerCommand) { partition.replay(command, WriteKey()) }
+    func replay(_ command: ProducerCommand) {
+        partition.replay(command, WriteKey())
+        if case .evictProducers(let offset) = command { partition.leadership?.producers.evictedBelow = offset }
+    }
 
     /// Forgets what was learned from the entries that a snapshot has replaced.
     func noteSnapshotInstalled() { batchesOfFormerLeaders = BatchesOfFormerLeaders() }
@@ -210,7 +226,8 @@ package final class PartitionProducers {
     /// Proposes to forget the producers that have written nothing for this long (`producer.id.expiration.ms`), by the leader's clock.
     ///
     /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those
-    /// of every active producer. Otherwise it stays until those are idle too, or until it is evicted.
+    /// of every active producer. Otherwise it stays until those are idle too, or until the partition has more than
+    /// ``RecordLogLimits/producersAssured``.
     package func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
@@ -219,6 +236,15 @@ package final class PartitionProducers {
         guard partition.settings.expiresProducers else { return evictIfFull(leadership) }
         leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.producers.ages.end(atLeast: expiration, before: now)
+        if partition.image.producers.count > partition.limits.recordLog.producersAssured,
+            partition.replica.featureLevel >= FeatureLevel.evictionByOffset
+        {
+            // This needs no pass over the producers, which each round would repeat.
+            if silentBelow > leadership.producers.evictedBelow, leadership.commands.areSettled {
+                partition.proposeQuietly(ProducerCommand.evictProducers(below: silentBelow))
+            }
+            return evictIfFull(leadership)
+        }
         // The batches in flight precede this entry in the log.
         var horizon = leadership.producers.pending.values.map(\.lastTimestamp).min() ?? .max
         for state in partition.image.producers.states where state.newestOffset >= silentBelow {
@@ -238,14 +264,40 @@ package final class PartitionProducers {
         evictIfFull(leadership)
     }
 
+    /// How many producers the partition may remember now. It leaves an eighth of the memory that the other replicas do not use, so the
+    /// partition with the most producers is the first to be full.
+    private var capacity: Int {
+        let limits = partition.limits.recordLog
+        let spare = max(0, partition.limits.memory.producers / Self.producerBytes - partition.extraProducersOfOthers)
+        return min(limits.producersMax, limits.producersAssured + spare - spare / 8)
+    }
+
+    /// Nil unless this replica leads, and uses more of its capacity than `ratio`. A recent eviction counts as full use.
+    package func usage(above ratio: Double) -> LimitUsage? {
+        guard let leadership = partition.leadership else { return nil }
+        let capacity = capacity
+        let used = hasEvictedRecently(leadership) ? capacity : partition.image.producers.count
+        return Double(used) > ratio * Double(capacity) ? Self.limit.usage(used, of: capacity, in: partition.name) : nil
+    }
+
+    private func hasEvictedRecently(_ leadership: PartitionLeadership) -> Bool {
+        leadership.producers.evictionLoggedAt.map { partition.environment.clock.now - $0 < Self.evictionReported } ?? false
+    }
+
     /// At the limit, evicts the eighth of the producers that wrote least recently. Offsets give that order; record timestamps are the
     /// clients' choice.
     func evictIfFull(_ leadership: PartitionLeadership) {
-        guard partition.image.producers.count > partition.limits.recordLog.producersMax, leadership.commands.areSettled else { return }
+        let count = partition.image.producers.count
+        guard count > partition.limits.recordLog.producersAssured, count > capacity, leadership.commands.areSettled else { return }
         let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {
             leadership.producers.pending[$0.key] ?? $0.value
         }
         guard !idle.isEmpty else { return }
+        if !hasEvictedRecently(leadership) {
+            leadership.producers.evictionLoggedAt = partition.environment.clock.now
+            partition.environment.log(
+                .warning, "\(partition.name) has \(count) producers, so it \(Self.limit.effect): \(Self.limit.remedy)")
+        }
         if partition.replica.featureLevel >= FeatureLevel.evictionByOffset {
             partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
         } else {

@@ -20,7 +20,7 @@ package struct DeadLetterSearch {
                 return done(.success(DeadLetterFinding(isWritten: known.epoch == call.producerEpoch, next: nil)))
             }
             // These producers never expire, and an eviction leaves most of them.
-            let mayHaveEvicted = producers.count >= host.localNode.limits.recordLog.producersMax / 2
+            let mayHaveEvicted = producers.count >= host.localNode.limits.recordLog.producersAssured / 2
             let start = max(call.start, log.lowerBound)
             guard mayHaveEvicted, start < log.upperBound else { return done(.success(DeadLetterFinding(isWritten: false, next: nil))) }
             read(from: start, for: call, done: done)
