@@ -216,6 +216,13 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// How long a due deadline is postponed while the log rejects proposals.
     @inlinable static var refusedRetry: Duration { .milliseconds(100) }
 
+    /// Whether ``timePassed(at:)`` would make a decision.
+    @inlinable
+    public func hasDueWork(at now: Instant) -> Bool {
+        guard let due = nextDeadline, due <= now else { return false }
+        return refusal(of: 0, onFullDisk: true) == nil
+    }
+
     /// - Returns: when to call this again; nil if there is no deadline.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {

@@ -1,4 +1,4 @@
-import Environment
+package import Environment
 import KafkaProtocol
 
 /// The estimated memory of one consumer group or transactional id.
@@ -21,14 +21,14 @@ public final class ShardMemory<Size: Footprint> {
 
     public let bytesMax: Int
     /// The total over all names.
-    public private(set) var bytes = 0
+    public var bytes: Int { counted.total }
     /// The part of ``bytes`` that ``countSpare(_:)`` has counted.
     public private(set) var spareBytes = 0
-    private var entries = NameTable<Entry>()
-    private var bytesByOwner = NameTable<Int>()
+    private var entries = SortedNameTable<Entry>()
+    private var counted = OwnedBytes()
     /// The request that was admitted last. A new name gets its owner from it when it is first counted.
     private var admitted: (name: String, user: String?)?
-    private let budget: CoordinatorBudget
+    package let budget: CoordinatorBudget
     private let rejected: (_ user: String, _ limit: String, _ reason: String) -> Void
 
     /// - Parameter rejected: called for each rejected request, for logging.
@@ -46,9 +46,15 @@ public final class ShardMemory<Size: Footprint> {
     /// Nil: nothing is kept under the name.
     public subscript(_ name: String) -> Size? { entries[name]?.size }
 
+    package func usage(as limit: StoredLimit) -> LimitUsage {
+        limit.usage(largestUser: counted.largest.bytes, total: bytes, of: bytesMax, in: "a coordinator shard")
+    }
+
     /// Whether `growth` more bytes may be kept under the name. A request that adds nothing is always admitted.
-    /// - Parameter user: the user that sent the request; nil if unknown.
-    public func admits(_ growth: Int, for name: String, by user: String?) -> Bool {
+    /// - Parameters:
+    ///   - user: the user that sent the request; nil if unknown.
+    ///   - leavesHeadroom: whether a 64th of each limit must stay free for other requests, unless the user has less than that.
+    public func admits(_ growth: Int, for name: String, by user: String?, leavesHeadroom: Bool = false) -> Bool {
         guard growth > 0 else { return true }
         let entry = entries[name]
         let owner = entry?.owner ?? user
@@ -56,15 +62,15 @@ public final class ShardMemory<Size: Footprint> {
         func fits(_ used: (own: Int, total: Int), in place: String, _ limit: Int, setting: String) -> Bool {
             let own = used.own + unowned
             let who = owner ?? "its user"
-            if FairShare.allows(own: own + growth, total: used.total + growth, limit: limit) { return true }
+            let needed = growth + (leavesHeadroom && own + growth > limit / 64 ? limit / 64 : 0)
+            if FairShare.allows(own: own + needed, total: used.total + needed, limit: limit) { return true }
             let reason =
-                "'\(name.prefix(bytesMax: 200))' needs \(growth) more bytes, but \(who) already has \(own) and \(place) "
+                "'\(name.prefix(bytesMax: 200))' needs \(needed) more bytes, but \(who) already has \(own) and \(place) "
                 + "\(used.total) of \(limit) (\(setting); one user may have half)"
             rejected(who, setting, reason)
             return false
         }
-        let own = owner.flatMap { bytesByOwner[$0] } ?? 0
-        guard fits((own, bytes), in: "the coordinator shard", bytesMax, setting: "limits.memory.shard-bytes-max"),
+        guard fits(counted.usage(of: owner), in: "the coordinator shard", bytesMax, setting: "limits.memory.shard-bytes-max"),
             fits(budget.usage(of: owner), in: "the node's coordinators", budget.bytesMax, setting: "limits.memory.bytes-max")
         else { return false }
         admitted = (name, user)
@@ -99,19 +105,15 @@ public final class ShardMemory<Size: Footprint> {
     }
 
     public func removeAll() {
-        for (_, entry) in entries { budget.add(-entry.size.bytes, to: entry.owner) }
-        countSpare(-spareBytes)
-        entries = NameTable()
-        bytesByOwner = NameTable()
-        bytes = 0
+        budget.subtract(counted)
+        entries = SortedNameTable()
+        counted = OwnedBytes()
+        spareBytes = 0
         admitted = nil
     }
 
     private func count(_ change: Int, for owner: String?) {
-        bytes += change
+        counted.add(change, to: owner)
         budget.add(change, to: owner)
-        guard let owner else { return }
-        let own = bytesByOwner[owner, default: 0] + change
-        bytesByOwner[owner] = own == 0 ? nil : own
     }
 }

@@ -27,6 +27,7 @@ package final class ConsumerGroups: CoordinatorLogic {
     let state: GroupShardState
 
     package var image: GroupsImage { state.image }
+    package var memory: ShardMemory<GroupFootprint> { state.memory.shard }
 
     /// The groups that records have named since this was last set. Nothing is tracked while it is nil, which it becomes again when this
     /// node stops leading or rolls a decision back.
@@ -86,11 +87,13 @@ package final class ConsumerGroups: CoordinatorLogic {
     }
 
     package var nextDeadline: Instant? {
+        if state.memory.isCounting { return Instant(nanoseconds: .min) }
         let members = Instant.earliest(classic.table.deadlines.next, Instant.earliest(consumer.table.timers.next, share.table.timers.next))
         return Instant.earliest(members, Instant.earliest(streams.table.timers.next, offsets.nextDeadline))
     }
 
     package func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
+        state.memory.countInherited(in: state.image)
         classic.liveness.timePassed(&decision)
         consumer.timePassed(&decision)
         share.timePassed(&decision)

@@ -54,6 +54,7 @@ package enum GroupInvariants {
             audit.check(serving.count { $0 } == 1, "exactly one protocol must serve a group with members")
             audit.check(group.membership.emptySince == nil, "a group with members must not count as empty for offset expiry")
         }
+        audit.check(logic.image.index == GroupIndex(of: logic.image), "the index must follow from the image")
         for group in classic.unordered { check(group, &audit) }
         for group in consumer.unordered { check(group, &audit) }
         for group in logic.streams.table.live.unordered { check(group, &audit) }

@@ -6,7 +6,7 @@ import KafkaProtocol
 final class GroupShardState {
     private(set) var image = GroupsImage()
     /// Counters for the groups that have changed since this node became the leader.
-    private(set) var tallies = NameTable<GroupTally>()
+    private(set) var tallies = SortedNameTable<GroupTally>()
     /// Nil if this node does not lead, or does not export offsets.
     var uncopied: UncopiedGroups?
     /// See ``ConsumerGroups/changedGroups``.

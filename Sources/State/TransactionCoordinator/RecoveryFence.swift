@@ -14,7 +14,7 @@ package final class RecoveryFence {
 
     func lead(at now: Instant) {
         guard let restoredAt else { return }
-        isDue = transactions.image.transactions.inOrder.contains {
+        isDue = transactions.image.transactions.contains {
             $0.value.changedAt.milliseconds <= restoredAt.milliseconds && $0.value.producer.epoch < .max
         }
         if isDue { transactions.retryAt = now }
@@ -28,7 +28,7 @@ package final class RecoveryFence {
         guard decision.featureLevel >= FeatureLevel.fencingAfterRecovery else { return }
         isDue = false
         transactions.log(.allFenced, of: "", in: &decision)
-        for (name, aborted) in transactions.image.transactions.inOrder where aborted.endedAs != nil && transactions.open[name] == nil {
+        for (name, aborted) in transactions.image.active where aborted.endedAs != nil && transactions.open[name] == nil {
             transactions.carried.forget(name)
             transactions.open[name] = Transactions.OpenOutcome(unwritten: aborted.participants)
         }
@@ -36,7 +36,7 @@ package final class RecoveryFence {
 
     /// Aborts the open transactions that have one of these participants, as if they had timed out.
     package func abortTransactions(in recovered: Set<RaftGroupID>, _ decision: inout TransactionDecision) {
-        for (name, known) in transactions.image.transactions.inOrder
+        for (name, known) in transactions.image.active
         where known.endedAs == nil && !recovered.isDisjoint(with: transactions.participants(of: name, known)) {
             transactions.abortLate(name, known, &decision)
         }

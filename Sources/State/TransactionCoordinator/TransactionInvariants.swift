@@ -39,6 +39,9 @@ package enum TransactionInvariants {
                 audit.check(logic.deadlines[name].map { $0.at < .distantFuture } ?? false, "an ongoing transaction must have a timeout")
             }
         }
+        audit.check(
+            logic.image.active.map(\.name) == logic.image.transactions.filter { $0.value.isOpen || !$0.value.carried.isEmpty }.map(\.name),
+            "the image must list exactly its active ids")
         audit.check(logic.open.isEmpty || logic.retryAt != nil, "unconfirmed markers must be due for a retry")
     }
 }

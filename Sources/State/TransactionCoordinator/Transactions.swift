@@ -58,9 +58,11 @@ package final class Transactions: CoordinatorLogic {
     package private(set) lazy var commitHold = CommitHold(self)
     package private(set) lazy var recoveryFence = RecoveryFence(self)
     private(set) lazy var carried = CarriedParticipants(self)
-    /// Expired ids that are waiting to be removed.
-    var idle: [String] = []
-    let memory: ShardMemory<TransactionFootprint>
+    /// The position of the current scan for expired ids.
+    var expiryScan = NameCursor()
+    /// The inherited ids whose memory is not counted yet; nil if there are none.
+    private var uncounted: NameCursor?
+    package let memory: ShardMemory<TransactionFootprint>
 
     struct OpenOutcome {
         var unwritten: Set<RaftGroupID>
@@ -99,8 +101,7 @@ package final class Transactions: CoordinatorLogic {
         resign(.outcomeUnknown)
         self.image = image
         expiryAt = now + settings.expiryInterval
-        for (name, transaction) in image.transactions.inOrder {
-            memory.update(name) { $0 = TransactionFootprint(name, transaction) }
+        for (name, transaction) in image.active {
             if transaction.phase == .ongoing {
                 watch(name, for: .zero, at: now)
                 deadlines[name]?.isInherited = true
@@ -111,6 +112,18 @@ package final class Transactions: CoordinatorLogic {
         // Resend the markers from a decision, because its effects wait until everything in the image is committed.
         if !open.isEmpty { retryAt = now }
         recoveryFence.lead(at: now)
+        uncounted = NameCursor()
+        countInherited()
+    }
+
+    /// Counts the memory of the next inherited ids. Requests are served meanwhile, against a total that is still too low.
+    private func countInherited() {
+        guard var cursor = uncounted else { return }
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard let name = cursor.next(in: image.transactions) else { break }
+            memory.update(name) { $0 = TransactionFootprint(name, image.transactions[name]) }
+        }
+        uncounted = cursor.peek(in: image.transactions) == nil ? nil : cursor
     }
 
     package func resign(_ error: CoordinatorError) {
@@ -127,10 +140,12 @@ package final class Transactions: CoordinatorLogic {
         timeouts = TimeQueue()
         deadlines = NameTable()
         expiryAt = .distantFuture
-        idle = []
+        expiryScan = NameCursor()
+        uncounted = nil
     }
 
     package var nextDeadline: Instant? {
+        if uncounted != nil { return Instant(nanoseconds: .min) }
         let next = min(expiryAt, retryAt ?? .distantFuture, timeouts.nextTime ?? .distantFuture, commitHold.deadline ?? .distantFuture)
         return next == .distantFuture ? nil : next
     }
@@ -141,5 +156,6 @@ package final class Transactions: CoordinatorLogic {
         recoveryFence.fenceIfRestored(&decision)
         abortLate(&decision)
         forgetIdle(&decision)
+        countInherited()
     }
 }

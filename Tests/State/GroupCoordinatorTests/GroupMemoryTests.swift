@@ -54,6 +54,13 @@ import Testing
         expectHalfFullWithRoomForOthers()
     }
 
+    @Test func abandonedGroupsLeaveRoomForAConsumerOfAnExistingGroup() {
+        coordinator.comparesImages = false
+        #expect(commit("billing") == ErrorCode.none)
+        #expect(fill { commit("g\($0)") } == .invalidCommitOffsetSize)
+        #expect(coordinator.stable([member(of: "billing", metadata: 5000)]) == [[1]])
+    }
+
     @Test func offsetMetadataIsLimitedButExistingOffsetsStillMove() {
         #expect(fill { commit("g", partition: Int32($0), metadata: 4000) } == .invalidCommitOffsetSize)
         expectHalfFullWithRoomForOthers()

@@ -38,11 +38,12 @@ struct OffsetFileTests {
 
     @Test func waitsUntilItIsTakenAndOnlyOnce() {
         var groups = UncopiedGroups()
-        groups.inherit(["a", "b", "c"])
+        var image = GroupsImage()
+        for group in ["a", "b", "c", "f"] { image.replay(.commit(group, "t", at: WallTime(milliseconds: 1))) }
         for group in ["d", "b", "e", "d"] { groups.note(group) }
-        #expect(groups.take(atMost: 3) == ["d", "e", "a"])
+        #expect(groups.take(atMost: 4, of: image) == ["d", "b", "e", "a"])
         groups.note("a")
-        #expect(groups.take(atMost: 9) == ["a", "b", "c"])
-        #expect(groups.take(atMost: 9).isEmpty)
+        #expect(groups.take(atMost: 9, of: image) == ["a", "c", "f"])
+        #expect(groups.take(atMost: 9, of: image).isEmpty)
     }
 }

@@ -110,11 +110,14 @@ final class TestTransactions {
 
     func advance(_ duration: Duration) {
         let end = now + duration
-        while let next = logic.nextDeadline, next <= end {
-            now = max(now, next)
-            perform { $0.timePassed(topics: Cluster(), &$1) }
-        }
+        while let next = logic.nextDeadline, next <= end { runNextTurn() }
         now = end
+    }
+
+    /// Time passes until the next deadline.
+    func runNextTurn() {
+        now = max(now, logic.nextDeadline ?? now)
+        perform { $0.timePassed(topics: Cluster(), &$1) }
     }
 
     private final class ProducerIDs: ProducerIDSource {

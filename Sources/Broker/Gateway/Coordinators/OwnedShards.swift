@@ -18,6 +18,11 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
     @usableFromInline var byNumber: [Shard?] = []
     @usableFromInline let first: RaftGroupID
     @usableFromInline let deadlines = DeadlineChanges()
+    /// The index in ``all`` at which the next turn begins.
+    @usableFromInline var resumeAt = 0
+
+    /// Each shard bounds its own work. This keeps the bounds from adding up when all shards scan their tables at once.
+    @inlinable static var decisionsPerTurn: Int { 4 }
 
     /// - Parameter first: the lowest Raft group id of this kind of shard.
     public init(first: RaftGroupID = RaftGroupID(1)) { self.first = first }
@@ -44,15 +49,26 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
         all.removeAll { $0.group == group }
     }
 
-    /// Runs the shards' due timeouts.
+    /// Runs the due timeouts of a few shards. The others go first in the next turn.
     /// - Returns: the next deadline, or nil if there is none.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
         if !deadlines.areThere, deadlines.earliest.map({ now < $0 }) ?? true { return deadlines.earliest }
         deadlines.areThere = false
         var next: Instant?
-        for shard in all {
-            guard let due = shard.timePassed(at: now) else { continue }
+        var decisions = 0
+        let shards = all
+        let start = resumeAt
+        resumeAt = 0
+        for step in shards.indices {
+            let index = (start + step) % shards.count
+            if shards[index].hasDueWork(at: now) { decisions += 1 }
+            guard decisions <= Self.decisionsPerTurn else {
+                resumeAt = index
+                next = now
+                break
+            }
+            guard let due = shards[index].timePassed(at: now) else { continue }
             next = next.map { min($0, due) } ?? due
         }
         deadlines.earliest = next

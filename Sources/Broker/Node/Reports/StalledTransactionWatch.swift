@@ -61,7 +61,7 @@ final class StalledTransactionWatch {
             }
         }
         for shard in context.gateway.transactions.all where shard.isLeading {
-            for (id, transaction) in shard.image.transactions where transaction.isOpen {
+            for (id, transaction) in shard.image.active where transaction.isOpen {
                 let isEnding = transaction.endedAs != nil
                 let timeout = Duration.milliseconds(isEnding ? 0 : transaction.timeoutMilliseconds)
                 found.append((.coordinator(id: id, serial: transaction.serial, isEnding: isEnding), timeout))

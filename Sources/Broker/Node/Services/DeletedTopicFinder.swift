@@ -29,7 +29,7 @@ final class DeletedTopicFinder {
         let recreated = topics.filter { image.topics[$0] != nil }
         removeOffsets(of: recreated, image.ends(ofDeleted: recreated, at: now), at: now)
         let others = topics.subtracting(recreated)
-        guard gateway.coordinators.all.contains(where: { $0.logic.offsets.cleaner.hasOffsets(ofAny: others) }) else { return }
+        guard gateway.coordinators.all.contains(where: { $0.logic.offsets.cleaner.mayHaveOffsets(ofAny: others) }) else { return }
         // The controller may already know of new topics with these names.
         askController(about: others, at: now) { [weak self] ends in self?.removeOffsets(of: others, ends ?? [:], at: now) }
     }

@@ -56,7 +56,7 @@ final class RecoverySteps: CoreService {
         guard let shard = context.gateway.transactions[group] else { return nil }
         // A stopping node takes a last point. Its coordinators commit nothing more, but they finish no commit either.
         if shard.isLeading, shard.hasStopped {
-            guard !shard.image.transactions.inOrder.contains(where: { $0.value.phase == .committing }) else { return nil }
+            guard !shard.image.active.contains(where: { $0.value.phase == .committing }) else { return nil }
             stopped[group] = attempt
             return RecoveryMark(group: group, term: shard.replica.term.rawValue)
         }

@@ -11,7 +11,7 @@ extension MetricsText {
         for shard in shards {
             ended.committed += shard.tally.committed
             ended.aborted += shard.tally.aborted
-            for transaction in shard.image.transactions.unordered {
+            for (_, transaction) in shard.image.transactions {
                 switch transaction.phase {
                 case .empty, .committed, .aborted: counts.idle += 1
                 case .ongoing: counts.open += 1

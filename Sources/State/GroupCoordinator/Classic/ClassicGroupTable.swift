@@ -79,13 +79,9 @@ final class ClassicGroupTable {
         live = [:]
         deadlines.removeAll()
         let sessionMin = rediscoveryTime(afterSilence: adoption.isAfterSilence)
-        // Sorted, because equal deadlines fire in the order in which they were armed.
-        for (name, group) in state.image.groups.inOrder {
-            switch group.membership {
-            case .classic(let logged):
-                if !logged.members.isEmpty { adopt(logged, name, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now) }
-            case .consumer, .share, .streams: break
-            }
+        for name in adoption.groups(where: \.hasMembers) {
+            guard let logged = logged(name.text) else { continue }
+            adopt(logged, name.text, sessionMin: logged.phase == .stable ? sessionMin : .zero, at: now)
         }
     }
 

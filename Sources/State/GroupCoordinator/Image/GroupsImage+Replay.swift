@@ -4,6 +4,16 @@ import Environment
 // ignored, unless the record creates it.
 extension GroupsImage {
     package mutating func replay(_ record: GroupRecord) {
+        apply(record)
+        switch record.change {
+        case .generation, .assignment, .membersRemoved, .memberReplaced, .consumer, .share, .streams, .deleted:
+            index.note(groups[record.group]?.membership, of: record.group)
+        case .offsets, .offsetsRemoved, .offsetOrigin, .history, .holdAbandoned: break
+        case .transactionalOffsets, .latestPendingOffsets, .transactionEnded: break
+        }
+    }
+
+    private mutating func apply(_ record: GroupRecord) {
         impatient.forgetMembers(removedBy: record)
         switch record.change {
         case .generation(let generation): groups[record.group, default: GroupImage()].membership.updateClassic { $0.begin(generation) }
@@ -43,7 +53,9 @@ extension GroupsImage {
             transactional.remove(record.group)
         case .history(let change):
             featureLevel = max(featureLevel, .offsetHistory)
+            index.historyBytes -= history[record.group]?.footprint(of: record.group) ?? 0
             history[record.group, default: OffsetHistory()].replay(change)
+            index.historyBytes += history[record.group]?.footprint(of: record.group) ?? 0
             if history[record.group]?.entries.isEmpty == true { history[record.group] = nil }
         case .transactionalOffsets(let changes, let transaction, let time):
             featureLevel = max(featureLevel, FeatureLevel.transactions)

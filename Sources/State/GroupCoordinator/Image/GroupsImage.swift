@@ -4,17 +4,20 @@ package import KafkaProtocol
 
 /// The replicated state of all consumer groups of one coordinator shard.
 package struct GroupsImage: CoordinatorImage, Equatable {
-    package internal(set) var groups = NameTable<GroupImage>()
+    package internal(set) var groups = SortedNameTable<GroupImage>()
     package internal(set) var transactional = TransactionalOffsets()
     /// By group. It includes deleted groups.
-    var history = NameTable<OffsetHistory>()
+    var history = SortedNameTable<OffsetHistory>()
     var impatient = ImpatientMembers()
+    var index = GroupIndex()
     package var featureLevel = FeatureLevel.first
 
     package init() {}
 
-    /// It visits every group.
-    package var hasShareGroups: Bool { groups.unordered.contains { $0.membership.share != nil } }
+    package var hasShareGroups: Bool { !index.shareGroups.isEmpty }
+
+    /// What a visit to the group and its offsets takes of `NameCursor.stepsPerTurn`.
+    func scanSteps(of group: String) -> Int { 1 + (groups[group]?.offsets.count ?? 0) / 16 }
 }
 
 /// The replicated state of one group.

@@ -9,7 +9,7 @@ extension GroupsImage {
         var packed = PackedWriter(version, capacity: 1024 + 256 * groups.count)
         packed.byte(UInt8(version))
         packed.count(groups.count)
-        for (name, group) in groups.inOrder {
+        for (name, group) in groups {
             packed.text(name)
             packed.group(group)
         }
@@ -24,8 +24,7 @@ extension GroupsImage {
         (groups, transactional, history, impatient) = try PackedReader.read(from: &reader) { packed throws(EntryCodingError) in
             try packed.begin(GroupRecord.versions, "a snapshot of consumer groups")
             let count = try packed.count(elementBytes: 8)
-            var groups = NameTable<GroupImage>()
-            groups.reserveCapacity(count)
+            var groups = SortedNameTable<GroupImage>()
             var previous: Name?
             for _ in 0..<count {
                 let name = try packed.text()
@@ -35,10 +34,11 @@ extension GroupsImage {
             }
             var transactional = packed.version >= 2 ? try packed.transactional() : TransactionalOffsets()
             if packed.version >= 3 { transactional.order = try packed.order() }
-            let history = packed.version >= 3 ? try packed.histories() : NameTable<OffsetHistory>()
+            let history = packed.version >= 3 ? try packed.histories() : SortedNameTable<OffsetHistory>()
             let impatient = packed.version >= 6 ? try ImpatientMembers(from: &packed) : ImpatientMembers()
             return (groups, transactional, history, impatient)
         }
+        index = GroupIndex(of: self)
         featureLevel = reader.featureLevel
     }
 }

@@ -36,9 +36,9 @@ extension PackedWriter {
         }
     }
 
-    mutating func histories(_ histories: NameTable<OffsetHistory>) {
+    mutating func histories(_ histories: SortedNameTable<OffsetHistory>) {
         count(histories.count)
-        for (group, history) in histories.inOrder {
+        for (group, history) in histories {
             text(group)
             unsigned(UInt64(history.nextID))
             count(history.entries.count)
@@ -72,8 +72,8 @@ extension PackedReader {
         }
     }
 
-    mutating func histories() throws(EntryCodingError) -> NameTable<OffsetHistory> {
-        var histories = NameTable<OffsetHistory>()
+    mutating func histories() throws(EntryCodingError) -> SortedNameTable<OffsetHistory> {
+        var histories = SortedNameTable<OffsetHistory>()
         var previous: Name?
         for _ in 0..<(try count(elementBytes: 8)) {
             let group = try text()

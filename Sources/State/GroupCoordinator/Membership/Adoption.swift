@@ -14,6 +14,6 @@ struct Adoption {
 
     /// Sorted, because equal deadlines fire in the order in which they were armed.
     func groups(where isAdopted: (GroupMembership) -> Bool) -> [Name] {
-        state.image.groups.compactMap { isAdopted($0.value.membership) ? Name($0.name) : nil }.sorted()
+        state.image.index.active.filter { state.membership(of: $0.text).map(isAdopted) ?? false }.sorted()
     }
 }

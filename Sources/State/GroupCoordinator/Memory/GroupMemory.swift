@@ -9,6 +9,9 @@ final class GroupMemory {
     /// What each open transaction is charged, by group and producer id. Offsets that a later commit supersedes stay charged until it ends.
     private var pendingBytes = NameTable<[Int64: Int]>()
 
+    /// The inherited groups that are not counted yet; nil if there are none.
+    private var uncounted: NameCursor?
+
     init(shard: ShardMemory<GroupFootprint>) { self.shard = shard }
 
     /// A rebalance is never rejected for its history. When memory is short, it is recorded without details instead.
@@ -33,22 +36,42 @@ final class GroupMemory {
         return fact
     }
 
-    /// Whether the group may grow. A new group also needs room for itself.
+    /// Whether the group may grow. A new group also needs room for itself, and leaves some for the restarted consumers of the existing
+    /// groups, so that abandoned groups do not lock those out.
     func admits(_ growth: Int, for group: String, by client: GroupClient) -> Bool {
         guard growth > 0 else { return true }
-        return shard.admits(growth + (shard[group] == nil ? GroupFootprint.baseBytes(of: group) : 0), for: group, by: client.user)
+        let isNew = shard[group] == nil
+        return shard.admits(growth + (isNew ? GroupFootprint.baseBytes(of: group) : 0), for: group, by: client.user, leavesHeadroom: isNew)
     }
 
-    /// Counts an image that this node begins to lead, before its members are adopted.
+    /// Counts an image that this node begins to lead, before its members are adopted. ``countInherited(in:)`` finishes a large one.
     func count(_ image: GroupsImage) {
         shard.removeAll()
         pendingBytes = NameTable()
-        for (name, _) in image.groups {
-            countMembers(of: name, in: image)
-            countAssignments(of: name, in: image)
-            countOffsets(of: name, in: image)
-        }
+        for name in image.index.active { countGroup(name.text, in: image) }
         for (name, _) in image.transactional.offsets { countPendingOffsets(of: name, in: image) }
+        uncounted = NameCursor()
+        countInherited(in: image)
+    }
+
+    var isCounting: Bool { uncounted != nil }
+
+    /// Counts the next inherited groups. Requests are served meanwhile, against a total that is still too low. A count replaces whatever
+    /// commits have added to the group until then.
+    func countInherited(in image: GroupsImage) {
+        guard var cursor = uncounted else { return }
+        var steps = NameCursor.stepsPerTurn
+        while steps > 0, let name = cursor.next(in: image.groups) {
+            steps -= image.scanSteps(of: name)
+            countGroup(name, in: image)
+        }
+        uncounted = cursor.peek(in: image.groups) == nil ? nil : cursor
+    }
+
+    private func countGroup(_ name: String, in image: GroupsImage) {
+        countMembers(of: name, in: image)
+        countAssignments(of: name, in: image)
+        countOffsets(of: name, in: image)
     }
 
     /// Counts the group's members from now on.

@@ -5,41 +5,44 @@ import KafkaProtocol
 // Offset expiry (KIP-211). The leader decides what expires, using its own clock and settings. It logs the expired partitions explicitly, so
 // replay needs no clock.
 //
-// All groups are scanned every `expiryInterval`. The expired offsets are then removed, a limited number in each turn.
+// All groups are scanned every `expiryInterval`, a slice in each turn.
 extension OffsetCleaner {
     func expireOffsets(_ budget: inout Int, topics: any TopicView, _ decision: inout GroupDecision) {
         if case .waiting(let until) = expiry {
             guard until <= decision.now else { return }
             origins.scheduleScan()
-            queryUnknownTopics(in: topics, &decision)
-            expiry = .sweeping(groupsToExpire(at: decision.expiryTime, decision.corrections))
+            expiry = .sweeping(NameCursor(), unknownTopics: [])
         }
-        guard case .sweeping(var groups) = expiry else { return }
-        while budget > 0, let group = groups.last {
-            let expired = expiredOffsets(of: group, at: decision.expiryTime, decision.corrections, atMost: budget)
-            history.noteRemoval(.expired, of: expired, from: group, &decision)
-            if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: group, in: &decision) }
-            if isForgotten(group, at: decision.expiryTime, expired: !expired.isEmpty) { state.log(.deleted, of: group, in: &decision) }
-            if expired.count < budget { groups.removeLast() }
-            // A group with nothing to remove also uses budget, because scanning it takes time.
-            budget -= max(expired.count, 1)
+        guard case .sweeping(var scan, var unknown) = expiry else { return }
+        var steps = NameCursor.stepsPerTurn
+        while budget > 0, steps > 0, let group = scan.peek(in: state.image.groups) {
+            steps -= state.image.scanSteps(of: group)
+            unknown.formUnion(unknownTopics(of: group, in: topics))
+            if expireOffsets(of: group, &budget, &decision) { scan.pass(group) }
         }
-        expiry = groups.isEmpty ? .waiting(until: decision.now + state.settings.expiryInterval) : .sweeping(groups)
+        expiry = .sweeping(scan, unknownTopics: unknown)
+        guard scan.peek(in: state.image.groups) == nil else { return }
+        if !unknown.isEmpty { decision.emitImmediately(.findDeletedTopics(unknown, at: decision.wallTime)) }
+        expiry = .waiting(until: decision.now + state.settings.expiryInterval)
     }
 
-    /// The candidates for expiry, in descending order of name, since they are taken from the end. Subscriptions are checked later.
-    private func groupsToExpire(at now: WallTime, _ corrections: ClockCorrections) -> [String] {
-        var names: [String] = []
-        for (name, group) in state.image.groups {
-            guard let rule = expiryRule(of: name, group, corrections) else { continue }
-            let isDue = group.offsets.topics.contains { topic in topic.partitions.contains { rule.isDue($0.offset, at: now) } }
-            if isDue || isForgotten(name, at: now, expired: false) { names.append(name) }
-        }
-        return names.sorted { Name($0) > Name($1) }
+    /// - Returns: false if the group may have further offsets to expire.
+    private func expireOffsets(of name: String, _ budget: inout Int, _ decision: inout GroupDecision) -> Bool {
+        guard let rule = expiryRule(of: name, decision.corrections) else { return true }
+        let expired = expiredOffsets(of: name, by: rule, at: decision.expiryTime, atMost: budget)
+        history.noteRemoval(.expired, of: expired, from: name, &decision)
+        if !expired.isEmpty { state.log(.offsetsRemoved(expired), of: name, in: &decision) }
+        let isDeleted = isForgotten(name, at: decision.expiryTime, expired: !expired.isEmpty)
+        if isDeleted { state.log(.deleted, of: name, in: &decision) }
+        let isComplete = expired.count < budget
+        budget -= max(expired.count, isDeleted ? 1 : 0)
+        return isComplete
     }
 
-    private func expiredOffsets(of name: String, at now: WallTime, _ corrections: ClockCorrections, atMost count: Int) -> [GroupPartition] {
-        guard let group = state.image.groups[name], let rule = expiryRule(of: name, group, corrections) else { return [] }
+    private func expiredOffsets(of name: String, by rule: ExpiryRule, at now: WallTime, atMost count: Int) -> [GroupPartition] {
+        guard let group = state.image.groups[name] else { return [] }
+        // Reading the subscription costs more than this test.
+        guard group.offsets.topics.contains(where: { $0.partitions.contains { rule.isDue($0.offset, at: now) } }) else { return [] }
         let subscription = group.membership.subscription
         var expired: [GroupPartition] = []
         for topic in group.offsets.topics where !subscription.includes(topic.name) {
@@ -53,10 +56,11 @@ extension OffsetCleaner {
         return expired
     }
 
-    /// Nil if none of the group's offsets may expire now.
-    private func expiryRule(of name: String, _ group: GroupImage, _ corrections: ClockCorrections) -> ExpiryRule? {
+    /// Nil if neither the group nor any of its offsets may expire now.
+    private func expiryRule(of name: String, _ corrections: ClockCorrections) -> ExpiryRule? {
+        guard let membership = state.membership(of: name) else { return nil }
         let retention = state.settings.offsetsRetentionMilliseconds
-        switch memberships.offsetExpiry(of: name, group.membership) {
+        switch memberships.offsetExpiry(of: name, membership) {
         case .suspended: return nil
         case .sinceCommit: return ExpiryRule(retentionMilliseconds: retention, countsFrom: nil, corrections: corrections)
         case .sinceEmpty(let time): return ExpiryRule(retentionMilliseconds: retention, countsFrom: time, corrections: corrections)

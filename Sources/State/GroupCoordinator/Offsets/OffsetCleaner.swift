@@ -9,16 +9,15 @@ package final class OffsetCleaner {
     enum Expiry {
         /// Waits for the next scan of all groups.
         case waiting(until: Instant)
-        /// The groups that may have offsets to expire, in descending order of name.
-        case sweeping([String])
+        /// - `unknownTopics`: those that this node does not know, among the offsets without a topic id that the scan has passed.
+        case sweeping(NameCursor, unknownTopics: Set<String>)
     }
 
-    /// Deleted topics, and the groups that still have offsets for them.
+    /// Deleted topics, and the position of the scan for their offsets.
     struct TopicDeletion {
         /// Offsets committed up to this time are removed. Later ones belong to a new topic of the same name.
         let topics: [String: WallTime]
-        /// In descending order of name.
-        var groups: [String]
+        var scan = NameCursor()
     }
 
     let state: GroupShardState
@@ -59,7 +58,7 @@ package final class OffsetCleaner {
         }
     }
 
-    /// Removes at most `GroupLimits.offsetsRemovedMax` offsets.
+    /// Continues each scan by one slice, and removes at most `GroupLimits.offsetsRemovedMax` offsets.
     func timePassed(topics: any TopicView, _ decision: inout GroupDecision) {
         var budget = state.limits.offsetsRemovedMax
         removeOffsetsOfDeletedTopics(&budget, &decision)

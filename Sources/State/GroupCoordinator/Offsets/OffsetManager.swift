@@ -33,10 +33,7 @@ package final class OffsetManager {
         history.lead(at: now)
         // A topic may have been deleted while the shard had no leader.
         if state.image.featureLevel >= .offsetTopicIDs { origins.scheduleScan() }
-        guard exports else { return }
-        var uncopied = UncopiedGroups()
-        uncopied.inherit(state.image.groups.inOrder.filter { !$0.value.offsets.isEmpty }.map(\.name))
-        state.uncopied = uncopied
+        if exports { state.uncopied = UncopiedGroups() }
     }
 
     func resign(_ error: CoordinatorError) {
@@ -62,7 +59,7 @@ package final class OffsetManager {
     /// Takes the next groups whose offsets have to be copied.
     /// - Parameter committed: the shard's committed image. A group with uncommitted changes stays listed, to be copied again.
     package func takeUncopied(atMost count: Int, _ committed: GroupsImage) -> [OffsetFile] {
-        let groups = state.uncopied?.take(atMost: count) ?? []
+        let groups = state.uncopied?.take(atMost: count, of: state.image) ?? []
         return groups.map { group in
             let offsets = committed.groups[group]?.offsets ?? OffsetTable()
             if offsets != offsetTable(of: group) { state.uncopied?.note(group) }

@@ -10,8 +10,10 @@ package final class OffsetOrigins {
     private let state: GroupShardState
     private let history: OffsetHistoryRecorder
     private var isScanDue = false
-    /// The groups in which the last scan found work, in descending order of name.
-    private var outdated: [String] = []
+    /// Nil unless a scan is running.
+    private var scan: NameCursor?
+    /// The groups with offsets in open transactions that the scan has yet to visit, in descending order of name.
+    private var pendingGroups: [String] = []
 
     init(state: GroupShardState, history: OffsetHistoryRecorder) {
         self.state = state
@@ -64,31 +66,41 @@ package final class OffsetOrigins {
 
     // MARK: - Scans
 
-    /// Has all offsets compared with the metadata in the next turn.
+    /// Has all offsets compared with the metadata by a scan that begins in the next turn, or when the current one ends.
     package func scheduleScan() { isScanDue = !state.image.groups.isEmpty || !state.image.transactional.offsets.isEmpty }
 
     func resign() {
         isScanDue = false
-        outdated = []
+        scan = nil
+        pendingGroups = []
     }
 
-    var nextDeadline: Instant? { isScanDue || !outdated.isEmpty ? Instant(nanoseconds: .min) : nil }
+    var nextDeadline: Instant? { isScanDue || scan != nil ? Instant(nanoseconds: .min) : nil }
 
-    /// Removes about `GroupLimits.offsetsRemovedMax` offsets. It also gives an origin to offsets from before the feature level.
+    /// Scans a slice of the groups, and removes about `GroupLimits.offsetsRemovedMax` offsets. It also gives an origin to offsets from
+    /// before the feature level.
     func timePassed(_ decision: inout GroupDecision) {
-        if isScanDue, decision.featureLevel >= .offsetTopicIDs { outdated = outdatedGroups() }
-        isScanDue = false
+        if isScanDue, scan == nil {
+            isScanDue = false
+            guard decision.featureLevel >= .offsetTopicIDs else { return }
+            scan = NameCursor()
+            pendingGroups = state.image.transactional.offsets.names.reversed()
+        }
+        guard var cursor = scan else { return }
         var budget = state.limits.offsetsRemovedMax
-        while budget > 0, let group = outdated.popLast() {
-            budget -= 1
+        var steps = NameCursor.stepsPerTurn
+        while budget > 0, steps > 0, let group = pendingGroups.popLast() ?? cursor.next(in: state.image.groups) {
+            steps -= state.image.scanSteps(of: group)
             for topic in Set(tables(of: group).flatMap(\.topics).filter(isOutdated).map(\.name)).sorted() {
                 if origin(of: topic, in: group)?.isDeleted(topic, in: state.catalog) == true {
                     budget -= removeOffsets(of: topic, from: group, &decision)
                 } else {
+                    budget -= 1
                     record(topic, of: group, &decision)
                 }
             }
         }
+        scan = pendingGroups.isEmpty && cursor.peek(in: state.image.groups) == nil ? nil : cursor
     }
 
     private func isOutdated(_ topic: OffsetTable.Topic) -> Bool {
@@ -96,11 +108,5 @@ package final class OffsetOrigins {
         guard let current = state.catalog.topic(named: topic.name) else { return false }
         // Offsets that are older than the topic are left to `OffsetCleaner`.
         return topic.partitions.contains { $0.offset.committedAt.milliseconds >= current.id.milliseconds ?? .min }
-    }
-
-    private func outdatedGroups() -> [String] {
-        var names = Set(state.image.transactional.offsets.map { Name($0.name) })
-        for (name, group) in state.image.groups where group.offsets.topics.contains(where: isOutdated) { names.insert(Name(name)) }
-        return names.sorted(by: >).map(\.text)
     }
 }

@@ -13,7 +13,7 @@ package struct GroupsReport: Sendable {
     package var image: GroupsImage
     /// In no order.
     package var living: [Living]
-    package var tallies: NameTable<GroupTally>
+    package var tallies: SortedNameTable<GroupTally>
 }
 
 /// A group's state under the names that ListGroups has for it.

@@ -84,8 +84,10 @@ final class ShareGroupTable: MemberTable {
     private static let idleCheckInterval: Duration = .seconds(10)
 
     private(set) var live = NameTable<LiveShareGroup>()
-    /// The closed groups whose topics are watched for added partitions.
-    private var idle: Set<Name> = []
+    /// The position of the scan that watches the topics of closed groups for added partitions; nil between two scans.
+    private var idleScan: NameCursor?
+    /// Whether another scan must follow the current one.
+    private var hasIdleGroups = false
     private var idleTimer = TimerSlot()
     var timers = LazyTimers<Timer>()
     let state: GroupShardState
@@ -134,28 +136,35 @@ final class ShareGroupTable: MemberTable {
         guard group.members.isEmpty, group.upkeep.isIdle, !group.logged.topics.values.contains(where: \.isDeleting) else { return }
         timers.cancel(group.upkeep.timer)
         live[group.name] = nil
-        if group.logged.topics.isEmpty { idle.remove(Name(group.name)) } else { watch(Name(group.name), at: now) }
+        if !group.logged.topics.isEmpty { watchIdleGroups(at: now) }
     }
 
-    private func watch(_ name: Name, at now: Instant) {
-        if idle.isEmpty { timers.arm(idleTimer, for: .idleGroups, at: now + Self.idleCheckInterval) }
-        idle.insert(name)
+    private func watchIdleGroups(at now: Instant) {
+        hasIdleGroups = true
+        timers.arm(idleTimer, for: .idleGroups, at: now + Self.idleCheckInterval)
     }
 
-    /// Reopens the groups that need state in added partitions. Their lag must include those partitions before a member joins.
+    /// Scans a slice of the closed groups, and reopens those that need state in added partitions. Their lag must include those partitions
+    /// before a member joins.
     func checkIdleGroups(_ decision: inout GroupDecision) {
-        let names = idle.sorted()
+        if idleScan == nil { hasIdleGroups = false }
+        var cursor = idleScan.take() ?? NameCursor()
         let catalog = state.catalog
-        idle = []
-        for name in names where live[name.text] == nil {
-            guard let grown = state.membership(of: name.text)?.share?.grownTopics(in: catalog) else { continue }
-            if grown.isEmpty {
-                watch(name, at: decision.now)
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard let name = cursor.next(in: state.image.index.shareGroups) else {
+                if hasIdleGroups { watchIdleGroups(at: decision.now) }
+                return
+            }
+            guard live[name] == nil, let logged = state.membership(of: name)?.share, !logged.topics.isEmpty else { continue }
+            if logged.grownTopics(in: catalog).isEmpty {
+                hasIdleGroups = true
             } else {
-                let group = open(name.text, &decision)
+                let group = open(name, &decision)
                 timers.arm(group.upkeep.timer, for: .upkeep(group), at: decision.now)
             }
         }
+        idleScan = cursor
+        timers.arm(idleTimer, for: .idleGroups, at: decision.now)
     }
 
     // MARK: - Members
@@ -227,8 +236,8 @@ final class ShareGroupTable: MemberTable {
                 renew(track(id, in: group, at: now), in: group, session: session, interval: timing.heartbeatInterval, at: now)
             }
             timers.arm(group.upkeep.timer, for: .upkeep(group), at: now)
-            closeIfIdle(group, at: now)
         }
+        if state.image.hasShareGroups { watchIdleGroups(at: now) }
     }
 
     /// Fails every waiting request with the error, and drops all state that was not logged.
@@ -236,7 +245,7 @@ final class ShareGroupTable: MemberTable {
         let groups = live.inOrder.map(\.value)
         live = [:]
         timers = LazyTimers()
-        idle = []
+        idleScan = nil
         idleTimer = TimerSlot()
         for group in groups {
             load.resizeGroup(from: group.members.count, to: 0)

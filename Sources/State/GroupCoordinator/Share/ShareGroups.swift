@@ -28,7 +28,8 @@ package final class ShareGroups {
             switch table.timers.due(at: decision.now) {
             case .member(let group, let member): table.timerPassed(of: member, in: group, &decision)
             case .upkeep(let group): keeper.advance(group, &decision)
-            case .idleGroups: table.checkIdleGroups(&decision)
+            // One slice is enough for a turn.
+            case .idleGroups: return table.checkIdleGroups(&decision)
             case nil: return
             }
         }

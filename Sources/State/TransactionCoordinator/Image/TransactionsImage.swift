@@ -4,10 +4,17 @@ package import KafkaProtocol
 
 /// The replicated state of all transactional ids of one coordinator shard.
 package struct TransactionsImage: CoordinatorImage, Equatable {
-    package internal(set) var transactions = NameTable<TransactionImage>()
+    package internal(set) var transactions = SortedNameTable<TransactionImage>()
+    /// The ids that have an open transaction or carried-over participants. It follows from ``transactions``, and is not encoded.
+    private var activeNames: Set<Name> = []
     package var featureLevel = FeatureLevel.first
 
     package init() {}
+
+    /// The ids that have an open transaction or carried-over participants, sorted by name. It does not visit the idle ids.
+    package var active: [(name: String, value: TransactionImage)] {
+        activeNames.sorted().compactMap { name in transactions[name.text].map { (name.text, $0) } }
+    }
 
     /// Never fails, because a follower cannot reject a committed record. A record that does not fit the state changes nothing.
     package mutating func replay(_ record: TransactionRecord) {
@@ -22,8 +29,18 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         case .ending(let commits, let endedAs, let producer, let former, let participants):
             transactions[record.name]?.decide(commits: commits, endedAs, producer, former, participants, at: record.at)
         case .ended: transactions[record.name]?.end(at: record.at)
-        case .allFenced: for (name, _) in transactions.inOrder { transactions[name]?.fenceForGood(at: record.at) }
+        case .allFenced:
+            for name in transactions.names {
+                transactions[name]?.fenceForGood(at: record.at)
+                index(name)
+            }
         }
+        index(record.name)
+    }
+
+    private mutating func index(_ name: String) {
+        let isActive = transactions[name].map { $0.isOpen || !$0.carried.isEmpty } ?? false
+        if isActive { activeNames.insert(Name(name)) } else { activeNames.remove(Name(name)) }
     }
 
     package static func recordOfUncleanElection(at time: WallTime, featureLevel: FeatureLevel) -> TransactionRecord? {
@@ -57,7 +74,10 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
             if version >= 2 { transaction.carried = Set(try reader.groups()) }
             return (name, transaction)
         }
-        for (name, transaction) in read { transactions[name] = transaction }
+        for (name, transaction) in read {
+            transactions[name] = transaction
+            index(name)
+        }
         featureLevel = reader.featureLevel
     }
 }

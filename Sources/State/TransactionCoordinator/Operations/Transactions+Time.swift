@@ -45,6 +45,7 @@ extension Transactions {
         if !fence(name, known, former: known.producer, &decision) { watch(name, for: Self.retryPause, at: decision.now) }
     }
 
+    /// Scans a slice of the ids, and removes those that have expired.
     func forgetIdle(_ decision: inout TransactionDecision) {
         guard expiryAt <= decision.now else { return }
         let oldest = decision.expiryTime.milliseconds - settings.expirationMilliseconds
@@ -53,11 +54,12 @@ extension Transactions {
             !isOpen(name, transaction) && transaction.endedAs == nil
                 && corrections.actualTime(of: transaction.changedAt.milliseconds) < oldest
         }
-        if idle.isEmpty { idle = image.transactions.inOrder.filter { isIdle($0.name, $0.value) }.map(\.name) }
-        for name in idle.suffix(Self.perTurnMax) where image.transactions[name].map({ isIdle(name, $0) }) ?? false {
-            log(.forgotten, of: name, in: &decision)
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard let name = expiryScan.next(in: image.transactions) else { break }
+            if image.transactions[name].map({ isIdle(name, $0) }) ?? false { log(.forgotten, of: name, in: &decision) }
         }
-        idle.removeLast(min(Self.perTurnMax, idle.count))
-        expiryAt = idle.isEmpty ? decision.now + settings.expiryInterval : decision.now
+        guard expiryScan.peek(in: image.transactions) == nil else { return }
+        expiryScan = NameCursor()
+        expiryAt = decision.now + settings.expiryInterval
     }
 }

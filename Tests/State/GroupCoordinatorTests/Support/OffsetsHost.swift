@@ -25,7 +25,9 @@ final class OffsetsHost {
     var client = OffsetsHost.client
     /// The cluster's feature level.
     var featureLevel = FeatureLevel.first
-    private var checksMemory: Bool { log.count < 200 }
+    /// Turn it off for a shard that a new leader cannot count in one turn.
+    var checksCounts = true
+    private var checksMemory: Bool { checksCounts && log.count < 200 }
     private var wallOrigin: Int64 = 1_790_000_000_000
     /// Steps after which the images differed: a fault that tests look for.
     private(set) var differences = 0

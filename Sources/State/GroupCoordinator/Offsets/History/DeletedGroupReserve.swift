@@ -1,3 +1,4 @@
+import Coordination
 import Environment
 import KafkaProtocol
 
@@ -8,32 +9,47 @@ import KafkaProtocol
 /// half has admitted therefore survives the next sweep. Only the leader knows the choice, and each sweep makes it again.
 struct DeletedGroupReserve {
     private let halfBytes: Int
-    private var groups: Set<Name> = []
+    /// The deletions since the sweep began.
+    private var admitted: Set<Name> = []
     private var admittedBytes = 0
+    /// The newest of the earlier deletions.
+    private var chosen: [Name: (time: WallTime, bytes: Int)] = [:]
+    /// The histories that the choice has yet to consider; nil if there are none.
+    private var unconsidered: NameCursor? = NameCursor()
 
-    /// Chooses among the groups that have a history but no offsets.
-    init(bytesMax: Int, for image: GroupsImage) {
-        halfBytes = bytesMax / 2
-        var candidates: [(time: WallTime, group: Name, bytes: Int)] = []
-        for (group, history) in image.history where image.groups[group]?.offsets.isEmpty ?? true {
-            guard let last = history.entries.last else { continue }
-            candidates.append((last.time, Name(group), OffsetHistory.baseBytes(of: group) + last.footprint))
+    init(bytesMax: Int) { halfBytes = bytesMax / 2 }
+
+    /// Considers a slice of the groups that have a history but no offsets.
+    /// - Returns: whether the choice is complete.
+    mutating func choose(in image: GroupsImage) -> Bool {
+        guard var cursor = unconsidered else { return true }
+        var candidates = chosen
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard let group = cursor.next(in: image.history) else { break }
+            guard image.groups[group]?.offsets.isEmpty ?? true, !admitted.contains(Name(group)),
+                let last = image.history[group]?.entries.last
+            else { continue }
+            candidates[Name(group)] = (last.time, OffsetHistory.baseBytes(of: group) + last.footprint)
         }
+        chosen = [:]
         var bytes = 0
-        for candidate in candidates.sorted(by: { ($0.time, $0.group) > ($1.time, $1.group) }) where bytes + candidate.bytes <= halfBytes {
+        for (group, candidate) in candidates.sorted(by: { ($0.value.time, $0.key) > ($1.value.time, $1.key) })
+        where bytes + candidate.bytes <= halfBytes {
             bytes += candidate.bytes
-            groups.insert(candidate.group)
+            chosen[group] = candidate
         }
+        unconsidered = cursor.peek(in: image.history) == nil ? nil : cursor
+        return unconsidered == nil
     }
 
-    func keeps(_ group: String) -> Bool { groups.contains(Name(group)) }
+    func keeps(_ group: String) -> Bool { admitted.contains(Name(group)) || chosen[Name(group)] != nil }
 
     /// - Returns: whether there is room for the entry of a group that is being deleted.
     mutating func admit(_ entry: OffsetHistoryEntry, of group: String) -> Bool {
         let bytes = OffsetHistory.baseBytes(of: group) + entry.footprint
         guard admittedBytes + bytes <= halfBytes else { return false }
         admittedBytes += bytes
-        groups.insert(Name(group))
+        admitted.insert(Name(group))
         return true
     }
 }

@@ -13,8 +13,8 @@ final class OffsetHistoryRecorder {
     private var reserve: DeletedGroupReserve
     /// When the next sweep begins; nil if there is nothing to sweep.
     private var sweepAt: Instant?
-    /// The groups that the current sweep has yet to visit, in descending order of name.
-    private var unswept: [String] = []
+    /// The groups that the current sweep has yet to visit; nil between two sweeps.
+    private var unswept: NameCursor?
     /// Whether offsets have changed since the last sweep began.
     private var hasChanges = false
 
@@ -29,20 +29,20 @@ final class OffsetHistoryRecorder {
 
     init(state: GroupShardState) {
         self.state = state
-        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
+        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes)
     }
 
     func lead(at now: Instant) {
-        state.memory.shard.countSpare(state.image.history.reduce(0) { $0 + $1.value.footprint(of: $1.name) })
+        state.memory.shard.countSpare(state.image.index.historyBytes)
         sweepAt = state.image.history.isEmpty ? nil : now + interval
     }
 
     func resign() {
         consumers = StandaloneConsumers()
         pieces = PiecewiseResets()
-        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: GroupsImage())
+        reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes)
         sweepAt = nil
-        unswept = []
+        unswept = nil
         hasChanges = false
     }
 
@@ -241,11 +241,11 @@ final class OffsetHistoryRecorder {
 
     // MARK: - Sweeps
 
-    var nextDeadline: Instant? { unswept.isEmpty ? sweepAt : Instant(nanoseconds: .min) }
+    var nextDeadline: Instant? { unswept == nil ? sweepAt : Instant(nanoseconds: .min) }
 
     /// Visits groups with about `GroupLimits.offsetsRemovedMax` offsets and entries in all. The others follow in the next turns.
     func timePassed(_ decision: inout GroupDecision) {
-        if unswept.isEmpty {
+        if unswept == nil {
             guard let due = sweepAt else {
                 // Groups that do not commit get their first sample this way, after an upgrade or when the history is turned on.
                 if !state.image.groups.isEmpty { noteChange(decision) }
@@ -253,19 +253,28 @@ final class OffsetHistoryRecorder {
             }
             guard due <= decision.now else { return }
             pieces.forgetFinished(at: decision.now)
-            let live = isOn(decision) ? state.image.groups.map { Name($0.name) } : []
-            unswept = Set(live).union(state.image.history.map { Name($0.name) }).sorted(by: >).map(\.text)
-            reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes, for: state.image)
+            unswept = NameCursor()
+            reserve = DeletedGroupReserve(bytesMax: state.limits.historyReserveBytes)
             // Without changes, a sweep has only to drop what has expired.
             let isBusy = hasChanges || isShortOfMemory
-            sweepAt = unswept.isEmpty ? nil : decision.now + (isBusy ? interval : max(interval, state.settings.expiryInterval))
+            let isEmpty = nextGroup(after: NameCursor(), decision) == nil
+            sweepAt = isEmpty ? nil : decision.now + (isBusy ? interval : max(interval, state.settings.expiryInterval))
             hasChanges = false
         }
+        guard var cursor = unswept, reserve.choose(in: state.image) else { return }
         var budget = state.limits.offsetsRemovedMax
-        while budget > 0, let group = unswept.popLast() {
+        while budget > 0, let group = nextGroup(after: cursor, decision) {
+            cursor.pass(group)
             budget -= 1 + offsets(of: group).count + history(of: group).entries.count
             sweep(group, &decision)
         }
+        unswept = nextGroup(after: cursor, decision) == nil ? nil : cursor
+    }
+
+    /// A sweep visits the groups that have a history, and those that may need their first sample.
+    private func nextGroup(after cursor: NameCursor, _ decision: GroupDecision) -> String? {
+        let names = [cursor.peek(in: state.image.history), isOn(decision) ? cursor.peek(in: state.image.groups) : nil]
+        return names.compactMap { $0 }.min { Name($0) < Name($1) }
     }
 
     private func sweep(_ group: String, _ decision: inout GroupDecision) {
