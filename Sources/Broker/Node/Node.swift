@@ -65,7 +65,9 @@ package final class Node: Sendable {
 
     static let partitionsDirectory = "partitions"
 
-    let coordinatorBudget: CoordinatorBudget
+    let groupBudget: CoordinatorBudget
+    /// Apart from that of the groups, so that ids which only wait for their expiry keep no consumer out of its group.
+    let transactionBudget: CoordinatorBudget
 
     /// Opens the data directory. Blocks. The cores are created afterwards.
     package init(
@@ -75,7 +77,8 @@ package final class Node: Sendable {
         var configuration = configuration
         configuration.limits.adopt(BrokerSettings(staticConfigs: configuration.settings))
         configuration.limits.fitMemory()
-        coordinatorBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
+        groupBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
+        transactionBudget = CoordinatorBudget(recordBytesMax: configuration.limits.memory.bytesMax)
         // Uploads and downloads hold several objects in memory at a time.
         configuration.limits.archive.objectBytesMax = min(
             configuration.limits.archive.objectBytesMax, configuration.limits.memory.bytesMax / 32)

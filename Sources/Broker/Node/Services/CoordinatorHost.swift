@@ -89,7 +89,7 @@ final class CoordinatorHost: CoreService {
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
             exportsOffsets: node.environment.archive != nil, meter: rebalances, load: heartbeatLoad,
-            memory: .limited(for: "a consumer group", on: node),
+            memory: .limited(for: "a consumer group", by: node.groupBudget, on: node),
             catalog: { [state = gateway.cluster] in state.groupCatalog })
         let shard = GroupShard(
             group: group, logic: logic, image: checkpoint?.image ?? GroupsImage(), cluster: cluster,
@@ -106,7 +106,7 @@ final class CoordinatorHost: CoreService {
         let checkpoint = try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
             settings: settings, producerIDs: CoreProducerIDs(gateway: gateway),
-            memory: .limited(for: "a transactional id", on: node))
+            memory: .limited(for: "a transactional id", by: node.transactionBudget, on: node))
         logic.recoveryFence.restoredAt = node.restoredAt
         let shard = TransactionShard(
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
