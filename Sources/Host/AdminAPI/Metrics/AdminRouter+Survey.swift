@@ -57,7 +57,7 @@ extension AdminRouter {
                 if let reported = ends[group] { return (reported.start, reported.end) }
                 return survey.partitions[group].map { ($0.logStart, $0.logEnd) }
             }
-            let open = lags.measure(survey.groups, known: self.scrapes.value.times, max: self.limits.seriesMax)
+            let open = lags.measure(survey.groups, known: self.scrapes.value.times)
             let measured = survey.with(lags)
             return self.times(of: open.places, survey).map { times in
                 var lags = measured.lags

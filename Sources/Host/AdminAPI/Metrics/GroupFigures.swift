@@ -15,7 +15,8 @@ struct GroupFigures: Sendable {
 
     var generation: Int32 { membership?.generation ?? 0 }
 
-    /// The groups of all cores, sorted by name.
+    /// The groups of all cores, in the order in which they get series: first those with members, by name, and then the others, by their
+    /// last commit. Abandoned groups thus come last, after consumers that assign their partitions themselves.
     static func all(_ cores: [CoreReport]) -> [GroupFigures] {
         var groups: [GroupFigures] = []
         for shard in cores.lazy.flatMap(\.groups) {
@@ -32,6 +33,12 @@ struct GroupFigures: Sendable {
             // Groups that are still forming their first generation are not in the image.
             for (name, alive) in living { groups.append(GroupFigures(name: name, state: alive.state, members: alive.members)) }
         }
-        return groups.sorted { $0.name < $1.name }
+        let activeAt = groups.map(\.activeAt)
+        return groups.indices.sorted { (activeAt[$1], groups[$0].name) < (activeAt[$0], groups[$1].name) }.map { groups[$0] }
+    }
+
+    /// The time of the last commit in milliseconds; the maximum while the group has members.
+    private var activeAt: Int64 {
+        members > 0 ? .max : offsets.topics.lazy.flatMap(\.partitions).map(\.offset.committedAt.milliseconds).max() ?? .min
     }
 }

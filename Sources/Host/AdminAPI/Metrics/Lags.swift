@@ -29,6 +29,8 @@ struct Lags: Sendable {
         fileprivate var range: Range<Int>
     }
 
+    /// The limit on the entries of committed offsets.
+    private(set) var committedMax = 0
     private(set) var uncommitted: [Uncommitted] = []
     /// The number of assigned partitions without a commit that the limit left out.
     private(set) var uncommittedOmitted = 0
@@ -51,13 +53,8 @@ struct Lags: Sendable {
     /// - Parameter max: the limit on entries. Further ones are omitted.
     init(of groups: [GroupFigures], _ image: MetadataImage, max: Int) {
         var known: [Name: Range<Int>] = [:]
-        var left = max
-        for group in groups {
-            for topic in group.offsets.topics where left > 0 {
-                left -= min(left, topic.partitions.count)
-                topics.append(range(of: topic.name, image, &known))
-            }
-        }
+        // The partitions of members come before the offsets of groups that have none.
+        var left = Swift.max(0, max - groups.reduce(0) { $0 + ($1.members > 0 ? $1.offsets.count : 0) })
         for group in groups where group.members > 0 {
             for (topic, assigned) in (group.membership?.assignedPartitions ?? [:]).sorted(by: { $0.key < $1.key }) {
                 let count = image.topics[topic]?.partitions.count ?? 0
@@ -67,6 +64,14 @@ struct Lags: Sendable {
                 uncommittedOmitted = uncommittedOmitted + open.count - numbers.count
                 guard !numbers.isEmpty else { continue }
                 uncommitted.append(Uncommitted(group: group.name, topic: topic, numbers: numbers, range: range(of: topic, image, &known)))
+            }
+        }
+        committedMax = max - uncommitted.reduce(0) { $0 + $1.numbers.count }
+        left = committedMax
+        for group in groups {
+            for topic in group.offsets.topics where left > 0 {
+                left -= min(left, topic.partitions.count)
+                topics.append(range(of: topic.name, image, &known))
             }
         }
     }
@@ -94,9 +99,9 @@ struct Lags: Sendable {
     typealias Lookups = (places: [PartitionOffset], entries: [Int])
 
     /// Computes ``records``, and fills in the times that `known` has.
-    mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64], max: Int) -> Lookups {
+    mutating func measure(_ groups: [GroupFigures], known: [PartitionOffset: Int64]) -> Lookups {
         var lookups: Lookups = ([], [])
-        var left = max
+        var left = committedMax
         var number = 0
         for group in groups {
             for topic in group.offsets.topics where left > 0 {

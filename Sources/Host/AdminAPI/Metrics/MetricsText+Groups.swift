@@ -30,9 +30,9 @@ extension MetricsText {
         }
         begin(.groupCommits)
         for (group, labels) in zip(reported, labels) { if let tally = group.tally { add(tally.offsetsCommitted, labels) } }
-        writeOffsets(reported, survey, seriesMax: seriesMax)
+        writeOffsets(reported, survey, seriesMax: survey.lags.committedMax)
         writeRebalances(survey)
-        return all.count - reported.count + max(0, reported.reduce(0) { $0 + $1.offsets.count } - seriesMax)
+        return all.count - reported.count + max(0, reported.reduce(0) { $0 + $1.offsets.count } - survey.lags.committedMax)
             + survey.lags.uncommittedOmitted + survey.lags.unmeasured
     }
 

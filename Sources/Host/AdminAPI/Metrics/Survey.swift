@@ -12,7 +12,7 @@ struct Survey: Sendable {
     let isReady: Bool
     let image: MetadataImage
     let cores: [CoreReport]
-    /// Consumer groups that are coordinated here, in order of name.
+    /// Consumer groups that are coordinated here, the most active first.
     let groups: [GroupFigures]
     /// Groups that get no series of their own, because each series would repeat a very long name.
     let groupsWithLongNames: [GroupFigures]
