@@ -50,7 +50,7 @@ extension MetadataImage {
         case .setGroupConfigs(let group, let changes):
             var configs = groupConfigs[group] ?? [:]
             Self.apply(changes, to: &configs)
-            groupConfigs[group] = configs.isEmpty ? nil : configs
+            setConfigs(configs, ofGroup: group)
         case .setCredential(let user, let mechanism, let credential):
             if featureLevel >= FeatureLevel.nodeSecurity { security.hasHadUsers = true }
             users[user, default: [:]][mechanism] = credential

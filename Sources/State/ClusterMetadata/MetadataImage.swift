@@ -20,7 +20,9 @@ package struct MetadataImage: Sendable {
     /// Dynamic broker settings; the key -1 is the cluster-wide default.
     package internal(set) var brokerConfigs: [NodeID: [String: String]] = [:]
     /// Per-group settings (KIP-848). A group without settings has no entry.
-    package internal(set) var groupConfigs = NameTable<[String: String]>()
+    package internal(set) var groupConfigs = SortedNameTable<[String: String]>()
+    /// The estimated memory of ``groupConfigs``.
+    package internal(set) var groupConfigBytes = 0
     /// The SCRAM credentials, by user name.
     package internal(set) var users = NameTable<[ScramMechanism: ScramCredential]>()
     /// Delegation tokens, by their ids.

@@ -8,7 +8,7 @@ package struct TopicTable: Sendable {
     private var records = TreeDictionary<String, TopicRecord>()
 
     /// The sum of ``largeBytes(of:)`` over all topics.
-    private(set) var largeConfigBytes = 0
+    package private(set) var largeConfigBytes = 0
 
     init() {}
 

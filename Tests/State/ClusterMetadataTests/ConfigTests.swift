@@ -255,6 +255,19 @@ struct ConfigTests {
         #expect(image.groupConfigs.isEmpty)
     }
 
+    @Test func groupSettingsAreLimitedByTheirBytesAndDeletingSomeMakesRoom() {
+        var image = Self.imageWithTopic()
+        let name = "consumer.session.timeout.ms"
+        for number in 0..<10_000 { image.replay(.setGroupConfigs(group: "run-\(number)", [ConfigUpdate(name: name, value: "50000")])) }
+        #expect(alter(&image, of: .group("run-10000"), set(name, "50000")) == nil)
+        let large = String(repeating: "x", count: MetadataLimits().allGroupConfigBytesMax - image.groupConfigBytes - 300)
+        image.replay(.setGroupConfigs(group: "large", [ConfigUpdate(name: name, value: large)]))
+        #expect(alter(&image, of: .group("next"), set(name, "50000")) == .limitExceeded)
+        #expect(alter(&image, of: .group("run-1"), set(name, "55000")) == nil)
+        #expect(alter(&image, of: .group("run-1"), ConfigOperation(name: name, verb: .delete, value: nil)) == nil)
+        #expect(alter(&image, of: .group("next"), set(name, "50000")) == nil)
+    }
+
     @Test("groups with canonically equivalent names have their own settings")
     func groupsByBytes() {
         var image = Self.imageWithTopic()

@@ -17,7 +17,7 @@ struct RandomOperations {
         random = SeededRandom(seed: seed)
         limits.partitionsMax = 200
         limits.partitionsPerRequestMax = 30
-        limits.configuredGroupsMax = 4
+        limits.allGroupConfigBytesMax = 1500
     }
 
     /// The commands that the next operation came to; they are not replayed.

@@ -30,8 +30,8 @@ public struct MetadataLimits: Sendable {
     public var largeTopicConfigBytesMax = 64 << 20
     /// Bytes of the name and the setting values of one consumer group with settings of its own. More are rejected (`POLICY_VIOLATION`).
     public var groupConfigBytesMax = 4 << 10
-    /// Consumer groups with settings of their own. At the limit those of further groups are refused (`POLICY_VIOLATION`).
-    public var configuredGroupsMax = 10_000
+    /// Estimated memory of the settings of all groups. More are rejected (`POLICY_VIOLATION`).
+    public var allGroupConfigBytesMax = 64 << 20
     /// Partitions in one answer of DescribeTopicPartitions (Kafka: `max.request.partition.size.limit`); the rest comes by its cursor.
     public var describedPartitionsMax = 2000
     /// Partitions in a Metadata response that a core describes itself. A worker thread describes and encodes a larger one.

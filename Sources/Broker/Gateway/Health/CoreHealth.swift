@@ -10,18 +10,13 @@ package final class CoreHealth: Sendable {
     package struct Findings: Sendable {
         /// Partitions, by name, whose reassignment makes no progress here.
         package var stalledMoves: [String]
-        /// Coordinator shards led here that reject new consumer groups.
-        package var fullShards: Int
         package var stalledRebalances: [StalledRebalance]
         package var groupsWithCostlyExpressions: [String]
 
-        package init(
-            stalledMoves: [String], fullShards: Int, stalledRebalances: [StalledRebalance] = [], groupsWithCostlyExpressions: [String] = []
-        ) {
+        package init(stalledMoves: [String], stalledRebalances: [StalledRebalance] = [], groupsWithCostlyExpressions: [String] = []) {
             self.groupsWithCostlyExpressions = groupsWithCostlyExpressions
             self.stalledRebalances = stalledRebalances
             self.stalledMoves = stalledMoves
-            self.fullShards = fullShards
         }
     }
 
@@ -73,13 +68,6 @@ extension CoreHealth: ProblemSource {
                 .init(
                     .limitReached, "a regular expression of \(groups) gets no new topics: matching it takes too many steps",
                     remedy: "subscribe with a simpler expression, or name the topics"))
-        }
-        if findings.contains(where: { $0.fullShards > 0 }) {
-            problems.append(
-                .init(
-                    .limitReached,
-                    "it rejects new consumer groups: a coordinator shard has reached its limit of \(limits.groupsMax)",
-                    remedy: "delete unused groups, or raise `limits.groups.groups-max`"))
         }
         return problems
     }

@@ -24,6 +24,7 @@ package final class NodeHealth: Sendable {
     private let liveCluster: LiveCluster
     private let featureParts: [any SharedPart]
     private let sources: [any ProblemSource]
+    private let reportedUsages: LimitUsages
     private let metadataHeard = Mutex<Instant?>(nil)
 
     init(
@@ -35,6 +36,7 @@ package final class NodeHealth: Sendable {
         self.metadata = metadata
         self.liveCluster = liveCluster
         self.featureParts = featureParts
+        reportedUsages = problems.limits
         memory = RecordMemory(localNode.limits)
         cores = CoreHealth(limits: localNode.limits.groups)
         let settings = SettingProblems(localNode: localNode, liveCluster: liveCluster, featureParts: featureParts)
@@ -46,7 +48,14 @@ package final class NodeHealth: Sendable {
     /// The problems that only this node can detect.
     package func localProblems(_ image: MetadataImage, diskRoomBytes: Int64?) -> [NodeProblem] {
         let inputs = HealthInputs(now: environment.clock.now, image: image, diskRoomBytes: diskRoomBytes)
-        return sources.flatMap { $0.problems(given: inputs) }
+        return sources.flatMap { $0.problems(given: inputs) } + limitUsages(image).compactMap(\.problem)
+    }
+
+    /// The highest usage of each limit on stored state. Every node has the same metadata, so only the controller reports its limits.
+    package func limitUsages(_ image: MetadataImage) -> [LimitUsage] {
+        let isController = liveCluster.leader(of: .metadata)?.node == localNode.id
+        let ofMetadata = isController ? image.limitUsages(localNode.limits.metadata, at: environment.clock.wallTime) : []
+        return LimitUsage.highest(of: ofMetadata + reportedUsages.all)
     }
 
     /// Records that the metadata group has a leader, and that this node reaches a majority of its voters.

@@ -1,11 +1,9 @@
-import Authorization
 import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaProtocol
-import Quotas
 
-/// The features' problems, and those that follow from comparing the node's settings and limits with the metadata and the disk.
+/// The features' problems, and those that follow from comparing the node's settings with the metadata and the disk.
 struct SettingProblems: ProblemSource {
     let localNode: LocalNode
     let liveCluster: LiveCluster
@@ -32,31 +30,7 @@ struct SettingProblems: ProblemSource {
                     remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
         }
         // Every node has the same metadata, so one of them reports its problems.
-        if liveCluster.leader(of: .metadata)?.node == localNode.id {
-            problems += metadataLimits(image)
-            problems += featureParts.flatMap { $0.problems(in: image) }
-        }
+        if liveCluster.leader(of: .metadata)?.node == localNode.id { problems += featureParts.flatMap { $0.problems(in: image) } }
         return problems
-    }
-
-    private func metadataLimits(_ image: MetadataImage) -> [NodeProblem] {
-        let now = localNode.environment.clock.wallTime
-        // Expired tokens make room for new ones.
-        let tokens = image.tokens.count < MetadataImage.tokensMax ? 0 : image.tokens.inOrder.count { $0.value.expires >= now }
-        let partitions = localNode.limits.metadata.partitionLimit(at: image.featureLevel)
-        let tables: [(what: String, count: Int, max: Int, remedy: String)] = [
-            ("partitions", image.partitionCount, partitions.count, "delete unused topics, or \(partitions.remedy)"),
-            ("ACLs", image.acls.count, MetadataImage.aclsMax, "delete unused ACLs, or replace them with prefixed ones"),
-            ("users", image.users.count, MetadataImage.usersMax, "delete unused users"),
-            ("quota entities", image.quotas.count, MetadataImage.quotasMax, "delete unused quotas, or replace them with a default"),
-            ("delegation tokens", tokens, MetadataImage.tokensMax, "expire unused tokens"),
-            (
-                "groups with their own settings", image.groupConfigs.count, localNode.limits.metadata.configuredGroupsMax,
-                "delete the settings of unused groups"
-            ),
-        ]
-        return tables.filter { $0.count >= $0.max }.map {
-            .init(.limitReached, "it rejects new \($0.what): the cluster has reached its limit of \($0.max)", remedy: $0.remedy)
-        }
     }
 }

@@ -27,10 +27,9 @@ final class HealthWatch: CoreService {
         let replication = context.replication
         let gateway = context.gateway
         next = now + Self.interval
-        let groupsMax = context.limits.groups.groupsMax
+        context.problems.limits.set("coordinators-\(context.index)", CoordinatorLimits.usages(of: gateway, context.limits.groups))
         let findings = CoreHealth.Findings(
             stalledMoves: moves.stalled(among: Self.moves(replication, gateway), on: context.nodeID, at: now),
-            fullShards: gateway.coordinators.all.count { $0.isLeading && $0.logic.image.groups.count >= groupsMax },
             stalledRebalances: gateway.coordinators.all.flatMap {
                 $0.logic.consumer.stalledRebalances(at: now) + $0.logic.streams.reporter.stalledRebalances(at: now)
             },

@@ -141,9 +141,13 @@ final class RegistryUpkeep {
         }
         let bytes = gate.image.byteCount
         let limit = context.limits.schemaRegistry.bytesMax
-        let full = NodeProblem(
-            .limitReached, "the schema registry uses \(bytes) of its \(limit) bytes, and rejects new schemas when it is full",
-            remedy: "delete schemas permanently, or raise limits.schema-registry.bytes-max")
-        context.problems.set("schema registry's size", bytes > limit - limit / 20 ? full : nil)
+        var usage = Self.sizeLimit.usage(bytes, of: limit, in: "the schema registry")
+        // A large schema is rejected before the last byte is used.
+        usage.isReached = bytes > limit - limit / 20
+        context.problems.limits.set("schema registry", [usage])
     }
+
+    private static let sizeLimit = StoredLimit(
+        "schemas", counts: "bytes", effect: "rejects new schemas that do not fit",
+        remedy: "delete schemas permanently, or raise limits.schema-registry.bytes-max")
 }

@@ -69,7 +69,7 @@ package struct ShareGroupFeature: NodeFeature {
         partition.expiresProducers = !TopicConfigs.deadLetterGroupEnable.value(in: topic.configs)
     }
 
-    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [ShareReporter(context.gateway.shareLeaders)] }
+    package func makeServices(_ context: CoreContext) -> [(any CoreService)?] { [ShareReporter(context)] }
 
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
         table.add(ShareStateCall.self) { call, _, respond in
@@ -109,11 +109,26 @@ package struct ShareGroupFeature: NodeFeature {
     }
 }
 
-/// Reports the metrics of a core's share groups, and the unfinished records that they have lost.
+/// Reports the metrics of a core's share groups, the usage of their limits, and the unfinished records that they have lost.
 private final class ShareReporter: FeatureObserver {
-    private let leaders: ShareLeaders
+    private static let usageInterval: Duration = .seconds(5)
 
-    init(_ leaders: ShareLeaders) { self.leaders = leaders }
+    private let leaders: ShareLeaders
+    private let context: CoreContext
+    private var nextUsage = Instant.origin
+
+    init(_ context: CoreContext) {
+        leaders = context.gateway.shareLeaders
+        self.context = context
+    }
+
+    /// It uses turns that happen anyway.
+    func turn(at now: Instant) -> Instant? {
+        guard now >= nextUsage else { return nil }
+        nextUsage = now + Self.usageInterval
+        context.problems.limits.set("shares-\(context.index)", leaders.limitUsages)
+        return nil
+    }
 
     func inspect(_ partition: Partition) { leaders.noticeDeletedRecords(in: partition.group) }
 

@@ -28,8 +28,13 @@ enum ShareGroupMetrics: FeatureMetrics {
     private static let groupNameBytesMax = 512
 
     static func write(_ cores: [CoreReport], into text: inout MetricsText, seriesMax: Int) -> Int {
-        let reports = cores.flatMap(\.shares).filter { $0.figures.lag >= 0 }
-            .sorted { (Name($0.group), $0.topic, $0.partition) < (Name($1.group), $1.topic, $1.partition) }
+        let all = cores.flatMap(\.shares).filter { $0.figures.lag >= 0 }
+        // The groups that fetched last come first, so that abandoned ones lose their series at the limit.
+        let fetchedAt = Dictionary(all.map { (Name($0.group), $0.fetchedAt?.nanoseconds ?? .min) }, uniquingKeysWith: max)
+        let byGroup = Dictionary(grouping: all) { Name($0.group) }
+        let reports = fetchedAt.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.flatMap { group, _ in
+            (byGroup[group] ?? []).sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
+        }
         var omitted = 0
         func write(_ metric: Metric, _ samples: (SharePartitionReport) -> [(label: String?, value: Int64)]) {
             text.begin(metric)

@@ -13,8 +13,11 @@ extension Metric {
         .gauge, "martlet_job_overdue_seconds", "name", "subject", "error",
         help: "How long a recurring job has had work without a success, and its last error. A series exists only while the job is overdue, "
             + "for at most 20 subjects of each job.")
+    static let limitUsage = Metric(
+        .gauge, "martlet_limit_usage_ratio", "limit",
+        help: "The used part of a limit on stored state, in the fullest shard or partition. The node reports limit_near from 0.8.")
 
-    static let health = [healthy, healthProblems, overdueJobs]
+    static let health = [healthy, healthProblems, overdueJobs, limitUsage]
 }
 
 extension MetricsText {
@@ -31,6 +34,11 @@ extension MetricsText {
             // Several cores may have the same subject and error.
             if written.insert(labels).inserted { add(entry.age.milliseconds / 1000, labels[0], labels[1], labels[2]) }
         }
+    }
+
+    mutating func write(_ usages: [LimitUsage]) {
+        begin(.limitUsage)
+        for usage in usages { add(usage.ratio, usage.limit.name) }
     }
 
     mutating func write(_ verdict: HealthVerdict) {

@@ -39,6 +39,7 @@ extension MetricsText {
         writeReplication(survey)
         write(HealthVerdict(survey.node.gateway.health.facts))
         write(survey.node.environment.jobs)
+        write(survey.node.gateway.health.limitUsages(survey.image))
         writeNode(survey, omitted: omitted)
         if let process { write(process) }
     }

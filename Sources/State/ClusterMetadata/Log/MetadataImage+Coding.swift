@@ -103,7 +103,7 @@ extension MetadataImage {
         let groups = try reader.list { (reader: inout EntryReader) throws(EntryCodingError) in
             (try reader.text(), try reader.settings())
         }
-        for (group, settings) in groups { groupConfigs[group] = settings }
+        for (group, settings) in groups { setConfigs(settings, ofGroup: group) }
         nextGroup = RaftGroupID(try reader.int())
         nextProducerID = try reader.int()
         version = try reader.int()

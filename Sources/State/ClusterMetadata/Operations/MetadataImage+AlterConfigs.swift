@@ -20,7 +20,7 @@ extension MetadataImage {
     private func command(
         for alteration: ConfigAlteration, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
     ) throws(OperationError) -> MetadataCommand? {
-        let table = try table(of: alteration.resource, node, staticConfigs, hasArchive, limits)
+        let table = try table(of: alteration.resource, node, staticConfigs, hasArchive)
         // A tool that replaces all settings does not know Martlet's own. Keep those, or the request would reactivate a drained node.
         var configs = table.current.filter { name, _ in
             let update = table.definition(name)?.update
@@ -50,7 +50,7 @@ extension MetadataImage {
     }
 
     private func table(
-        of resource: ConfigTarget, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool, _ limits: MetadataLimits
+        of resource: ConfigTarget, _ node: NodeID, _ staticConfigs: [String: String], _ hasArchive: Bool
     ) throws(OperationError) -> ConfigTable {
         switch resource {
         case .topic(let name):
@@ -74,9 +74,6 @@ extension MetadataImage {
             return brokerTable(Self.clusterDefaults, node, staticConfigs)
         case .group(let group):
             guard !group.isEmpty else { throw OperationError(.invalidRequest, "groups have no default configuration: specify a group") }
-            guard groupConfigs[group] != nil || groupConfigs.count < limits.configuredGroupsMax else {
-                throw OperationError(.limitExceeded, "the limit of \(limits.configuredGroupsMax) groups with their own settings is reached")
-            }
             return ConfigTable(
                 kind: "group", current: groupConfigs[group] ?? [:],
                 definition: { name in GroupConfigs.definition(name, in: self, node: node, staticConfigs: staticConfigs) },

@@ -20,11 +20,26 @@ extension MetadataImage {
                 .limitExceeded,
                 "topics with more than 1 KiB of settings have reached their limit of \(limits.largeTopicConfigBytesMax) bytes in total")
         case .group(let name):
+            let growth = Self.footprint(of: configs, ofGroup: name) - Self.footprint(of: current, ofGroup: name)
+            if growth > 0, groupConfigBytes + growth > limits.allGroupConfigBytesMax {
+                throw OperationError(
+                    .limitExceeded, "the settings of all groups have reached their limit of \(limits.allGroupConfigBytesMax) bytes")
+            }
             let new = configs.values.reduce(0) { $0 + $1.utf8.count }
             let old = current.values.reduce(0) { $0 + $1.utf8.count }
             guard new > old || configs.count > current.count, name.utf8.count + new > limits.groupConfigBytesMax else { return }
             throw OperationError(.limitExceeded, "a group's name and settings may have at most \(limits.groupConfigBytesMax) bytes")
         case .node, .clusterDefaults: return
         }
+    }
+
+    /// Only replay and decoding may call it.
+    mutating func setConfigs(_ configs: [String: String], ofGroup name: String) {
+        groupConfigBytes += Self.footprint(of: configs, ofGroup: name) - Self.footprint(of: groupConfigs[name] ?? [:], ofGroup: name)
+        groupConfigs[name] = configs.isEmpty ? nil : configs
+    }
+
+    private static func footprint(of configs: [String: String], ofGroup name: String) -> Int {
+        configs.isEmpty ? 0 : configs.reduce(192 + name.utf8.count) { $0 + 96 + $1.value.utf8.count }
     }
 }

@@ -1,4 +1,5 @@
 import ClusterHealth
+import Coordination
 import Environment
 import Gateway
 import KafkaMessages
@@ -45,9 +46,36 @@ struct NodeHealthTests {
         #expect(try reported(by: fixture).isEmpty)
     }
 
+    @Test func everyLimitOnStoredStateHasAUsageAndWarnsAt80Percent() throws {
+        var limits = Limits()
+        limits.metadata.partitionsMax = 5
+        let fixture = try NodeFixture(partitions: 4, limits: limits)
+        for _ in 0..<2 { fixture.advance(by: .seconds(10)) }
+        let gateway = fixture.node.gateway
+        #expect(
+            gateway.health.limitUsages(gateway.metadata.current).map(\.limit.name) == [
+                "acls", "delegation_tokens", "group_memory", "group_settings", "partition_producers", "partitions", "quotas",
+                "shard_group_memory", "shard_groups", "shard_transaction_memory", "share_memory", "topic_settings", "transaction_memory",
+                "users",
+            ])
+        #expect(try reported(by: fixture).map(\.kind) == ["limit_near"])
+    }
+
+    @Test func aCoreDecidesForAFewShardsInATurnAndLeavesNoneOut() throws {
+        let fixture = try NodeFixture()
+        let shards = fixture.cores[0].gateway.transactions
+        fixture.environment.advance(by: .seconds(3600))
+        let now = fixture.environment.clock.now
+        for due in stride(from: 24, to: 0, by: -4) {
+            #expect(shards.all.count { $0.hasDueWork(at: now) } == due)
+            #expect((shards.timePassed(at: now) == now) == (due > 4))
+        }
+        #expect(!shards.all.contains { $0.hasDueWork(at: now) })
+    }
+
     @Test func aStalledMoveIsReported() throws {
         let gateway = try NodeFixture().node.gateway
-        gateway.health.cores.note(.init(stalledMoves: ["t-1"], fullShards: 0), ofCore: 0, at: gateway.localNode.environment.clock.now)
+        gateway.health.cores.note(.init(stalledMoves: ["t-1"]), ofCore: 0, at: gateway.localNode.environment.clock.now)
         let texts = HealthVerdict(gateway.health.facts).problems.map(\.text)
         #expect(texts == ["node 1: the reassignment of 1 partition (t-1) has made no progress for 120 s"])
     }

@@ -43,6 +43,24 @@ import Testing
         return Appended(code: partition.errorCode, offset: partition.baseOffset)
     }
 
+    private func setExpiration(_ milliseconds: Int, in fixture: NodeFixture) throws {
+        let change = IncrementalAlterConfigsRequest.with {
+            $0.resources = [
+                .with {
+                    $0.resourceType = 4
+                    $0.configs = [
+                        .with {
+                            $0.name = "producer.id.expiration.ms"
+                            $0.value = "\(milliseconds)"
+                        }
+                    ]
+                }
+            ]
+        }
+        let changed = try fixture.ask(change, version: 1, on: fixture.connect(), as: IncrementalAlterConfigsResponse.self)
+        #expect(changed.responses.map(\.errorCode) == [.none])
+    }
+
     private func pass(_ seconds: Int, _ fixture: NodeFixture) {
         for _ in 0..<(seconds / 10) { fixture.advance(by: .seconds(10)) }
     }
@@ -91,21 +109,7 @@ import Testing
 
     @Test func aProducerIsForgottenWhenItHasBeenSilentByTheNodesClock() throws {
         let fixture = try NodeFixture(partitions: 1, limits: Self.limits())
-        let change = IncrementalAlterConfigsRequest.with {
-            $0.resources = [
-                .with {
-                    $0.resourceType = 4
-                    $0.configs = [
-                        .with {
-                            $0.name = "producer.id.expiration.ms"
-                            $0.value = "60000"
-                        }
-                    ]
-                }
-            ]
-        }
-        let changed = try fixture.ask(change, version: 1, on: fixture.connect(), as: IncrementalAlterConfigsResponse.self)
-        #expect(changed.responses.map(\.errorCode) == [.none])
+        try setExpiration(60_000, in: fixture)
         // One record with a time to come, and others that are years old, one every ten seconds.
         let ahead = fixture.environment.clock.wallTime.milliseconds + 3_000_000
         #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: ahead) == stored(at: 0))
@@ -126,6 +130,47 @@ import Testing
             #expect(try known(fixture) <= 17)
         }
         #expect(try produce(fixture, producer: 100, sequence: 0, timestamp: 100) == stored(at: 99), "the newest is known")
+    }
+
+    /// Each producer writes its first batch.
+    private func write(_ producers: Range<Int64>, to fixture: NodeFixture) throws {
+        let client = fixture.connect()
+        for producer in producers {
+            let records = try batch(producer: producer, sequence: 0, timestamp: 1000)
+            try fixture.push(NodeFixture.produce(records), version: 9, on: client)
+            guard producer % 100 == 99 || producer == producers.last else { continue }
+            fixture.settle()
+            let responses: [ProduceResponse] = try fixture.answers(client, version: 9)
+            try #require(responses.allSatisfy { $0.responses[0].partitionResponses[0].errorCode == ErrorCode.none })
+        }
+    }
+
+    private func problems(_ fixture: NodeFixture) -> [NodeProblem.Kind] {
+        fixture.advance(by: .seconds(10))
+        return fixture.node.gateway.health.localProblems(fixture.node.gateway.metadata.current, diskRoomBytes: nil).map(\.kind)
+    }
+
+    @Test func aProducerIsKeptUntilTheMemoryIsUsedUpAndTheNodeWarnsBeforeAndAfter() throws {
+        // Room for 875 producers beyond those that are assured.
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.memory.bytesMax = 8 * 320 * 1000 })
+        try write(0..<8000, to: fixture)
+        #expect(problems(fixture) == [])
+        try write(8000..<10_875, to: fixture)
+        #expect(try produce(fixture, producer: 0, sequence: 0, timestamp: 1000) == stored(at: 0), "the retry is recognized")
+        #expect(problems(fixture) == [.limitReached])
+        try write(10_875..<10_876, to: fixture)
+        try write(10_876..<10_877, to: fixture)
+        #expect(try known(fixture) < 10_000 && problems(fixture) == [.limitReached])
+        pass(600, fixture)
+        #expect(problems(fixture) == [.limitNear])
+        try write(10_877..<11_500, to: fixture)
+        // The remedy. An active producer with old timestamps does not keep the others.
+        try setExpiration(60_000, in: fixture)
+        for sequence: Int32 in 0..<12 {
+            _ = try produce(fixture, producer: 20_000, sequence: sequence, timestamp: 1)
+            pass(10, fixture)
+        }
+        #expect(try known(fixture) == 1 && problems(fixture) == [])
     }
 
     @Test func evictionKeepsAnActiveProducerWhoseRecordsHaveOldTimestamps() throws {

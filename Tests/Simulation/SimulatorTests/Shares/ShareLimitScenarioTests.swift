@@ -1,10 +1,13 @@
 import Environment
 import KafkaMessages
 import KafkaProtocol
+import NIOCore
 import Node
+import PrometheusText
 import Replication
 import ShareDelivery
 import Storage
+import Synchronization
 import TestTraits
 import Testing
 
@@ -68,6 +71,29 @@ import Testing
         budget.addFollowerBytes(budget.bytesMax)
         #expect(budget.isTight)
         #expect(try ScriptedWorker(cluster).fetch() == [2])
+    }
+
+    @Test func abandonedGroupsCrowdAPartitionOnlyWhileHalfOfTheMemoryIsFree() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 1)
+        let leaders = try #require(cluster.core(1)?.gateway.shareLeaders)
+        for number in 0..<1001 { _ = try cluster.share(.initialize(epoch: 1, startOffset: 0), of: "abandoned-\(number)") }
+        leaders.budget.add(leaders.budget.bytesMax / 2)
+        #expect(throws: ErrorCode.groupMaxSizeReached) { try cluster.share(.initialize(epoch: 1, startOffset: 0), of: "others") }
+        #expect(leaders.limitUsages.compactMap(\.problem?.kind) == [.limitReached])
+        #expect(try ScriptedWorker(cluster).fetch() == [0])
+
+        var cores: [CoreReport] = []
+        let reported = Mutex<[CoreReport]>([])
+        cluster.node(1)?.report { reports in reported.withLock { $0 = reports } }
+        try cluster.run(until: "the cores have reported") {
+            cores = reported.withLock { $0 }
+            return !cores.isEmpty
+        }
+        var text = MetricsText()
+        _ = ShareGroupMetrics.write(cores, into: &text, seriesMax: 1)
+        let page = String(buffer: text.buffer)
+        #expect(page.contains("group=") && !page.contains("abandoned-"), "the group that fetches keeps its series")
     }
 
     @Test func aSingleAddressReportsTheSessionLimitOfTheLeader() throws {

@@ -1,3 +1,4 @@
+import Environment
 import KafkaProtocol
 import Synchronization
 
@@ -48,6 +49,11 @@ final class ShareBudget: Sendable {
 
     /// The setting from which the limit follows.
     static let setting = "limits.memory.bytes-max"
+    private static let limit = StoredLimit(
+        "share_memory", counts: "bytes of share groups", effect: "restricts the growth of share groups",
+        remedy: "delete unused share groups, let the workers finish their records, or raise `\(setting)`")
+    /// A partition with this many groups is crowded.
+    private static let crowdedFrom = 1000
 
     let bytesMax: Int
     private let used = Atomic<Int>(0)
@@ -64,6 +70,15 @@ final class ShareBudget: Sendable {
     var isFull: Bool { used.load(ordering: .relaxed) >= bytesMax }
 
     private var spareBytes: Int { bytesMax / 8 * 7 - bytes }
+
+    /// Whether a partition with this many groups may get another. Most groups of a crowded partition are abandoned, so they must leave
+    /// memory for the records and sessions of the others.
+    func admitsGroup(beside count: Int) -> Bool { count < Self.crowdedFrom ? !isFull : bytes < bytesMax / 2 }
+
+    /// - Parameter groups: the most groups of any partition.
+    func usage(withCrowdOf groups: Int) -> LimitUsage {
+        Self.limit.usage(bytes, of: groups < Self.crowdedFrom ? bytesMax / 8 * 7 : bytesMax / 2, in: "the node")
+    }
 
     func add(_ change: Int) { if change != 0 { used.wrappingAdd(change, ordering: .relaxed) } }
     func addFollowerBytes(_ change: Int) { usedByFollowers.wrappingAdd(change, ordering: .relaxed) }

@@ -163,6 +163,19 @@ package final class ShareLeaders: CorePart {
         for leader in (byPartition[partition] ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.noticeDeletedRecords() }
     }
 
+    private static let groupsLimit = StoredLimit(
+        "partition_share_groups", counts: "share groups", effect: "assigns the partition to no further share group",
+        remedy: "delete unused share groups, or raise `limits.shares.partition-groups-max`")
+
+    /// The usage of the node's memory, and of the partition with the most groups that this core leads.
+    var limitUsages: [LimitUsage] {
+        let fullest = byPartition.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value ?? [:]
+        let memory = budget.usage(withCrowdOf: fullest.count)
+        guard let partition = fullest.values.first?.partition else { return [memory] }
+        let name = "partition \(partition.topic)-\(partition.index)"
+        return [memory, Self.groupsLimit.usage(fullest.count, of: limits.partitionGroupsMax, in: name)]
+    }
+
     /// nil unless this core leads all the partitions.
     package func states(in partitions: [RaftGroupID]) -> [(start: ShareStart, state: DeliveryState)]? {
         var starts: [(start: ShareStart, state: DeliveryState)] = []
@@ -193,7 +206,7 @@ package final class ShareLeaders: CorePart {
         return SharePartitionReport(
             group: leader.group.text, topic: leader.partition.topic, partition: leader.partition.index, figures: figures,
             oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
-            deleted: leader.deletions.total, bytes: leader.charge.bytes)
+            deleted: leader.deletions.total, bytes: leader.charge.bytes, fetchedAt: leader.fetchedAt)
     }
 }
 
@@ -210,6 +223,8 @@ package struct SharePartitionReport: Sendable {
     /// The unfinished records that retention or DeleteRecords has removed in that time.
     package var deleted: Int64
     package var bytes: Int
+    /// When a member last fetched from this leader; nil if none has.
+    package var fetchedAt: Instant?
 }
 
 extension RecordTimeLookup {

@@ -23,6 +23,8 @@ final class SharePartitionLeader {
     private(set) var settings: ShareDeliverySettings
     private(set) var dispatcher: Dispatcher
     private(set) var isStopped = false
+    /// When a member last fetched; nil if none has.
+    private(set) var fetchedAt: Instant?
 
     private unowned let host: ShareLeaders
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
@@ -106,6 +108,7 @@ final class SharePartitionLeader {
     }
 
     func add(_ claim: ShareClaim, position: Int, isConfirmed: Bool) {
+        fetchedAt = host.runtime.now
         waiters.add(ShareWaiters.Entry(claim: claim, position: position, since: isConfirmed ? .zero : partition.lastEntry))
         schedule()
     }

@@ -104,7 +104,7 @@ package struct ShareStateServer {
     ) {
         let group = Name(request.group)
         let isAtLimit = shares.table.count >= host.limits.partitionGroupsMax
-        if action != .delete, shares.table[group] == nil, isAtLimit || host.budget.isFull {
+        if action != .delete, shares.table[group] == nil, isAtLimit || !host.budget.admitsGroup(beside: shares.table.count) {
             let limit = isAtLimit ? "limits.shares.partition-groups-max" : ShareBudget.setting
             host.rejections.note(
                 "a share group", of: request.group, limit: limit,
