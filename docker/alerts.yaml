@@ -116,7 +116,7 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletPlacementBlocked
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="placement_blocked"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"placement_blocked|no_room_to_heal"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -287,7 +287,7 @@ groups:
             kind!~"node_leaving",
             kind!~"move_stuck",
             kind!~"rack_majority|rack_missing",
-            kind!~"placement_blocked",
+            kind!~"placement_blocked|no_room_to_heal",
             kind!~"disk_filling",
             kind!~"disk_full",
             kind!~"limit_reached",

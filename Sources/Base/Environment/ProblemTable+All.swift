@@ -21,6 +21,7 @@ extension NodeProblem.Kind {
         Self("rack_majority", .warning, mayStop: .anyNode),
         Self("rack_missing", .warning, mayStop: .anyNode),
         Self("placement_blocked", .warning, mayStop: .anyNode),
+        Self("no_room_to_heal", .warning, mayStop: .anyNode),
         Self("disk_filling", .warning, mayStop: .anyNode),
         Self("disk_full", .unavailable, mayStop: .affectedNode),
         Self("limit_reached", .warning, mayStop: .anyNode),

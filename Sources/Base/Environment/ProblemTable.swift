@@ -54,6 +54,9 @@ extension NodeProblem.Kind {
     /// Healing, balancing or a decommission cannot proceed. Remedy: Remove the cause that the problem names. Alert:
     /// MartletPlacementBlocked.
     package static let placementBlocked = Self("placement_blocked", .warning, mayStop: .anyNode)
+    /// The loss of a node could not be healed, because its replicas would fill the other disks beyond 70%. Remedy: Add a node, enlarge the
+    /// disks or shorten the retention. Alert: MartletPlacementBlocked.
+    package static let noRoomToHeal = Self("no_room_to_heal", .warning, mayStop: .anyNode)
     /// A node's replicas take 80% of the space that it can use, or less than 2% of its volume is free. Remedy: Run `martlet cluster
     /// balance`, add a node, enlarge the disk or shorten the retention. Alert: MartletDiskFilling.
     package static let diskFilling = Self("disk_filling", .warning, mayStop: .anyNode)

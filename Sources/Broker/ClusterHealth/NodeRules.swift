@@ -18,7 +18,8 @@ struct NodeRules {
         for node in facts.nodes {
             problems += node.securityProblems.map { reported($0, by: node.id) }
             guard let report = node.report else { continue }
-            let own = report.problems.map { reported($0, by: node.id) } + upkeep(report, of: node.id)
+            // ``ReplicationRules`` reports all lagging replicas as one problem.
+            let own = report.problems.filter { $0.kind != .underReplicated }.map { reported($0, by: node.id) } + upkeep(report, of: node.id)
             // Such a node's uploads fail as well, but the object store is not to blame.
             let isBarred = own.contains { $0.kind.barsArchive }
             problems += own.filter { !isBarred || $0.kind != .notArchived }

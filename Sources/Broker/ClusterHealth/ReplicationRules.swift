@@ -81,13 +81,22 @@ struct ReplicationRules {
     private var replication: [HealthProblem] {
         var groups = underReplicated.isEmpty ? [] : ["\(underReplicated)"]
         if facts.shardsUnderReplicated > 0 { groups.append(counted(facts.shardsUnderReplicated, "coordinator shard")) }
-        guard !groups.isEmpty else { return [] }
+        // What is unknown is not in sync: a node that has started needs proof, which no leader may have contradicted yet.
+        let unproven = facts.nodes.compactMap { node in
+            node.report?.problems.first { $0.kind == .underReplicated }.map { (node: node.id, problem: $0) }
+        }
+        let culprits = lagging.union(unproven.map(\.node)).sorted()
+        guard !groups.isEmpty else {
+            return unproven.prefix(1).map {
+                HealthProblem(.underReplicated, culprits: culprits, "node \($0.node): \($0.problem.text)", remedy: $0.problem.remedy)
+            }
+        }
         let throttles =
             ". If a reassignment is slow, raise or delete its throttle: `limits.snapshots.bytes-per-second`, "
             + "`leader.replication.throttled.rate` or `follower.replication.throttled.rate`"
         return [
             HealthProblem(
-                .underReplicated, culprits: lagging.sorted(), "under-replicated: \(groups.joined(separator: " and "))",
+                .underReplicated, culprits: culprits, "under-replicated: \(groups.joined(separator: " and "))",
                 remedy: "the replicas catch up automatically once their nodes are running and have free disk space; "
                     + "do not stop another node until then" + (isCopying ? throttles : ""))
         ]

@@ -159,13 +159,15 @@ package struct Server {
             node.gateway.recovery.restrict(true)
             try await listeners.open(node.gateway.connections, withLogins: lost.survivor == node.configuration.id, connections: connections)
         }
+        let inSync = InSyncCheck(node)
+        updates.append(await CatchUpProver(check: inSync).start())
         // Whoever sees an open port may stop the node at once.
         let termination: AsyncStream<Void> = await Signals.watchTermination()
         node.gateway.recovery.restrict(false)
         try await listeners.open(node.gateway.connections, connections: connections)
         let registry = try await openRegistry(of: node, listeners)
         await console?.open(node)
-        admin.letsClientsIn()
+        admin.letsClientsIn(inSync)
         MemoryTuning.giveBack()
         let data = options.isEphemeral ? "ephemeral data that ends with this process" : "data in \(options.dataDirectory)"
         logger.info("node \(configuration.id) serves clients on \(listeners), \(data)")

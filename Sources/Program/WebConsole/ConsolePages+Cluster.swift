@@ -20,13 +20,21 @@ extension ConsolePages {
             var place: ClusterReport.Partition
         }
 
-        /// Without its lists of partitions. `lacking` holds one page of those.
+        struct Move: Encodable {
+            var place: ClusterReport.Move
+            /// What the new replicas still lack; nil if a size is unknown.
+            var bytesLeft: Int64?
+        }
+
+        /// Without its lists of partitions. `lacking` holds one page of those, and `moves` the first reassignments.
         var report: ClusterReport
         var isWell: Bool
         var isComplete: Bool
         /// What the doctor has found. Empty until its first examination is complete, for which the page does not wait.
         var findings: [Finding]
         var disks: [Disk]
+        var moves: [Move]
+        var moveCount: Int
         var lacking: [Lack]
         var paging: Paging
         var notes: [String]
@@ -38,9 +46,18 @@ extension ConsolePages {
         if report.nodes.contains(where: { $0.problem != nil }) { await guest.viewer.replace(client) }
         var notes: [String] = []
         var disks: [ClusterPage.Disk] = []
+        let moveCount = report.moves.count
+        let moves = report.moves.prefix(Self.movesMax)
+        report.moves = []
+        let moving = moves.map { TopicPartition($0.topic, $0.partition) }
+        var sizes: [Int32: [TopicPartition: Int64]] = [:]
         let brokers = report.singleAddress == nil ? report.nodes.filter { $0.problem == nil }.map(\.id) : [NodeID.singleAddress.rawValue]
         for broker in brokers {
-            disks += await part("disk usage of node \(broker) is unavailable", &notes) { try await self.disks(of: broker) } ?? []
+            let found = await part("disk usage of node \(broker) is unavailable", &notes) { try await self.disks(of: broker, with: moving) }
+            for (disk, replicas) in found ?? [] {
+                disks.append(disk)
+                sizes[disk.node] = replicas
+            }
         }
         let findings = await guest.viewer.findings(given: report, client)
         let isWell = report.isWell && findings.isEmpty
@@ -56,16 +73,38 @@ extension ConsolePages {
                 "leader": { .count($0.place.leader) }, "replicas": { .count($0.place.missing.count) },
             ])
         return ClusterPage(
-            report: report, isWell: isWell, isComplete: report.isComplete, findings: findings, disks: disks, lacking: shown.rows,
-            paging: shown.paging, notes: notes)
+            report: report, isWell: isWell, isComplete: report.isComplete, findings: findings, disks: disks,
+            moves: moves.map { ClusterPage.Move(place: $0, bytesLeft: Self.bytesLeft(of: $0, sizes)) }, moveCount: moveCount,
+            lacking: shown.rows, paging: shown.paging, notes: notes)
     }
 
-    /// Empty if the user lacks Describe on the cluster.
-    private func disks(of broker: Int32) async throws -> [ClusterPage.Disk] {
-        let directories = try await client.send(DescribeLogDirsRequest.with { $0.topics = [] }, to: .node(broker)).results
-        return directories.filter(\.errorCode.isNone).map { directory in
+    /// The controller copies at most 20 large partitions at a time.
+    private static let movesMax = 50
+
+    /// - Parameter sizes: of the replicas, by the nodes that have responded.
+    private static func bytesLeft(of move: ClusterReport.Move, _ sizes: [Int32: [TopicPartition: Int64]]) -> Int64? {
+        let place = TopicPartition(move.topic, move.partition)
+        let adding = move.to.filter { !move.from.contains($0) }
+        guard let whole = move.from.compactMap({ sizes[$0]?[place] }).max(), adding.allSatisfy({ sizes[$0] != nil }) else { return nil }
+        return adding.reduce(0) { $0 + max(0, whole - (sizes[$1]?[place] ?? 0)) }
+    }
+
+    /// Each disk, with the sizes of its replicas of these partitions. Empty if the user lacks Describe on the cluster.
+    private func disks(of broker: Int32, with partitions: [TopicPartition]) async throws -> [(ClusterPage.Disk, [TopicPartition: Int64])] {
+        var request = DescribeLogDirsRequest()
+        request.topics = Dictionary(grouping: partitions, by: \.topic).sorted { $0.key < $1.key }.map { topic, places in
+            .with {
+                $0.topic = topic
+                $0.partitions = places.map(\.partition)
+            }
+        }
+        return try await client.send(request, to: .node(broker)).results.filter(\.errorCode.isNone).map { directory in
             let owner = broker == NodeID.singleAddress.rawValue ? ClusterView.node(ofSingleAddressDirectory: directory.logDir) : nil
-            return ClusterPage.Disk(node: owner ?? broker, totalBytes: directory.totalBytes, freeBytes: directory.usableBytes)
+            var sizes: [TopicPartition: Int64] = [:]
+            for topic in directory.topics {
+                for replica in topic.partitions { sizes[TopicPartition(topic.name, replica.partitionIndex)] = replica.partitionSize }
+            }
+            return (ClusterPage.Disk(node: owner ?? broker, totalBytes: directory.totalBytes, freeBytes: directory.usableBytes), sizes)
         }
     }
 

@@ -33,8 +33,10 @@ struct NodeChoice {
     }
 
     /// The best node that can receive a copy now.
-    func target(for slot: SlotIndex, in assignment: Assignment, _ need: Assignment.Need) -> NodeIndex? {
-        best(for: slot, in: assignment) { shares.isMember[$0] && assignment.fits(slot, on: $0, need) }
+    func target(
+        for slot: SlotIndex, in assignment: Assignment, _ need: Assignment.Need, where isAllowed: (NodeIndex) -> Bool = { _ in true }
+    ) -> NodeIndex? {
+        best(for: slot, in: assignment) { shares.isMember[$0] && isAllowed($0) && assignment.fits(slot, on: $0, need) }
     }
 
     /// The replica that a partition can best do without.

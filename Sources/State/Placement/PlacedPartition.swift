@@ -11,14 +11,22 @@ package struct PlacedPartition: Sendable {
     package var manual: ManualPlacement?
     /// The replicas before healing replaced some of them; nil if it has not.
     package var home: [NodeID]?
+    /// Nil if any node may count as older than the partition.
+    package var group: RaftGroupID?
 
-    package init(_ replicas: [NodeID], former: [NodeID]? = nil, bytes: Int64 = 0, manual: ManualPlacement? = nil, home: [NodeID]? = nil) {
+    package init(
+        _ replicas: [NodeID], former: [NodeID]? = nil, bytes: Int64 = 0, manual: ManualPlacement? = nil, home: [NodeID]? = nil,
+        group: RaftGroupID? = nil
+    ) {
+        self.group = group
         self.home = home
         self.replicas = replicas
         self.former = former
         self.bytes = bytes
         self.manual = manual
     }
+
+    func isOlder(than node: PlacementNode) -> Bool { group.map { $0 < node.firstGroup } ?? false }
 }
 
 /// What an operator has chosen for a partition. The numbers are stored.

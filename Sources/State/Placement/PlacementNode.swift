@@ -18,8 +18,8 @@ package struct PlacementNode: Sendable, Equatable {
     package var isCordoned = false
     /// False if the clients of some listener cannot use it, so that it should not lead.
     package var servesAllClients = true
-    /// It has not passed the address check, which works in this cluster. Clients may be unable to reach it.
-    package var awaitsAddressCheck = false
+    /// The first partition that was created after the node had joined.
+    package var firstGroup = RaftGroupID.firstPartition
     /// Nil if it is unknown. Everything is then assumed to fit.
     package var disk: DiskSpace?
 

@@ -29,7 +29,7 @@ package enum MoveReason: Sendable, Comparable {
         switch self {
         case .deadNode(let node): "node \(node) is dead"
         case .leavingNode(let node): "node \(node) is being decommissioned"
-        case .returnedNode(let node): "node \(node) has returned, or replaces a dead node"
+        case .returnedNode(let node): "node \(node) has returned"
         case .rackMajority(let rack): "rack \(rack) holds too many of its replicas"
         case .fillingDisk(let node): "the disk of node \(node) is filling"
         case .replicas: "spreads the topic's replicas"

@@ -83,7 +83,7 @@ struct Repairs {
                 slots.allSatisfy({ topology.nodes[assignment.nodeOfSlot[$0]].isUp })
             else { continue }
             for case (let ownSlot, let node?) in zip(slots, home) where assignment.slot(of: node, in: partition) == nil {
-                guard choice.shares.isMember[node], !topology.nodes[node].awaitsAddressCheck else { continue }
+                guard choice.shares.isMember[node] else { continue }
                 // Its own slot comes first, which also restores the preferred leader.
                 let slot = ([ownSlot] + slots).first { slot in
                     !home.contains(assignment.nodeOfSlot[slot]) && assignment.keepsRacksApart(slot, movingTo: node)
@@ -100,7 +100,8 @@ struct Repairs {
     // MARK: - Racks
 
     /// Spreads the replicas of each partition that would not survive the loss of a rack, if it then survives that loss.
-    mutating func separateRacks(_ assignment: inout Assignment) {
+    /// - Parameter usesNewNodes: whether a node may get partitions that are older than it. Only an operator knows that it will stay.
+    mutating func separateRacks(_ assignment: inout Assignment, usesNewNodes: Bool) {
         guard topology.hasRacks else { return }
         let rackSizes = Dictionary(grouping: topology.nodes.filter { $0.fate == .stays }.compactMap(\.rack)) { $0 }.values.map(\.count)
         for partitions in assignment.topics {
@@ -110,7 +111,7 @@ struct Repairs {
                 // No rack may have more than a minority of the replicas.
                 guard rackSizes.reduce(0, { $0 + min($1, (slots.count - 1) / 2) }) >= slots.count else { continue }
                 let before = slots.map { assignment.nodeOfSlot[$0] }
-                while separate(partition, &assignment) {}
+                while separate(partition, &assignment, usesNewNodes: usesNewNodes) {}
                 guard let reason = assignment.reasons[partition], !assignment.faultTolerance(of: partition).survivesRack
                 else { continue }
                 for (slot, node) in zip(slots, before) { choice.move(slot, to: node, in: &assignment, because: reason) }
@@ -119,7 +120,7 @@ struct Repairs {
     }
 
     /// - Returns: whether a replica has moved.
-    private mutating func separate(_ partition: PartitionIndex, _ assignment: inout Assignment) -> Bool {
+    private mutating func separate(_ partition: PartitionIndex, _ assignment: inout Assignment, usesNewNodes: Bool) -> Bool {
         let slots = assignment.slots(of: partition)
         let crowded = slots.filter { assignment.rackMates(of: assignment.nodeOfSlot[$0], in: $0) > 0 }
         guard !crowded.isEmpty else { return false }
@@ -130,9 +131,10 @@ struct Repairs {
         let movable = crowded.filter { placed.manual == nil || $0 != slots.lowerBound }
         guard let slot = choice.worstSlot(among: movable, in: assignment) else { return false }
         func isBetter(_ node: NodeIndex) -> Bool {
-            assignment.rackMates(of: node, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
+            (usesNewNodes || !placed.isOlder(than: topology.nodes[node]))
+                && assignment.rackMates(of: node, in: slot) < assignment.rackMates(of: assignment.nodeOfSlot[slot], in: slot)
         }
-        guard let target = choice.target(for: slot, in: assignment, .optional), isBetter(target) else {
+        guard let target = choice.target(for: slot, in: assignment, .optional, where: isBetter) else {
             if let ideal = idealNode(for: slot, in: assignment, includingDead: false), isBetter(ideal) {
                 note(refusal(of: ideal), for: slot, in: assignment)
             }

@@ -6,9 +6,9 @@ package struct ReplicaPlanner: Sendable {
     package enum Scope: Sendable, Comparable {
         /// Replaces the replicas on dead and leaving nodes.
         case departures
-        /// Gives returned nodes their replicas back, and leaves no rack with a majority of a Raft group.
+        /// Gives returned nodes their replicas back, and repairs a partition's racks with the nodes that are older than it.
         case racks
-        /// Relieves filling disks, and spreads replicas, bytes and leaders.
+        /// Repairs racks with all nodes, relieves filling disks, and spreads replicas, bytes and leaders.
         case balance
     }
 
@@ -27,7 +27,7 @@ package struct ReplicaPlanner: Sendable {
         repairs.evacuate(&assignment)
         if scope >= .racks {
             repairs.restoreHomes(&assignment)
-            repairs.separateRacks(&assignment)
+            repairs.separateRacks(&assignment, usesNewNodes: scope == .balance)
         }
         if scope == .balance {
             repairs.relieveDisks(&assignment)

@@ -43,6 +43,26 @@ package struct VoterPlanner: Sendable {
         return options.first { tolerance(of: $0).covers(present) && tolerance(of: $0) != present } ?? next
     }
 
+    /// Gives nodes that are back the votes of those that have replaced them, unless the cluster would then survive less.
+    /// - Parameter home: the voters before healing.
+    package func voters(after current: [NodeID], returningTo home: [NodeID]) -> [NodeID] {
+        var next = current
+        for node in nodes where node.isUp && node.acceptsReplicas && home.contains(node.id) && !current.contains(node.id) {
+            let standIns = nodes.filter { next.contains($0.id) && !home.contains($0.id) }
+            let options = (standIns.filter { !$0.isUp } + standIns.filter(\.isUp)).map { standIn in
+                next.map { $0 == standIn.id ? node.id : $0 }
+            }
+            next = options.first { tolerance(of: $0).covers(tolerance(of: next)) } ?? next
+        }
+        return next
+    }
+
+    /// What the best voters would survive; nil if that is no more than the present ones do.
+    package func improvement(over current: [NodeID]) -> FaultTolerance? {
+        let best = tolerance(of: voters(after: current, improves: true) { _ in false })
+        return tolerance(of: current).covers(best) ? nil : best
+    }
+
     /// Why a leaving voter can be neither replaced nor dropped; nil if there is no such voter.
     package func obstacle(for current: [NodeID]) -> PlacementObstacle? {
         let next = voters(after: current, improves: false) { _ in true }

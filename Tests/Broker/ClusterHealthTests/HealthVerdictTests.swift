@@ -123,6 +123,15 @@ struct HealthVerdictTests {
         #expect(healing.condition == .withoutMajority)
     }
 
+    @Test(arguments: [[], [2]] as [[Int32]]) func aNodeWithoutProofOfCatchingUpForbidsEveryStop(missing: [Int32]) {
+        let found = verdict {
+            $0.partitions = [partition([1, 2, 3], missing: missing)]
+            $0.nodes[2].report?.problems = [NodeProblem(.underReplicated, "1 replicas have not caught up", remedy: "wait")]
+        }
+        #expect(summary(found) == ["under_replicated degraded"] && found.problems[0].culprits == ids(missing + [3]))
+        #expect(ids([1, 2, 3]).allSatisfy(found.problems[0].forbidsStopping))
+    }
+
     @Test func aDeadNodeThatHoldsNothingForbidsNoStop() {
         let found = verdict(nodes: 4, down: [4]) { $0.nodes[3].holdsNothing = true }
         #expect(summary(found) == ["node_down degraded 4"] && found.blockers.isEmpty && !verdict(nodes: 4, down: [4]).blockers.isEmpty)

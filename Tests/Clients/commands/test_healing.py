@@ -2,20 +2,21 @@
 
 import itertools
 import json
+import time
 from collections.abc import Callable
 from typing import Any
 
 import pytest
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
 
 from harness.cluster import Cluster
 from harness.commands import run_cluster
-from harness.health import change, run
+from harness.health import change, problems, run
 from harness.node import Node, free_ports
-from harness.racks import counts, fill, problem, report
+from harness.racks import add_in_racks, counts, fill, problem, report, start_in_racks, voters
 from harness.waiting import DEADLINE, until
 
-pytestmark = [pytest.mark.sleeps(seconds=30), pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.sleeps(seconds=90), pytest.mark.timeout(300)]
 
 FEW_SHARDS = {"limits.groups.shards": 4}
 NewCluster = Callable[..., Cluster]
@@ -65,6 +66,78 @@ def test_a_node_joins_through_any_member_is_replaced_and_gets_its_replicas_back(
     assert any("reason=node 4 is dead" in resource["details"] for resource in audited(cluster, "AutoReassignPartitions"))
     fourth.start()
     until("node 4 has its replicas again", lambda: all(found["replicas"] == [4, 1, 2] for found in cluster.partitions("t")), pause=0.5)
+
+
+def test_started_nodes_get_votes_and_replicas_only_on_request(new_cluster: NewCluster) -> None:
+    cluster = start_in_racks(new_cluster(config=FEW_SHARDS, start=False), "aab")
+    first = cluster.nodes[0]
+    fill(cluster, "t", [0] * 3)
+    add_in_racks(cluster, "cb")
+    # The controller now knows enough of both to plan with them.
+    until("a run would use them", lambda: " to 1,2,3,4,5" in run(first, "cluster", "balance", "--dry-run").stdout.replace(", ", ","), pause=0.5)
+    time.sleep(3)
+    assert voters(first) == [1, 2, 3] and counts(cluster, "t") == [3, 3, 3, 0, 0]
+    status = first.martlet("cluster", "status")
+    assert "VOTES" in status and "auto.balance.mode is heal" in status
+    assert "after `martlet cluster balance`, the metadata and the coordinators would survive the loss of any 2 nodes, or of any one rack" in status
+    admin = AdminClient({"bootstrap.servers": first.address, "log_level": 0})
+    (described,) = admin.describe_configs([ConfigResource("broker", "1")]).values()
+    assert described.result(DEADLINE)["auto.balance.mode"].value == "heal"
+
+    run_cluster(cluster, "balance")
+    assert voters(first) == [1, 2, 3, 4, 5] and counts(cluster, "t")[3] == 3 and "advice" not in report(first)
+
+
+def test_healing_is_cancelled_when_the_node_returns(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(config={**FEW_SHARDS, "limits.metadata.heal-delay-ms": 3000, "limits.memory.bytes-max": "32MiB"})
+    first, _, third = cluster.nodes
+    fill(cluster, "t", [6_000_000] * 2)
+    cluster.add("--set", "limits.snapshots.bytes-per-second=1KiB")
+    assert third.stop() == 0
+    until("healing has begun", lambda: [move["reason"] for move in report(first).get("moves", [])] == ["node 3 is dead"] * 2, pause=0.5)
+    until("node 4 votes", lambda: voters(first) == [1, 2, 4], pause=0.5)
+    third.start()
+    until("nothing moves", lambda: report(first).get("isWell") and voters(first) == [1, 2, 3], pause=0.5)
+    assert counts(cluster, "t") == [2, 2, 2, 0]
+    assert any("reason=node 3 has returned" in resource["details"] for resource in audited(cluster, "AutoReassignPartitions"))
+
+
+def test_after_a_cold_start_no_node_may_stop_until_all_have_caught_up(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(config=FEW_SHARDS)
+    first, second, third = cluster.nodes
+    fill(cluster, "t", [0] * 3)
+    change(first, "cluster", "configure", "limits.snapshots.bytes-per-second=1KiB")
+    assert third.stop() == 0
+    first.martlet("produce", "t", stdin=("x" * 100_000 + "\n") * 120)
+    for node in (first, second):
+        node.stop()
+    for node in cluster.nodes:
+        node.launch()
+    third.wait_ready()
+    end = time.monotonic() + 3
+    while time.monotonic() < end:
+        answer = run(third, "cluster", "status", "--may-stop", "1")
+        assert answer.returncode != 0, answer.stdout
+    assert ("under_replicated", None) in problems(third)
+    change(first, "cluster", "configure", "--delete", "limits.snapshots.bytes-per-second")
+    until("node 1 may stop", lambda: run(first, "cluster", "status", "--may-stop", "1").returncode == 0, pause=0.5)
+
+
+def test_a_listener_that_fails_only_on_a_new_node_keeps_it_from_leading(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(config={**FEW_SHARDS, "sasl.enabled.mechanisms": "SCRAM-SHA-256"})
+    first = cluster.nodes[0]
+    fourth = cluster.add()
+    fourth.stop()
+    listeners = f"PLAINTEXT://{fourth.address},LOGIN://127.0.0.1:"
+    fourth.arguments += ["--advertised", f"{listeners}{free_ports(1)[0]}"]
+    fourth.start()
+    admin = AdminClient({"bootstrap.servers": first.address, "log_level": 0})
+    admin.create_topics([NewTopic("t", 1, replica_assignment=[[4, 1, 2]])])["t"].result(DEADLINE)
+    assert fourth.says("cannot reach this node on LOGIN")
+    until("another node leads", lambda: cluster.partitions("t")[0]["leader"] in (1, 2), pause=0.5)
+    assert "advertised address" in run_cluster(cluster, "add-node", "4", "--timeout", "3", status=1).stderr
+    change(first, "cluster", "configure", "--node", "4", f"advertised.listeners={listeners}{fourth.login_port}")
+    until("node 4 leads", lambda: cluster.partitions("t")[0]["leader"] == 4, pause=0.5)
 
 
 def test_a_node_with_a_wrong_address_leads_only_after_that_is_corrected(new_cluster: NewCluster) -> None:

@@ -66,6 +66,8 @@ def test_the_hook_checks_all_removals_together(hooks: Hooks, new_cluster: Callab
     cluster.nodes[4].launch()
     for node in cluster.nodes:
         node.wait_ready()
+    # As the hook after an installation does. The last rack then gets a vote.
+    cluster.nodes[0].martlet("cluster", "add-node", "4")
 
     def refusal(replicas: int, before: int) -> str:
         return hooks.refusal(render(replicas=replicas), only=f"check_removal $(seq {before - 1} -1 {replicas})", MARTLET_BOOTSTRAP=cluster.address)

@@ -47,3 +47,7 @@ def report(node: Node) -> dict[str, Any]:
 
 def problem(node: Node, kind: str) -> dict[str, Any] | None:
     return next((found for found in report(node)["problems"] if found["kind"] == kind), None)
+
+
+def voters(node: Node) -> list[int]:
+    return [each["id"] for each in report(node)["nodes"] if each.get("isVoter")]

@@ -14,6 +14,7 @@ from harness.browser import address, chromium, log_in, photograph, press
 from harness.cluster import Cluster
 from harness.console import TOKEN, Api
 from harness.flow import Flow
+from harness.health import change
 from harness.node import NODES, Node
 from harness.racks import fill, start_in_racks
 from harness.records import fresh
@@ -654,3 +655,25 @@ def test_the_first_page_draws_the_nodes_by_rack(page: Page, new_cluster: Callabl
     expect(rack).to_contain_text(re.compile(r"5\d\d(\.\d)? KiB · leads 2 partitions"))
     expect(page.locator(".verdict")).to_contain_text("survives the loss of any one node, but not of a rack")
     photograph(page, "racks")
+
+
+def test_the_first_page_shows_what_healing_does(page: Page, new_cluster: Callable[..., Cluster]) -> None:
+    small = {"limits.groups.shards": 2, "limits.memory.bytes-max": "32MiB", "limits.metadata.heal-delay-ms": 3000}
+    healing = new_cluster(3, {"admin.token": TOKEN, "console.listener": "plaintext", **small})
+    first, _, third = healing.nodes
+    fill(healing, "orders", [20_000_000] * 2)
+    healing.add("--set", "limits.snapshots.bytes-per-second=600KiB")
+    visit(page, healing, "cluster")
+    card = page.locator("section.card", has=page.get_by_role("heading", name="Healing and balancing"))
+    expect(card).to_contain_text(re.compile("auto.balance.mode=heal.*No partition is moving"))
+    expect(page.get_by_role("region", name="Node 4")).not_to_contain_text("Voter")
+
+    assert third.stop() == 0
+    copying = re.compile(r"orders\d.* → .*4.*Node 3 is dead\.[\d.]+ MiB[\d.]+ (s|min)$")
+    expect(rows(page, "Moves")).to_contain_text([copying] * 2)
+    change(first, "cluster", "configure", "--node", "2", "node.state=drained")
+    expect(card).to_contain_text("Drained Node 2.")
+    card.scroll_into_view_if_needed()
+    check_access(page, "healing")
+    third.start()
+    expect(card).to_contain_text("No partition is moving")

@@ -86,7 +86,7 @@ def survives_rack(cluster: Cluster) -> bool:
 
 
 def test_the_verdict_names_rack_risks_and_its_remedies_end_them(new_cluster: NewCluster) -> None:
-    cluster = start_in_racks(new_cluster(config={**FEW_SHARDS, "auto.balance.mode": "off"}, start=False), "aab")
+    cluster = start_in_racks(new_cluster(config=FEW_SHARDS, start=False), "aab")
     first = cluster.nodes[0]
     fill(cluster, "t", [0] * 3)
     admin = AdminClient({"bootstrap.servers": cluster.address})
@@ -103,9 +103,8 @@ def test_the_verdict_names_rack_risks_and_its_remedies_end_them(new_cluster: New
     risk = until("the risk is named", lambda: problem(first, "rack_majority"), pause=0.5)
     assert "the metadata and the coordinators, and 4 partitions" in risk["text"]
 
-    first.martlet("cluster", "configure", "auto.balance.mode=heal")
-    until("only the manual placement is left", lambda: problem(first, "rack_majority")["text"].endswith("stop 1 partition (manual-0)"), pause=0.5)
     assert balance(cluster)["manualPartitions"] == 1 and counts(cluster, "manual") == [1, 1, 1, 0]
+    until("only the manual placement is left", lambda: problem(first, "rack_majority")["text"].endswith("stop 1 partition (manual-0)"), pause=0.5)
     balance(cluster, "--include-manual")
     until("all is well", lambda: "or of any one rack" in (text := first.martlet("cluster", "status", status=None)) and "all is well" in text)
 
@@ -169,8 +168,10 @@ def test_a_small_disk_is_not_filled_and_a_filling_one_is_named_and_relieved(new_
 
     leave_room(3 * partition_bytes)
     until("the removal is refused", lambda: "lacks the disk space" in first.martlet("cluster", "remove-node", "1", "--dry-run", status=None))
+    assert "could not be healed" in until("the lack of room is named", lambda: problem(first, "no_room_to_heal"), pause=0.5)["text"]
 
     leave_room(10 * partition_bytes)
+    until("a larger disk ends that", lambda: not problem(first, "no_room_to_heal"), pause=0.5)
     first.martlet("topics", "reassign", "t", "--replicas", "4,2,3")
     leave_room(partition_bytes)
     filling = until("the disk is named", lambda: problem(first, "disk_filling"), pause=0.5)

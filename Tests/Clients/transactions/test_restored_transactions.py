@@ -186,7 +186,7 @@ def test_a_transaction_whose_coordinator_is_lost_does_not_block_consumers(new_cl
 @pytest.mark.timeout(240)
 def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster: Callable[..., Cluster]) -> None:
     """Node 3 misses the commit markers, and then has the only replica of the partitions. The coordinators lose nothing."""
-    # The two added nodes must not become voters.
+    # The two added nodes must keep their replicas while they are down.
     cluster = new_cluster(config={"auto.balance.mode": "off"})
     survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
     names = new_names_on(cluster, [3, 4, 5])
@@ -215,7 +215,7 @@ def test_a_transaction_whose_marker_is_lost_does_not_block_consumers(new_cluster
 @pytest.mark.timeout(240)
 def test_a_recovery_of_partitions_commits_neither_aborted_nor_incomplete_transactions(new_cluster: Callable[..., Cluster]) -> None:
     """Node 3 misses the later writes, and then has the only replica of the partitions. The coordinators lose nothing."""
-    # The two added nodes must not become voters.
+    # The two added nodes must keep their replicas while they are down.
     cluster = new_cluster(config={"auto.balance.mode": "off"})
     survivor, lost = cluster.nodes[2], [cluster.add(), cluster.add()]
     topics = [new_names_on(cluster, [3, 4, 5]) for _ in range(2)]

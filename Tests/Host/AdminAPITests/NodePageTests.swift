@@ -19,7 +19,7 @@ import Testing
         #expect(await node.ask("/ready").status == 503)
         #expect(await node.ask("/ready?partial").status == 503)
         #expect(await node.ask("/ready?in-sync").status == 503)
-        node.router.letsClientsIn()
+        try node.letClientsIn()
         #expect(await node.ask("/ready") == (200, "ready\n"))
         #expect(await node.ask("/ready?partial") == (200, "ready\n"))
         #expect(await node.ask("/ready?in-sync") == (200, "ready\n"))
@@ -35,7 +35,7 @@ import Testing
         let node = try TestNode()
         try await node.open()
         while await !node.ask("/ready").text.contains("about to accept clients") { try await Task.sleep(for: .milliseconds(5)) }
-        node.router.letsClientsIn()
+        try node.letClientsIn()
 
         let page = try MetricsPage(await node.ask("/metrics").text)
         #expect(page.samples["martlet_ready"]?.first?.value == 1)

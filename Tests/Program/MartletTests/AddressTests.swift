@@ -62,6 +62,7 @@ struct AddressTests {
         #expect(well.isReached && well.note == nil)
         let compose = try #require(verdict(["127.0.0.1:9092 leads to node 2 itself", ""]))
         #expect(compose.isReached && compose.note?.contains("leads to node 2 itself (listener HOST)") == true)
+        #expect(compose.listeners == ["HOST": false, "DOCKER": true])
         let bad = try #require(verdict(["a refuses connections", "b does not respond at all"]))
         #expect(!bad.isReached)
         for words in ["node 2 has found", "a refuses connections (listener HOST)", "at all (listener DOCKER)", "set advertised"] {

@@ -106,7 +106,7 @@ struct HealingTests {
     }
 
     private mutating func register(_ id: Int32, rack: String, features: ClosedRange<FeatureLevel> = FeatureLevel.known) {
-        image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: 1, rack: rack, endpoints: [], features: features)))
+        apply(NodeRecord(id: NodeID(id), directory: 1, rack: rack, endpoints: [], features: features).registration(in: image))
         conditions.disks[NodeID(id)] = DiskSpace(volumeBytes: 1 << 40, storedBytes: 0, roomBytes: 1 << 40)
     }
 
@@ -144,20 +144,126 @@ struct HealingTests {
         #expect(after == before && plan().moves.isEmpty && image.placement.homes.isEmpty)
     }
 
-    @Test(arguments: [true, false]) mutating func aReplacementUnderANewIdGetsTheShareOnceItsAddressWorks(isRemoved: Bool) {
+    @Test mutating func aReturnedNodeGetsItsReplicasAlthoughAnotherHasJoined() {
         form("abcd")
-        conditions.addresses[NodeID(1)] = .reached
         heal(3)
-        register(5, rack: "e")
-        register(6, rack: "c")
-        if isRemoved { apply([.unregisterNode(NodeID(3))]) }
-        register(7, rack: "c")
+        register(5, rack: "c")
         #expect(plan().moves.isEmpty)
-        for id: Int32 in 5...7 { conditions.addresses[NodeID(id)] = .reached }
+        conditions.outages = [:]
         carryOutPlan()
-        let counts = (Int32(4)...7).map { replicas(on: $0) }
-        #expect(counts == [0, 0, 0, 6], "a second replacement takes over from one that never got a replica")
-        #expect(image.placement.homes.isEmpty)
+        #expect((Int32(3)...5).map { replicas(on: $0) } == [6, 0, 0] && image.placement.homes.isEmpty)
+    }
+
+    private var reasons: Set<String> { Set(image.topics["t"]?.partitions.map { image.reason(forMoving: $0, conditions) } ?? []) }
+
+    @Test(arguments: [BalanceMode.heal, .off]) mutating func healingIsCancelledWhenTheNodeReturns(mode: BalanceMode) {
+        form("abca")
+        let before = image.topics["t"]?.partitions
+        conditions.outages[NodeID(3)] = .dead
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        #expect(replicas(on: 3) == 0 && plan().moves.isEmpty && reasons == ["node 3 is dead"])
+        // Another node's failure does not delay that.
+        conditions.outages = [NodeID(2): .down]
+        #expect(rules(mode).mayNeedMoves && plan(mode).moves.map(\.explanation) == Array(repeating: "node 3 has returned", count: 6))
+        apply(MoveQueue.begin(plan(mode).moves, in: image).commands)
+        #expect(image.topics["t"]?.partitions == before && reasons == ["its move was cancelled"])
+        carryOutPlan()
+        #expect(image.moves.isEmpty && image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func ofTwoDeadNodesOnlyTheOneThatReturnsKeepsItsReplica() throws {
+        form("abcdefg", partitions: 1)
+        move(0, to: [1, 2, 3, 4, 5], isManual: false)
+        carryOutPlan()
+        conditions.outages = [NodeID(2): .dead, NodeID(4): .dead]
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        let standIn = try #require(image.partition("t", 0)).replicas[1].rawValue
+        conditions.outages[NodeID(4)] = nil
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        #expect(image.partition("t", 0)?.replicas.map(\.rawValue) == [1, standIn, 3, 4, 5] && standIn > 5 && plan().moves.isEmpty)
+    }
+
+    @Test mutating func aReturnAndARackRepairAreNotCancelled() {
+        form("abcab", partitions: 1)
+        heal(3)
+        conditions.outages = [:]
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        #expect(plan().moves.isEmpty && reasons == ["node 3 has returned"])
+        carryOutPlan()
+        heal(3)
+        register(6, rack: "d")
+        apply(MoveQueue.begin(plan(.balance).moves, in: image).commands)
+        #expect(replicas(on: 6) == 1 && plan().moves.isEmpty && reasons == ["spreads its replicas over the racks"])
+    }
+
+    @Test mutating func aStartedNodeGetsVotesAndReplicasOnlyOnRequest() {
+        form("aabcb")
+        #expect(rules().voters.map(\.rawValue) == [1, 2, 3] && plan().isEmpty)
+        #expect(rules(.balance).voters.count == 5)
+        apply(BalanceRun.start(in: image, includesManual: false).commands)
+        #expect(rules(.off).voters.count == 5 && plan(.off).moves.count == 6)
+    }
+
+    @Test mutating func healingRepairsTheRacksOfAPartitionThatWasCreatedWhileARackWasDown() {
+        form("abac", partitions: 1)
+        conditions.outages[NodeID(4)] = .down
+        create(TopicCreation(name: "u", id: KafkaUUID(high: 2, low: 2), partitions: 2, replicationFactor: 3))
+        conditions.outages = [:]
+        #expect(plan().moves.map(\.topic) == ["u", "u"])
+    }
+
+    /// Applies the controller's changes until it has no more.
+    private mutating func settleVoters(_ mode: BalanceMode = .heal) -> [Int32] {
+        for _ in 1...4 { apply(rules(mode).upkeep()) }
+        #expect(rules(mode).upkeep().isEmpty)
+        return image.shards?.replicas.map(\.rawValue).sorted() ?? []
+    }
+
+    @Test mutating func aStartedNodeVotesOnlyUntilTheDeadVoterReturns() {
+        form("abcde")
+        conditions.outages[NodeID(3)] = .dead
+        let during = settleVoters()
+        conditions.outages = [:]
+        let after = settleVoters()
+        #expect(during.count == 3 && !during.contains(3) && after == [1, 2, 3] && image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func fiveVotersStayFiveAndBecomeFiveAgain() {
+        form("abcde")
+        var counts = [settleVoters(.balance).count, settleVoters().count]
+        for node: Int32 in [4, 5] { conditions.outages[NodeID(node)] = .dead }
+        counts.append(settleVoters().count)
+        conditions.outages = [:]
+        counts.append(settleVoters().count)
+        #expect(counts == [5, 5, 3, 5] && image.placement.homes.isEmpty)
+    }
+
+    @Test(arguments: [("abcd", 51, 53), ("abca", 34, 36)] as [(String, Int64, Int64)])
+    mutating func fourNodesHealFullyOnlyBelowAShareOfTheirDisks(racks: String, fitting: Int64, excessive: Int64) throws {
+        form(racks, partitions: 1)
+        let created = create(TopicCreation(name: "u", id: KafkaUUID(high: 2, low: 2), partitions: 120, replicationFactor: 3))
+        let partitions = try created.get().partitions
+        let sizes = Dictionary(uniqueKeysWithValues: partitions.map { ($0.group, Int64(1000)) })
+        var found: [Bool] = []
+        for percent in [fitting, excessive] {
+            for node in image.nodes.keys {
+                let stored = 1000 * Int64(partitions.count { $0.replicas.contains(node) })
+                let usable = stored * 100 / percent
+                conditions.disks[node] = DiskSpace(volumeBytes: usable, storedBytes: stored, roomBytes: usable - stored)
+            }
+            found.append(HealingRoom(rules().nodes).mayBeShort && !rules().irreplaceableNodes(sizes: sizes).isEmpty)
+        }
+        #expect(found == [false, true])
+    }
+
+    @Test mutating func theModeThatAppliesIsDescribed() {
+        func described(_ settings: [String: String] = [:]) -> String? {
+            let configs = EffectiveConfigs(image, node: NodeID(1), staticConfigs: settings).describeNode()
+            return configs.first { $0.definition.name == "auto.balance.mode" }?.value
+        }
+        #expect(described() == "off")
+        form("abc")
+        #expect(described() == "heal" && described(["auto.balance.mode": "balance"]) == "balance")
     }
 
     @Test mutating func aDeadEmptyNodeOfAnOldReleaseDoesNotPauseHealing() {
@@ -183,17 +289,20 @@ struct HealingTests {
         #expect(plan().isEmpty && rules().healingPause?.contains("cluster activate 2") == true)
     }
 
-    @Test mutating func aNewNodeVotesOnlyOnceItsAddressWorks() {
+    @Test mutating func oneFailingListenerCountsIfItWorksOnTheOthers() {
         form("abcde")
-        for id: Int32 in 1...4 { conditions.addresses[NodeID(id)] = .reached }
-        #expect(rules().voters.count == 3)
-        conditions.addresses[NodeID(5)] = .unreachable
-        #expect(rules().voters.count == 3 && conditions.wronglyAdvertised(in: image) == [NodeID(5)])
-        conditions.addresses[NodeID(5)] = .reached
-        #expect(rules().voters.count == 5)
+        for id: Int32 in 1...5 {
+            conditions.addresses[NodeID(id)] = .reached
+            conditions.listeners[NodeID(id)] = ["INSIDE": true, "OUTSIDE": id <= 3, "HOST": id == 1]
+        }
+        #expect(conditions.wronglyAdvertised(in: image) == [NodeID(4), NodeID(5)])
+        #expect(rules(.balance).pause?.contains("node 4 cannot be reached") == true && rules(.balance).voters.count == 3)
+        // Release 0.7.0 reports no listeners.
+        for id: Int32 in 1...2 { conditions.listeners[NodeID(id)] = [:] }
+        #expect(conditions.wronglyAdvertised(in: image).isEmpty && rules(.balance).voters.count == 5)
         // The addresses are meant for another network.
         conditions.addresses = conditions.addresses.mapValues { _ in .unreachable }
-        #expect(rules().voters.count == 5 && conditions.wronglyAdvertised(in: image).isEmpty)
+        #expect(conditions.wronglyAdvertised(in: image).isEmpty && rules(.balance).voters.count == 5)
     }
 
     @Test(arguments: [true, false]) mutating func balancingGivesANodeNothingUntilItsAddressWorks(isRequested: Bool) {
@@ -274,7 +383,7 @@ struct HealingTests {
         move(2, to: try #require(image.partition("t", 2)).replicas.reversed().map(\.rawValue))
         apply([.endMoves(image.moves.keys.sorted())])
         #expect(image.topics["t"]?.partitions.prefix(3).map { image.placement.manual[$0.group] } == [.replicas, nil, .leader])
-        #expect(plan().moves.map(\.partition) == [1])
+        #expect(plan(.balance).moves.filter { $0.partition <= 2 && $0.reason == .rackMajority("a") }.map(\.partition) == [1])
         apply(BalanceRun.start(in: image, includesManual: true).commands)
         #expect(image.placement.manual.isEmpty && plan(.off).moves.contains { $0.partition == 0 })
     }

@@ -123,6 +123,7 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
             }
         }
         response.metadataVoters = (image.shards?.replicas ?? []).map(\.rawValue)
+        response.balanceMode = BalanceMode(cluster.settings, in: image).rawValue
         response.shardsWithoutLeader = Int32(clamping: health.leaderlessShards(image))
         let sync = liveCluster.sync
         var left = image.moves.isEmpty ? 0 : Self.movesMax
@@ -140,6 +141,12 @@ struct DescribeNodeHandler: AdminHandler, Unaudited {
                             let leader = liveCluster.leader(of: partition.group)?.node
                             let members = ReplicaSet(partition.group, target: partition.replicas, ledBy: leader, in: image, sync)
                             return .with { $0.nodes = members.voters.map(\.rawValue) }
+                        }
+                        $0.targets = moving.map { index in
+                            .with {
+                                $0.nodes = partitions[Int(index)].replicas.map(\.rawValue)
+                                $0.reason = image.reason(forMoving: partitions[Int(index)], conditions)
+                            }
                         }
                     })
             }

@@ -96,7 +96,7 @@ final class LogDirSurvey {
         if topics.last?.name != place.topic { topics.append(.with { $0.name = place.topic }) }
         var partition = DescribeLogDirsResponse.DescribeLogDirsPartition()
         partition.partitionIndex = place.index
-        partition.partitionSize = usage.bytes
+        partition.partitionSize = usage.bytes + usage.incomingBytes
         if withCompaction, let compaction = usage.compaction {
             partition.dirtyBytes = compaction.dirtyBytes
             partition.compactedBytes = compaction.savedBytes

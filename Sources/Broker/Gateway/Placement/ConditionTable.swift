@@ -16,7 +16,12 @@ package final class ConditionTable: Sendable {
         }
     }
 
-    package func note(_ address: AddressState, of node: NodeID) { conditions.withLock { $0.addresses[node] = address } }
+    package func note(_ address: AddressState, listeners: [String: Bool] = [:], of node: NodeID) {
+        conditions.withLock {
+            $0.addresses[node] = address
+            $0.listeners[node] = listeners
+        }
+    }
 
     package func note(isCheckingAddress: Bool) { conditions.withLock { $0.isCheckingAddress = isCheckingAddress } }
 }

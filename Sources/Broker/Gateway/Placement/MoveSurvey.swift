@@ -1,5 +1,5 @@
 package import ClusterMetadata
-import Environment
+package import Environment
 package import PeerCalls
 
 /// Computes a plan on a worker thread, with the sizes that the nodes report. Confined to its core.
@@ -16,13 +16,33 @@ package struct MoveSurvey {
     }
 
     package func plan(_ rules: PlacementRules, done: @escaping (MovePlan) -> Void) {
-        guard rules.image.featureLevel >= .balancing else { return plan(rules, sizes: nil, done: done) }
-        guard rules.scope != .balance else { return planWithSizes(rules, done: done) }
+        func planWithSizes() { withSizes(rules, { MovePlan(rules, sizes: $0) }, done: done) }
+        let hasSizes = rules.image.featureLevel >= .balancing
+        if hasSizes, rules.scope == .balance { return planWithSizes() }
         // Most plans for healing are empty, and need no sizes.
-        plan(rules, sizes: nil) { $0.isEmpty ? done($0) : planWithSizes(rules, done: done) }
+        runtime.runOnLane(
+            runtime.environment.planningLane, work: { _ in MovePlan(rules, sizes: nil) },
+            done: { $0.isEmpty || !hasSizes ? done($0) : planWithSizes() })
     }
 
-    private func planWithSizes(_ rules: PlacementRules, done: @escaping (MovePlan) -> Void) {
+    /// Finds the nodes whose replicas would not fit on the other disks.
+    package func findIrreplaceableNodes(_ rules: PlacementRules, done: @escaping ([NodeID]) -> Void) {
+        withSizes(rules, { rules.irreplaceableNodes(sizes: $0 ?? [:]) }, done: done)
+    }
+
+    /// - Parameter work: gets the size of each partition's largest replica; nil if no node is up.
+    private func withSizes<Value: Sendable>(
+        _ rules: PlacementRules, _ work: @escaping @Sendable ([RaftGroupID: Int64]?) -> Value, done: @escaping (Value) -> Void
+    ) {
+        func finish(_ sizes: [ReplicaSizes]?) {
+            runtime.runOnLane(
+                runtime.environment.planningLane,
+                work: { _ in
+                    work(
+                        sizes.map { Dictionary($0.flatMap(\.replicas).map { ($0.group, Self.plausible($0.bytes)) }, uniquingKeysWith: max) }
+                    )
+                }, done: done)
+        }
         let nodes = rules.nodes.filter(\.isUp).map(\.id)
         var responses: [ReplicaSizes?] = []
         for node in nodes {
@@ -30,21 +50,10 @@ package struct MoveSurvey {
                 peerClient.send(ReplicaSizesCall(listsReplicas: true), to: node, done: respond)
             } done: { (response: ReplicaSizes??) in
                 responses.append(response ?? nil)
-                if responses.count == nodes.count { plan(rules, sizes: responses.compactMap(\.self), done: done) }
+                if responses.count == nodes.count { finish(responses.compactMap(\.self)) }
             }
         }
-        if nodes.isEmpty { plan(rules, sizes: nil, done: done) }
-    }
-
-    private func plan(_ rules: PlacementRules, sizes: [ReplicaSizes]?, done: @escaping (MovePlan) -> Void) {
-        runtime.runOnLane(
-            runtime.environment.planningLane,
-            work: { _ in
-                let largest = sizes.map {
-                    Dictionary($0.flatMap(\.replicas).map { ($0.group, Self.plausible($0.bytes)) }, uniquingKeysWith: max)
-                }
-                return MovePlan(rules, sizes: largest)
-            }, done: done)
+        if nodes.isEmpty { finish(nil) }
     }
 
     /// A peer's figure must not overflow the planner's sums.

@@ -54,7 +54,8 @@ struct PeerHandlers: Sendable {
         table.add(DiskSpaceReport.self) { report, peer in
             home.post { core in
                 core.context.liveCluster.conditionTable.note(report.disk, isCordoned: report.isCordoned, of: peer)
-                core.context.liveCluster.conditionTable.note(report.address, of: peer)
+                let listeners = Dictionary(report.listeners.map { ($0.name, $0.works) }) { first, _ in first }
+                core.context.liveCluster.conditionTable.note(report.address, listeners: listeners, of: peer)
             }
         }
         table.add(ReplicaSizesCall.self) { measureReplicas($0, respond: $2) }

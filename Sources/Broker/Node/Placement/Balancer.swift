@@ -42,6 +42,7 @@ final class Balancer: CoreService {
     }
 
     private let context: CoreContext
+    private let forecast: HealingForecast
     private var next = Instant.origin
     private var nextPlan = Instant.origin
     private var audit: PlacementAudit
@@ -52,6 +53,7 @@ final class Balancer: CoreService {
 
     init(_ context: CoreContext) {
         self.context = context
+        forecast = HealingForecast(context)
         audit = PlacementAudit(context)
     }
 
@@ -70,6 +72,7 @@ final class Balancer: CoreService {
             queue = MoveQueue()
             last = nil
             context.problems.set(Self.problemKey, nil)
+            forecast.update(nil, at: now)
             return nil
         }
         let image = controller.image
@@ -90,6 +93,7 @@ final class Balancer: CoreService {
             proceed(rules, controller, at: now)
         }
         report(rules)
+        forecast.update(rules, at: now)
         return nil
     }
 

@@ -62,8 +62,11 @@ final class ConditionWatch: CoreService {
         context.liveCluster.conditionTable.note(disk, isCordoned: isCordoned, of: context.nodeID)
         context.problems.set(Self.problemKey, disk.isFilling && disk.roomBytes >= NodeHealth.diskRoomMin ? Self.problem(disk) : nil)
         guard context.replication.featureLevel >= .balancing else { return }
-        let address = context.liveCluster.conditionTable.current.addresses[context.nodeID] ?? .unchecked
-        let report = DiskSpaceReport(disk: disk, isCordoned: isCordoned, address: address)
+        let known = context.liveCluster.conditionTable.current
+        let listeners = (known.listeners[context.nodeID] ?? [:]).sorted { $0.key < $1.key }
+        let report = DiskSpaceReport(
+            disk: disk, isCordoned: isCordoned, address: known.addresses[context.nodeID] ?? .unchecked,
+            listeners: listeners.map { ListenerResult(name: $0.key, works: $0.value) })
         for peer in context.liveCluster.living { context.peerClient.notify(peer, of: report) }
     }
 

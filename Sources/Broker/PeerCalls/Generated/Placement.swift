@@ -27,24 +27,51 @@ package struct DiskSpaceReport: PeerNotification, Equatable {
     package var disk: DiskSpace
     package var isCordoned: Bool
     package var address: AddressState
+    /// Releases that ignore the field pass a node if one of its listeners works.
+    package var listeners: [ListenerResult]
 
-    package init(disk: DiskSpace, isCordoned: Bool, address: AddressState = .unchecked) {
+    package init(disk: DiskSpace, isCordoned: Bool, address: AddressState = .unchecked, listeners: [ListenerResult] = []) {
         self.disk = disk
         self.isCordoned = isCordoned
         self.address = address
+        self.listeners = listeners
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let disk = try DiskSpace(from: &reader)
         let isCordoned = try Bool(from: &reader)
         let address = try reader.isAtEnd ? .unchecked : AddressState(from: &reader)
-        self.init(disk: disk, isCordoned: isCordoned, address: address)
+        let listeners = try reader.isAtEnd ? [] : [ListenerResult](from: &reader)
+        self.init(disk: disk, isCordoned: isCordoned, address: address, listeners: listeners)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.disk.write(to: &writer)
         self.isCordoned.write(to: &writer)
-        if self.address != .unchecked { self.address.write(to: &writer) }
+        if self.address != .unchecked || self.listeners != [] { self.address.write(to: &writer) }
+        if self.listeners != [] { self.listeners.write(to: &writer) }
+    }
+}
+
+/// Whether another node has reached the sender on a listener.
+package struct ListenerResult: PeerValue, Equatable {
+    package var name: String
+    package var works: Bool
+
+    package init(name: String, works: Bool) {
+        self.name = name
+        self.works = works
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let name = try String(from: &reader)
+        let works = try Bool(from: &reader)
+        self.init(name: name, works: works)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.name.write(to: &writer)
+        self.works.write(to: &writer)
     }
 }
 

@@ -71,6 +71,11 @@ public struct NodeAccount: Hashable, Sendable {
         }
     }
 
+    package struct MoveTarget: Hashable, Sendable {
+        package var replicas: [Int32]
+        package var reason: String
+    }
+
     /// Nil if the server does not report it. Only Martlet does.
     public var node: Int32?
     public var clusterID: String?
@@ -114,6 +119,12 @@ public struct NodeAccount: Hashable, Sendable {
     public var moves: [TopicPartition] = []
     /// Their replicas before that. Empty for releases up to 0.5.0.
     package var formerReplicas: [TopicPartition: [Int32]] = [:]
+    /// Their replicas after it, and why they move. Empty for releases up to 0.7.0.
+    package var moveTargets: [TopicPartition: MoveTarget] = [:]
+    /// The setting `auto.balance.mode` that applies on this node; nil for releases up to 0.7.0.
+    package var balanceMode: String?
+    /// The nodes that get no new replicas.
+    package var cordonedNodes: Set<Int32> = []
     /// How the registered security settings of each node differ from the cluster's.
     public var securityProblems: [Int32: [Problem]] = [:]
     /// How many entries the node has dropped from ``refusals`` since it started.
@@ -160,6 +171,7 @@ extension KafkaConnection {
         for node in response.nodeStates {
             account.nodeStates[node.nodeId] = node.state
             if let rack = node.rack { account.nodeRacks[node.nodeId] = rack }
+            if node.isCordoned { account.cordonedNodes.insert(node.nodeId) }
             if node.storedBytes >= 0 { account.storedBytes[node.nodeId] = node.storedBytes }
         }
         for problem in response.securityProblems {
@@ -174,7 +186,11 @@ extension KafkaConnection {
             for (index, former) in zip(move.partitions, move.former) {
                 account.formerReplicas[TopicPartition(move.topic, index)] = former.nodes
             }
+            for (index, target) in zip(move.partitions, move.targets) {
+                account.moveTargets[TopicPartition(move.topic, index)] = .init(replicas: target.nodes, reason: target.reason)
+            }
         }
+        account.balanceMode = response.balanceMode.isEmpty ? nil : response.balanceMode
         return account
     }
 }

@@ -78,7 +78,7 @@ package final class AdminServer: Sendable {
     package func runs(_ node: Node, on cores: EventLoopCores) { router.runs(node, on: cores) }
 
     /// Reports that the node accepts clients.
-    package func letsClientsIn() { router.letsClientsIn() }
+    package func letsClientsIn(_ check: InSyncCheck) { router.letsClientsIn(check) }
 
     /// Reports that the node is about to stop. `/ready` then fails, so that load balancers avoid the node.
     package func stops() { router.stops() }

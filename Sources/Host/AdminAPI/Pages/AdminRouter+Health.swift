@@ -41,7 +41,7 @@ extension AdminRouter {
     }
 
     /// 200 if the node serves clients and another node may stop, otherwise 503 with the reason.
-    /// - Parameter retries: the first check only polls the leaders, so a failure is checked again before it is reported.
+    /// - Parameter retries: a check polls the leaders for the next one, so a failure is checked again before it is reported.
     func checkInSync(retries: Int = 3, _ reply: @escaping @Sendable (AdminResponse) -> Void) {
         let partial = readiness(needsLeaders: false)
         guard partial.status == .ok else { return reply(partial) }

@@ -62,7 +62,9 @@ final class AdminRouter: HTTPRouter {
 
     func runs(_ node: Node, on cores: EventLoopCores) { state.withLock { $0 = .opened(node, cores) } }
 
-    func letsClientsIn() { state.withLock { if case .opened(let node, let cores) = $0 { $0 = .serving(node, cores, InSyncCheck(node)) } } }
+    func letsClientsIn(_ check: InSyncCheck) {
+        state.withLock { if case .opened(let node, let cores) = $0 { $0 = .serving(node, cores, check) } }
+    }
 
     func stops() { state.withLock { stage in if let (node, cores) = stage.running { stage = .stopping(node, cores) } } }
 }

@@ -1,9 +1,9 @@
-// The first page: the health verdict, what the cluster is doing, its nodes, and its unhealthy partitions.
+// The first page: the health verdict, what the cluster is doing, its nodes, its moves, and its unhealthy partitions.
 
 import { address } from "./api.js";
 import { h, redraw } from "./dom.js";
-import { count, sentence, size, sum } from "./format.js";
-import { badge, card, figures, heading, link, list, muted, notice, replicas } from "./widgets.js";
+import { count, sentence, size, span, sum } from "./format.js";
+import { badge, card, figures, heading, link, list, muted, notice, replicas, table } from "./widgets.js";
 
 /** Loaded after the first update, so that the verdict does not wait for it.
  * @type {typeof import("./activity.js") | undefined} */
@@ -29,6 +29,7 @@ function nodeCard(node, { disks, report }) {
   return h("section.card", { key: `${node.id}`, "aria-label": `Node ${node.id}` },
     h("div.row", {}, h("h2", {}, h("a", { href: address("node", { name: node.id }) }, `Node ${node.id}`)),
       node.problem ? badge("bad", "Not responding") : badge("good", "Up"), node.isController && badge("plain", "Controller"),
+      node.isVoter === true && !node.isController && badge("plain", "Voter"),
       node.state === "drained" && badge("warn", "Drained"), node.state === "leaving" && badge("warn", "Leaving"),
       node.state === "unknown" && badge("plain", "State unknown")),
     h("p.muted", {}, node.address, node.release && ` · release ${node.release}`, certificates[0] && ` · certificate valid until ${certificates[0].endsOn}`),
@@ -85,7 +86,47 @@ function maintenance({ isComplete, report: { problems, nodes, nodesThatMayStop: 
   return isComplete && problems.length > 0 && h("p.muted", {}, `${which} may be stopped now.`);
 }
 
-export function note() {
+/** @type {Fields} */
+const MODES = { off: "Replicas move only for a command.", heal: "Dead nodes are replaced.", balance: "Dead nodes are replaced, and the cluster is kept balanced." };
+
+/** When the page first saw each move with at least as many bytes left as now.
+ * @type {Map<string, {at: number, left: number, ms?: number}>} */
+let progress = new Map();
+
+/** @param {Move} move */
+const moveKey = ({ place }) => `${place.topic} ${place.partition} ${place.to}`;
+
+/** Estimates each move's remaining time from its pace so far.
+ * @param {Move[]} moves */
+function follow(moves) {
+  const at = performance.now();
+  progress = new Map(moves.flatMap((move) => {
+    const left = move.bytesLeft, first = progress.get(moveKey(move));
+    if (left === undefined) return [];
+    return [[moveKey(move), first && left < first.left ? { ...first, ms: (left * (at - first.at)) / (first.left - left) } : { at, left }]];
+  }));
+}
+
+/** @param {ClusterPage} page */
+function healing({ report: { balanceMode: mode, nodes }, moves, moveCount }) {
+  const drained = nodes.filter((node) => node.state === "drained").map((node) => node.id);
+  return mode !== undefined && card("Healing and balancing",
+    h("p", {}, h("code", {}, `auto.balance.mode=${mode}`), " · ", muted(MODES[mode] ?? "")),
+    drained.length > 0 && h("p", {}, badge("warn", "Drained"), ` Node ${drained.join(", ")}. Healing does not replace a drained node, and balancing waits.`),
+    table("Moves", moves, moveKey, [
+      { head: "Topic", cell: ({ place }) => link("topic", place.topic) },
+      { head: "Partition", cell: ({ place }) => place.partition },
+      { head: "Nodes", cell: ({ place }) => `${place.from.join(", ")} → ${place.to.join(", ")}` },
+      { head: "Reason", isWide: true, cell: ({ place }) => sentence(place.reason) },
+      { head: "Left to copy", isNumber: true, cell: ({ bytesLeft }) => size(bytesLeft) },
+      { head: "Estimated time", isNumber: true, cell: (move) => span(progress.get(moveKey(move))?.ms) },
+    ], "No partition is moving."),
+    moveCount > moves.length && h("p.muted", {}, `${count(moveCount - moves.length)} more partitions are moving.`));
+}
+
+/** @param {ClusterPage} page */
+export function note(page) {
+  follow(page.moves);
   import("./activity.js").then((module) => (activity = module).refresh(), () => {
     isActivityMissing = true;
     redraw();
@@ -99,7 +140,8 @@ export function view(page) {
   const waiting = h("p.empty.waiting", {}, isActivityMissing ? "This part could not be loaded. Reload the page." : "Loading…");
   return [
     heading("Cluster", [report.clusterID, report.featureLevel !== undefined && ` · feature level ${report.featureLevel}`]),
-    h("div.stack.verdict", { role: "status" }, verdict(page), survival(report.survives), maintenance(page),
+    h("div.stack.verdict", { role: "status" }, verdict(page), survival(report.survives),
+      report.advice !== undefined && h("p.muted", {}, sentence(report.advice.replaceAll("`", ""))), maintenance(page),
       report.note !== undefined && notice("warn", sentence(report.note))),
     figures({
       "Nodes up": `${report.nodes.filter((node) => !node.problem).length} of ${report.nodes.length}`,
@@ -113,6 +155,7 @@ export function view(page) {
       card("Throughput", activity?.throughput() ?? waiting),
       card("Groups with the most lag", activity?.lagging() ?? waiting)),
     racks(page),
+    healing(page),
     lacking.length > 0 && card("Unhealthy partitions",
       list("Unhealthy partitions", lacking, paging, ({ place }) => `${place.topic} ${place.partition}`, [
         { head: "Topic", sort: "topic", cell: ({ place }) => link("topic", place.topic) },

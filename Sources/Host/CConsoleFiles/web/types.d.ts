@@ -43,14 +43,16 @@ interface Place { topic: string; partition: number }
 interface Replicas { leader?: number; replicas: number[]; missing: number[] }
 
 interface ClusterNode {
-  id: number; address: string; rack?: string; isController: boolean; leads?: number; storedBytes?: number; replicas: number; inSync: number; problem?: string;
+  id: number; address: string; rack?: string; isController: boolean; isVoter?: boolean; leads?: number; storedBytes?: number; replicas: number; inSync: number; problem?: string;
   release?: string; state: string; certificates: { endsOn: string }[]; memory: { kind: string; bytes: number; bytesMax: number }[];
 }
 interface HealthProblem { kind: string; severity: string; text: string; remedy: string }
 interface Disk { node: number; totalBytes: number; freeBytes: number }
+interface Move { place: Place & { from: number[]; to: number[]; reason: string }; bytesLeft?: number }
 interface ClusterPage {
   report: { clusterID?: string; nodes: ClusterNode[]; topics: number; partitions: number; featureLevel?: number; problems: HealthProblem[]; nodesThatMayStop: number[]; note?: string;
-    survives?: { nodes: number; rack?: boolean; weakest: string } };
+    survives?: { nodes: number; rack?: boolean; weakest: string }; advice?: string; balanceMode?: string };
+  moves: Move[]; moveCount: number;
   isWell: boolean; isComplete: boolean; findings: { what: string; advice: string }[]; disks: Disk[];
   lacking: { what: string; place: Place & Replicas }[]; paging: Paging;
 }

@@ -11,6 +11,8 @@ package struct ClusterReport: Encodable, Equatable {
         var address: String
         var rack: String?
         var isController: Bool
+        /// Whether it votes in the metadata group and the coordinator shards; nil if the nodes do not report their voters.
+        var isVoter: Bool?
         /// The node's release; nil if it does not respond, or does not report one.
         var release: String?
         /// The setting `node.state`, or "unknown".
@@ -50,6 +52,15 @@ package struct ClusterReport: Encodable, Equatable {
         package var missing: [Int32]
     }
 
+    /// A reassignment in progress.
+    package struct Move: Encodable, Equatable {
+        package var topic: String
+        package var partition: Int32
+        package var from: [Int32]
+        package var to: [Int32]
+        package var reason: String
+    }
+
     var clusterID: String?
     /// Nil if there is none, or if a single-address listener hides it from this user.
     package var controller: Int32?
@@ -71,6 +82,10 @@ package struct ClusterReport: Encodable, Equatable {
     var shardsLacking = 0
     /// The cluster's feature level; nil if unknown.
     package var featureLevel: Int?
+    /// The controller's `auto.balance.mode`; nil if it is not reported.
+    var balanceMode: String?
+    /// Empty for releases up to 0.7.0.
+    package var moves: [Move] = []
     /// The topics that a rehearsal has restored; nil if none is known.
     package var readOnlyTopics: [String]?
 
@@ -78,6 +93,8 @@ package struct ClusterReport: Encodable, Equatable {
     package var problems: [HealthProblem]
     /// Nil if the nodes do not report their voters.
     var survives: Survival?
+    /// The command that would let the cluster survive more, and what that gains; nil if there is none.
+    var advice: String?
     /// True if there are no problems.
     package var isWell: Bool
     /// Whether the problems are only warnings. The exit status follows this.
@@ -145,6 +162,9 @@ package struct ClusterReport: Encodable, Equatable {
         }
         self.nodes = nodes.values.sorted { $0.id < $1.id }
         unknownNodes = unknown.sorted()
+        balanceMode = survey.accounts.first?.balanceMode
+        moves = survey.moves
+        advice = survey.voterAdvice(facts, verdict)
         nodesThatMayStop = self.nodes.map(\.id).filter { refusal(toStop: $0) == nil }
     }
 }
@@ -155,6 +175,7 @@ extension ClusterReport.Node {
         self.init(
             id: broker.id, address: "\(broker.address)", rack: broker.rack, isController: broker.id == survey.view.controller,
             leads: survey.view.isSingleAddress ? nil : 0, preferred: 0, replicas: 0, inSync: 0)
+        if !facts.metadataVoters.isEmpty { isVoter = facts.metadataVoters.contains(NodeID(broker.id)) }
         guard let known = facts.nodes.first(where: { $0.id.rawValue == broker.id }) else { return }
         if let reported = survey.states[broker.id] { state = reported }
         let account = survey.account(of: broker.id)
@@ -189,6 +210,10 @@ extension ClusterReport {
         lines += memoryLines
         if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
         lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
+        if let balanceMode {
+            let moving = moves.isEmpty ? "" : "; \(moves.count.counting("partition")) moving (martlet topics reassignments)"
+            lines.append("auto.balance.mode is \(balanceMode.plain())\(moving)")
+        }
         if case let archives = nodes.compactMap(\.archive), !archives.isEmpty {
             let bytes = archives.map(\.bytes).reduce(0, +)
             let waiting = archives.map(\.waitingBytes).reduce(0, +)
@@ -203,6 +228,7 @@ extension ClusterReport {
         lines += Self.named(withoutMajority, "without a majority of their replicas")
         lines += Self.named(underReplicated, "under-replicated")
         if let survives { lines.append(survives.text.plain()) }
+        if let advice { lines.append(advice) }
         if isComplete, !isWell { lines.append(maintenanceLine) }
         return lines + TextLayout.problems(problems.map { ("\($0.text) [\($0.kind)]", $0.remedy) }, note: note)
     }
@@ -223,13 +249,17 @@ extension ClusterReport {
 
     package var nodeLines: [String] {
         TextLayout.table(
-            ["NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "RELEASE", "STATE", "CERTIFICATE UNTIL", "RESPONDS"],
+            [
+                "NODE", "ADDRESS", "RACK", "LEADS", "PREFERRED", "REPLICAS", "IN SYNC", "VOTES", "RELEASE", "STATE", "CERTIFICATE UNTIL",
+                "RESPONDS",
+            ],
             nodes.map { node in
                 let leads: String = node.leads.map { "\($0)" } ?? "-"
                 let responds: String = node.answersInMs.map { "in \($0) ms" } ?? node.problem.map { "no: \($0)" } ?? "not asked"
+                let votes: String = node.isVoter.map { $0 ? "yes" : "no" } ?? "-"
                 return [
                     "\(node.id)", node.address, node.rack ?? "-", leads, "\(node.preferred)", "\(node.replicas)",
-                    "\(node.inSync)", node.release ?? "-", node.state, node.certificates.first?.endsOn ?? "-",
+                    "\(node.inSync)", votes, node.release ?? "-", node.state, node.certificates.first?.endsOn ?? "-",
                     responds,
                 ]
             })

@@ -72,17 +72,51 @@ struct AddressCheck {
         }
     }
 
-    /// Returns when the node is found reachable, or when the task is cancelled.
+    /// Returns when all of the node's addresses are found to work, or when the task is cancelled.
     func run() async {
-        guard !addresses.isEmpty, await !checkAtStart() else { return }
+        guard !addresses.isEmpty else { return }
+        let began = ContinuousClock.now
+        let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }
+        let settled = began + max(Self.dnsCacheTime, node.configuration.leaderReturnDelay)
+        let earliestError = usesDNS ? settled : began
+        if await !checkAtStart(earliestError: earliestError) { await awaitContact() }
+        await recheckListeners(earliestError: earliestError, settled: settled)
+    }
+
+    private func awaitContact() async {
         while true {
             do { try await Task.sleep(for: Self.pause * Self.looks) } catch { return }
             // If no node is reachable from the others, the addresses are meant for another network.
             let states = conditions.current.addresses
             guard let peer = node.nodes.living.filter({ states[$0] == .reached }).randomElement() else { continue }
-            guard await verdict(of: peer)?.isReached == true else { continue }
-            conditions.note(.reached, of: node.configuration.id)
+            guard let verdict = await verdict(of: peer), verdict.isReached else { continue }
+            conditions.note(.reached, listeners: verdict.listeners, of: node.configuration.id)
             return node.environment.log(.info, "node \(peer) now reaches this node at its advertised address")
+        }
+    }
+
+    /// Repeats the check while some listeners fail, because they count against the node if they work on the others.
+    /// - Parameter settled: from then on, a listener that works on no node is taken to be meant for another network.
+    private func recheckListeners(earliestError: ContinuousClock.Instant, settled: ContinuousClock.Instant) async {
+        let own = node.configuration.id
+        var failures = 0
+        while let results = conditions.current.listeners[own], results.values.contains(false) {
+            let isEarly = ContinuousClock.now < settled
+            do { try await Task.sleep(for: isEarly ? Self.pause : Self.pause * Self.looks) } catch { return }
+            let known = conditions.current
+            let failed = results.filter { !$0.value }.keys.sorted()
+            let peers = node.nodes.living.filter { peer in isEarly || failed.contains { known.listeners[peer]?[$0] == true } }
+            guard let peer = peers.randomElement(), let verdict = await verdict(of: peer) else { continue }
+            conditions.note(.reached, listeners: results.merging(verdict.listeners) { $0 || $1 }, of: own)
+            guard ContinuousClock.now >= earliestError,
+                conditions.current.wronglyAdvertised(in: node.gateway.metadata.current).contains(own)
+            else { continue }
+            failures += 1
+            guard failures == Self.looks else { continue }
+            node.environment.log(
+                .error,
+                "node \(peer) cannot reach this node on \(failed.joined(separator: ", ")), although the other nodes are reached there, so "
+                    + "they lead in its place; correct advertised, or open that address (docs/operate/addresses.md) [advertised_wrongly]")
         }
     }
 
@@ -100,13 +134,11 @@ struct AddressCheck {
     }
 
     /// - Returns: whether the node was found reachable.
-    private func checkAtStart() async -> Bool {
+    private func checkAtStart(earliestError: ContinuousClock.Instant) async -> Bool {
         conditions.note(isCheckingAddress: true)
         defer { conditions.note(isCheckingAddress: false) }
         var failure: AddressVerdict?
         var look = 0
-        let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }
-        let earliestError = ContinuousClock.now + (usesDNS ? max(Self.dnsCacheTime, node.configuration.leaderReturnDelay) : .zero)
         while look < Self.looks || ContinuousClock.now < earliestError {
             do { try await Task.sleep(for: Self.pause) } catch { return false }
             let living = node.nodes.living
@@ -116,7 +148,7 @@ struct AddressCheck {
             guard let verdict = await verdict(of: peer) else { continue }
             if verdict.isReached {
                 if let note = verdict.note { node.environment.log(.info, note) }
-                conditions.note(.reached, of: node.configuration.id)
+                conditions.note(.reached, listeners: verdict.listeners, of: node.configuration.id)
                 return true
             }
             failure = verdict

@@ -7,6 +7,8 @@ struct AddressVerdict: Equatable {
     /// Whether clients can reach this node at all. One working listener is enough, because the others may be meant for clients elsewhere:
     /// containers and their host use different addresses.
     let isReached: Bool
+    /// Whether each probed listener works, by name.
+    let listeners: [String: Bool]
     /// The message to log; nil if all addresses work.
     let note: String?
 
@@ -15,6 +17,7 @@ struct AddressVerdict: Equatable {
     init?(_ addresses: [ClientAddress], _ troubles: [String], by peer: NodeID) {
         guard !troubles.isEmpty, troubles.count <= addresses.count else { return nil }
         let found = zip(addresses, troubles).filter { !$1.isEmpty }.map { "\($1) (listener \($0.endpoint.listener))" }
+        listeners = Dictionary(zip(addresses, troubles).map { ($0.endpoint.listener, $1.isEmpty) }) { first, _ in first }
         isReached = found.count < troubles.count
         if found.isEmpty {
             note = nil

@@ -64,6 +64,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
     public var shardsWithoutLeader: Int32 = 0
     /// All versions, tag 10017.
     public var moves: [MovingPartitions] = []
+    /// All versions, tag 10018.
+    public var balanceMode: String = ""
     /// All versions, tag 10030.
     public var securityProblems: [SecurityProblem] = []
     /// All versions, tag 10031.
@@ -161,6 +163,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
                 self.moves = []
                 self.moves.reserveCapacity(movesCount)
                 for _ in 0..<movesCount { self.moves.append(try MovingPartitions(from: &reader, version: version)) }
+            case 10018:
+                self.balanceMode = try reader.string(true)
             case 10030:
                 let securityProblemsCount = try reader.arrayCount(true, wireBytes: 8, memoryBytes: MemoryLayout<SecurityProblem>.stride)
                 self.securityProblems = []
@@ -235,6 +239,8 @@ public struct DescribeClusterResponse: ThrottledResponse {
         if hasShardsWithoutLeader { tags += 1 }
         let hasMoves = !self.moves.isEmpty
         if hasMoves { tags += 1 }
+        let hasBalanceMode = self.balanceMode != ""
+        if hasBalanceMode { tags += 1 }
         let hasSecurityProblems = !self.securityProblems.isEmpty
         if hasSecurityProblems { tags += 1 }
         let hasRefusalsDropped = self.refusalsDropped != 0
@@ -347,6 +353,11 @@ public struct DescribeClusterResponse: ThrottledResponse {
             let mark = writer.beginTag(10017)
             writer.arrayCount(self.moves.count, true)
             for index in self.moves.indices { self.moves[index].write(to: &writer, version: version) }
+            writer.endTag(mark)
+        }
+        if hasBalanceMode {
+            let mark = writer.beginTag(10018)
+            writer.string(self.balanceMode, true)
             writer.endTag(mark)
         }
         if hasSecurityProblems {
@@ -749,6 +760,8 @@ extension DescribeClusterResponse {
         public var partitions: [Int32] = []
         /// All versions, tag 0.
         public var former: [FormerReplicas] = []
+        /// All versions, tag 1.
+        public var targets: [MoveTarget] = []
 
         public init() {}
 
@@ -764,6 +777,11 @@ extension DescribeClusterResponse {
                     self.former = []
                     self.former.reserveCapacity(formerCount)
                     for _ in 0..<formerCount { self.former.append(try FormerReplicas(from: &reader, version: version)) }
+                case 1:
+                    let targetsCount = try reader.arrayCount(true, wireBytes: 3, memoryBytes: MemoryLayout<MoveTarget>.stride)
+                    self.targets = []
+                    self.targets.reserveCapacity(targetsCount)
+                    for _ in 0..<targetsCount { self.targets.append(try MoveTarget(from: &reader, version: version)) }
                 default: reader.skipTag()
                 }
                 try reader.closeTag(tag)
@@ -777,11 +795,19 @@ extension DescribeClusterResponse {
             var tags: UInt32 = 0
             let hasFormer = !self.former.isEmpty
             if hasFormer { tags += 1 }
+            let hasTargets = !self.targets.isEmpty
+            if hasTargets { tags += 1 }
             writer.tagCount(tags)
             if hasFormer {
                 let mark = writer.beginTag(0)
                 writer.arrayCount(self.former.count, true)
                 for index in self.former.indices { self.former[index].write(to: &writer, version: version) }
+                writer.endTag(mark)
+            }
+            if hasTargets {
+                let mark = writer.beginTag(1)
+                writer.arrayCount(self.targets.count, true)
+                for index in self.targets.indices { self.targets[index].write(to: &writer, version: version) }
                 writer.endTag(mark)
             }
         }
@@ -803,6 +829,30 @@ extension DescribeClusterResponse {
 
         public func write(to writer: inout WireWriter, version: Int16) {
             writer.int32s(self.nodes, true)
+            writer.noTags()
+        }
+    }
+}
+
+extension DescribeClusterResponse {
+    /// Within ``DescribeClusterResponse``.
+    public struct MoveTarget: WireStruct {
+        /// All versions.
+        public var nodes: [Int32] = []
+        /// All versions.
+        public var reason: String = ""
+
+        public init() {}
+
+        public init(from reader: inout WireReader, version: Int16) throws(ProtocolError) {
+            self.nodes = try reader.int32s(true)
+            self.reason = try reader.string(true)
+            try reader.skipTags()
+        }
+
+        public func write(to writer: inout WireWriter, version: Int16) {
+            writer.int32s(self.nodes, true)
+            writer.string(self.reason, true)
             writer.noTags()
         }
     }

@@ -70,7 +70,7 @@ extension NodeRecord {
     /// The command that registers this record with its advertised addresses; none if the image has it already.
     package func registration(in image: MetadataImage) -> [MetadataCommand] {
         let record = advertised(in: image)
-        return image.nodes[id] == record ? [] : [.registerNode(record)]
+        return image.nodes[id] == record ? [] : [.registerNode(record)] + image.placement.restoringClaims(after: record, in: image)
     }
 }
 

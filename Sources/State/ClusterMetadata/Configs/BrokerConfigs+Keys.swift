@@ -183,7 +183,7 @@ extension BrokerConfigs {
     package static let autoBalanceMode = live(
         "auto.balance.mode", ConfigType<BalanceMode?>(.string, unset: .some(nil)) { BalanceMode(rawValue: $0).map(Optional.some) }, nil,
         .oneOf(BalanceMode.allCases.map(\.rawValue)),
-        "What the controller does by itself: off; heal (it replaces the replicas of dead nodes, and repairs racks); or balance (it also spreads replicas, bytes and leaders). If not set, heal in a cluster that was bootstrapped with 0.6.0 or later, and otherwise off."
+        "What the controller does by itself: off; heal (it replaces dead nodes until they return); or balance (it also spreads replicas, bytes, leaders and votes over all nodes). If not set, heal in a cluster that was bootstrapped with 0.6.0 or later, and otherwise off."
     )
     package static let cordonedLogDirs = live(
         "cordoned.log.dirs", .list, "", .any, "A node whose data directory is listed here, or *, keeps its replicas and gets no new ones.")

@@ -1,6 +1,6 @@
 package import Environment
 
-/// Describes settings to clients, with the values that follow from the cluster's size and from Raft's majorities. Tools read these to
+/// Describes settings to clients, with the values that follow from the cluster's size, its age and Raft's majorities. Tools read these to
 /// create topics, and to decide whether another node may stop.
 ///
 /// A value that was set on the described resource through the admin API is reported as set. Otherwise tools that reconcile settings would
@@ -22,7 +22,7 @@ package struct EffectiveConfigs {
     package func describe(_ topic: TopicRecord) -> [ConfigValue] {
         let needed = Self.majority(of: topic.partitions.first?.replicas.count ?? 1)
         return image.describe(topicConfigs: topic.configs, node: node, staticConfigs: staticConfigs).map {
-            $0.definition.name == Self.minInSync && $0.source != .topic ? Self.replacing($0, with: needed) : $0
+            $0.definition.name == Self.minInSync && $0.source != .topic ? Self.replacing($0, with: String(needed)) : $0
         }
     }
 
@@ -31,12 +31,15 @@ package struct EffectiveConfigs {
         let factor = Int(image.topicDefaults(node: node, staticConfigs: staticConfigs).replicationFactor)
         let ofGroups = image.shards?.replicas.count ?? factor
         let ofTransactions = image.transactionShards?.replicas.count ?? ofGroups
-        let effective = [
+        let numbers = [
             BrokerConfigs.defaultReplicationFactor.name: factor, Self.minInSync: Self.majority(of: factor),
             "offsets.topic.replication.factor": ofGroups, "transaction.state.log.replication.factor": ofTransactions,
             "transaction.state.log.min.isr": Self.majority(of: ofTransactions),
             BrokerConfigs.brokerID.name: Int(node.rawValue),
         ]
+        var effective = numbers.mapValues { String($0) }
+        let settings = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
+        effective[BrokerConfigs.autoBalanceMode.name] = BalanceMode(settings, in: image).rawValue
         return image.describe(brokerConfigsOf: node, staticConfigs: staticConfigs).map { config in
             guard let value = effective[config.definition.name], config.source != .node, config.source != .clusterDefault else {
                 return config
@@ -47,8 +50,7 @@ package struct EffectiveConfigs {
 
     private static func majority(of replicas: Int) -> Int { replicas / 2 + 1 }
 
-    private static func replacing(_ config: ConfigValue, with number: Int) -> ConfigValue {
-        let value = String(number)
+    private static func replacing(_ config: ConfigValue, with value: String) -> ConfigValue {
         guard config.value != value else { return config }
         let synonym = ConfigValue.Synonym(name: config.definition.name, value: value, source: .default)
         return ConfigValue(definition: config.definition, value: value, source: .default, synonyms: [synonym])

@@ -14,11 +14,15 @@ package struct PlannedReassignment: Sendable {
     package let bytes: Int64?
     /// Nil if the reassignment had begun before the plan, or if this move cancels it.
     package let reason: MoveReason?
+    /// The node whose return this cancellation follows.
+    var returned: NodeID?
 
     /// The nodes that get a copy.
     package var adding: [NodeID] { to.filter { !from.contains($0) } }
 
-    package var explanation: String { reason?.explanation ?? "its new node is down or nearly full" }
+    package var explanation: String {
+        (reason ?? returned.map(MoveReason.returnedNode))?.explanation ?? "its new node is down or nearly full"
+    }
 
     package var copiedBytes: Int64 { reason == nil ? 0 : (bytes ?? 0) * Int64(adding.count) }
 }
@@ -44,23 +48,25 @@ package struct MovePlan: Sendable {
                 topic: topic.name, topicID: topic.id, partition: Int32(index), group: group, from: from, to: to,
                 bytes: sizes.map { $0[group] ?? 0 }, reason: reason)
         }
-        var placed: [[PlacedPartition]] = []
+        let placed = topics.map { image.placedPartitions(of: $0, sizes: sizes) }
         for topic in topics {
-            let partitions = topic.partitions.map {
-                PlacedPartition(
-                    $0.replicas, former: image.moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: image.placement.manual[$0.group],
-                    home: image.placement.homes[$0.group])
-            }
-            placed.append(partitions)
             for (index, partition) in topic.partitions.enumerated() {
                 guard let former = image.formerReplicas(ofAutomaticMove: partition) else { continue }
                 let begun = move(topic, index, from: former, to: partition.replicas, nil)
                 running.append(begun)
-                if begun.adding.contains(where: refusing.contains) { moves.append(move(topic, index, from: begun.to, to: former, nil)) }
+                if begun.adding.contains(where: refusing.contains) {
+                    moves.append(move(topic, index, from: begun.to, to: former, nil))
+                } else if let target = rules.targetKeepingReturnedNodes(of: begun) {
+                    var cancellation = move(topic, index, from: begun.to, to: target, nil)
+                    cancellation.returned = cancellation.adding.first
+                    moves.append(cancellation)
+                }
             }
         }
+        let cancelled = Set(moves.map(\.group))
         let plan = ReplicaPlanner(rules.nodes).plan(placed, scope: rules.scope)
-        let planned = plan.moves.sorted { ($0.reason, $0.partition, $0.topic) < ($1.reason, $1.partition, $1.topic) }
+        let planned = plan.moves.filter { !cancelled.contains(topics[$0.topic].partitions[$0.partition].group) }
+            .sorted { ($0.reason, $0.partition, $0.topic) < ($1.reason, $1.partition, $1.topic) }
         moves += planned.map {
             move(topics[$0.topic], $0.partition, from: placed[$0.topic][$0.partition].replicas, to: $0.replicas, $0.reason)
         }
@@ -79,7 +85,41 @@ package struct MovePlan: Sendable {
     package var isEmpty: Bool { moves.isEmpty && running.isEmpty && obstacles.isEmpty }
 }
 
+extension PlacementRules {
+    /// The target of a healing move without the copies that replace nodes which are back; nil if it has none.
+    fileprivate func targetKeepingReturnedNodes(of move: PlannedReassignment) -> [NodeID]? {
+        guard let home = image.placement.homes[move.group] else { return nil }
+        var target = move.to
+        for (ownSlot, id) in move.from.enumerated() where !move.to.contains(id) {
+            guard nodes.contains(where: { $0.id == id && $0.isUp && $0.fate == .stays }) else { continue }
+            let standIns = target.indices.filter { !move.from.contains(target[$0]) && !home.contains(target[$0]) }
+            if let slot = standIns.contains(ownSlot) ? ownSlot : standIns.first { target[slot] = id }
+        }
+        // A move that repairs the racks has a reason of its own.
+        guard target != move.to, image.survivesRack(target) || !image.survivesRack(move.to) else { return nil }
+        return Set(target) == Set(move.from) ? move.from : target
+    }
+
+    /// The nodes whose replicas would not fit on the other disks. It takes time in proportion to the partitions and the nodes.
+    package func irreplaceableNodes(sizes: [RaftGroupID: Int64]) -> [NodeID] {
+        let topics = image.topics.values.sorted { $0.name < $1.name }
+        return HealingRoom(nodes).irreplaceableNodes(topics.map { image.placedPartitions(of: $0, sizes: sizes) })
+    }
+}
+
 extension MetadataImage {
+    fileprivate func placedPartitions(of topic: TopicRecord, sizes: [RaftGroupID: Int64]?) -> [PlacedPartition] {
+        topic.partitions.map {
+            PlacedPartition(
+                $0.replicas, former: moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: placement.manual[$0.group],
+                home: placement.homes[$0.group], group: $0.group)
+        }
+    }
+
+    func survivesRack(_ replicas: [NodeID]) -> Bool {
+        FaultTolerance(voters: replicas.count, working: replicas.map { nodes[$0]?.rack }).survivesRack
+    }
+
     /// The partition's replicas before a reassignment that the controller has begun; nil if there is none. The controller never changes a
     /// replication factor. Lower feature levels do not record who has begun a reassignment.
     func formerReplicas(ofAutomaticMove partition: PartitionRecord) -> [NodeID]? {

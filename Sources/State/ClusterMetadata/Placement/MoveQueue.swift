@@ -60,7 +60,9 @@ package struct MoveQueue: Sendable {
             guard let partition = image.partition(move.topic, move.partition), partition.group == move.group,
                 partition.replicas == move.from
             else { return false }
-            guard let reason = move.reason else { return image.formerReplicas(ofAutomaticMove: partition) == move.to }
+            guard let reason = move.reason else {
+                return image.formerReplicas(ofAutomaticMove: partition).map { move.adding.allSatisfy($0.contains) } ?? false
+            }
             if case .returnedNode = reason, image.placement.homes[move.group] == nil { return false }
             return move.adding.allSatisfy(receivers.contains) && reason.mayChange(image.placement.manual[move.group])
         }

@@ -18,6 +18,8 @@ package struct NodeConditions: Sendable {
 
     /// The results of other nodes' attempts to connect to each node's advertised addresses.
     package var addresses: [NodeID: AddressState] = [:]
+    /// For the nodes that were reached: whether that worked on each listener, by name. Releases up to 0.7.0 do not report it.
+    package var listeners: [NodeID: [String: Bool]] = [:]
     /// Whether this node's own first check is in progress, so that results are about to arrive. A simulated node makes none.
     package var isCheckingAddress = false
     package var outages: [NodeID: Outage] = [:]
@@ -29,10 +31,29 @@ package struct NodeConditions: Sendable {
         for node in down { outages[node] = .down }
     }
 
+    /// The result of the address check. A listener that fails counts against a node if it works on most of the other voters.
+    func addressState(of node: NodeID, in image: MetadataImage) -> AddressState {
+        guard addresses[node] == .reached else { return addresses[node] ?? .unchecked }
+        let voters = (image.shards?.replicas ?? []).filter { $0 != node }
+        let lacksListener = (listeners[node] ?? [:]).contains { name, works in
+            !works && voters.count { listeners[$0]?[name] == true } > voters.count / 2
+        }
+        return lacksListener ? .unreachable : .reached
+    }
+
     /// The nodes that clients probably cannot reach. If all nodes fail the check, their addresses are meant for another network.
     package func wronglyAdvertised(in image: MetadataImage) -> Set<NodeID> {
-        let unreachable = image.nodes.keys.filter { addresses[$0] == .unreachable }
+        let unreachable = image.nodes.keys.filter { addressState(of: $0, in: image) == .unreachable }
         return image.nodes.keys.contains { addresses[$0] == .reached } ? Set(unreachable) : []
+    }
+
+    /// Whether a new node can pass the address check. The voters serve clients already, so it cannot if most of them fail, as behind NAT.
+    func canCheckAddresses(in image: MetadataImage) -> Bool {
+        let results = (image.shards?.replicas ?? []).filter { outages[$0] != .dead }.compactMap { addresses[$0] }
+        let failures = results.count { $0 == .unreachable }
+        // No voter has a result right after a start, or when a single node gets its first peer.
+        let expectsResults = isCheckingAddress && failures == 0 && image.nodes.count > 1
+        return results.count { $0 == .reached } > failures || expectsResults
     }
 
     /// Whether the node must get no new replicas. Only the node knows its directory, so a path counts once the node has reported it.
@@ -44,12 +65,6 @@ package struct NodeConditions: Sendable {
     /// The registered nodes, and voters that are no longer registered. None counts as dead.
     func nodes(of image: MetadataImage) -> [PlacementNode] {
         let unreachable = wronglyAdvertised(in: image)
-        // The voters serve clients already. If most of them fail the check, as behind NAT, a new node may never pass it either.
-        let results = (image.shards?.replicas ?? []).filter { outages[$0] != .dead }.compactMap { addresses[$0] }
-        let failures = results.count { $0 == .unreachable }
-        // No voter has a result right after a start, or when a single node gets its first peer.
-        let expectsResults = isCheckingAddress && failures == 0 && image.nodes.count > 1
-        let canCheckAddresses = results.count { $0 == .reached } > failures || expectsResults
         return Set(image.nodes.keys).union(image.shards?.replicas ?? []).sorted().map { id in
             var node = PlacementNode(id, rack: image.nodes[id]?.rack)
             if image.nodes[id] == nil || image.state(of: id) == .leaving {
@@ -58,7 +73,7 @@ package struct NodeConditions: Sendable {
             node.isUp = image.nodes[id] != nil && outages[id] == nil
             node.isCordoned = isCordoned(id, in: image)
             node.servesAllClients = image.servesAllClients(id) && !unreachable.contains(id)
-            node.awaitsAddressCheck = canCheckAddresses && addresses[id] != .reached
+            node.firstGroup = image.directories[id]?.first?.since ?? .firstPartition
             node.disk = disks[id]
             return node
         }

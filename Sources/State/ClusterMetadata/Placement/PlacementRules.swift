@@ -11,6 +11,9 @@ package enum BalanceMode: String, CaseIterable, Sendable {
 }
 
 /// Decides what the planner may do to a cluster now. A decommission always proceeds. Everything else waits for a safe moment.
+///
+/// A node that was merely started may be a trial, or not yet reachable. It gets existing replicas and votes only in the scope `balance`,
+/// which an operator asks for, or to fill a gap: a dead or leaving node, or fewer than three voters.
 package struct PlacementRules: Sendable {
     package let image: MetadataImage
     package let conditions: NodeConditions
@@ -20,6 +23,7 @@ package struct PlacementRules: Sendable {
     package private(set) var pause: String?
     /// Why nodes that have long been down are not replaced.
     package private(set) var healingPause: String?
+    private let heals: Bool
 
     /// - Parameter mode: a requested run counts as `balance`.
     package init(_ image: MetadataImage, _ conditions: NodeConditions, mode: BalanceMode) {
@@ -27,7 +31,8 @@ package struct PlacementRules: Sendable {
         self.conditions = conditions
         nodes = conditions.nodes(of: image)
         let mode = image.placement.isBalanceRequested ? .balance : mode
-        guard mode != .off else { return }
+        heals = mode != .off
+        guard heals else { return }
         let longDown = nodes.indices.filter { nodes[$0].fate == .stays && conditions.outages[nodes[$0].id] == .dead }
         let reasons = longDown.map { upgrade ?? reasonToAwait(nodes[$0]) }
         for (index, reason) in zip(longDown, reasons) where reason == nil { nodes[index].fate = .dead }
@@ -81,10 +86,13 @@ package struct PlacementRules: Sendable {
         wrongAddress ?? awaitedNodes.first.map { "node \($0) has not passed the address check yet" }
     }
 
-    private var awaitedNodes: [NodeID] { nodes.filter { $0.acceptsReplicas && $0.awaitsAddressCheck }.map(\.id) }
+    private var awaitedNodes: [NodeID] {
+        guard conditions.canCheckAddresses(in: image) else { return [] }
+        return nodes.filter { $0.acceptsReplicas && conditions.addressState(of: $0.id, in: image) != .reached }.map(\.id)
+    }
 
     private var wrongAddress: String? {
-        awaitedNodes.first { conditions.addresses[$0] == .unreachable }.map {
+        awaitedNodes.first { conditions.addressState(of: $0, in: image) == .unreachable }.map {
             "node \($0) cannot be reached at its advertised address (correct `advertised`, or cordon the node)"
         }
     }
@@ -102,7 +110,7 @@ package struct PlacementRules: Sendable {
             return true
         }
         if nodes.contains(where: { $0.fate != .stays && image.shards?.replicas.contains($0.id) == true }) { return true }
-        if !image.moves.isEmpty, nodes.contains(where: refusesCopies) { return true }
+        if !image.moves.isEmpty, !image.placement.homes.isEmpty || nodes.contains(where: refusesCopies) { return true }
         let racks = nodes.compactMap(\.rack)
         let distinct = Set(racks).count
         return scope == .racks && (distinct > 2 && distinct < racks.count || !image.placement.homes.isEmpty)
@@ -120,8 +128,11 @@ extension PlacementRules {
     /// - Parameter isFirstStart: whether the controller has started with an empty data directory.
     package func upkeep(isFirstStart: Bool = false) -> [MetadataCommand] {
         var commands = image.featureLevelRaise(isFirstStart: isFirstStart)
-        if let shards = image.shards, case let voters = voters, voters != shards.replicas {
-            commands.append(.placeShards(ShardPlacement(count: shards.count, replicas: voters)))
+        if let shards = image.shards {
+            let voters = voters
+            let home = home(ofVoters: shards.replicas, becoming: voters)
+            if home != voterHome { commands.append(.placement(.setHomes([PartitionRecord(group: .metadata, replicas: home ?? [])]))) }
+            if voters != shards.replicas { commands.append(.placeShards(ShardPlacement(count: shards.count, replicas: voters))) }
         }
         if let placement = image.nextTransactionShards { commands.append(.placeTransactionShards(placement)) }
         return commands + InternalTopics.growth(in: image, among: nodes)
@@ -132,14 +143,25 @@ extension PlacementRules {
         guard let current = image.shards?.replicas else { return [] }
         // Losing a voter is the last step of a removal, so a removal that cannot finish never takes it.
         func mayShrink(_ leaving: [NodeID]) -> Bool { leaving.allSatisfy { image.partitionsHeld(by: $0) == 0 } }
-        let needed = VoterPlanner(nodes).voters(after: current, improves: false, mayShrink: mayShrink)
-        guard scope >= .racks, needed == current else { return needed }
-        // A voter coordinates groups, so a node must first show that clients can reach it.
-        var candidates = nodes
-        for index in candidates.indices where nodes[index].awaitsAddressCheck && !current.contains(nodes[index].id) {
-            candidates[index].isCordoned = true
-        }
+        let planner = VoterPlanner(nodes)
+        let needed = planner.voters(after: current, improves: false, mayShrink: mayShrink)
+        guard heals, needed == current else { return needed }
+        let home = voterHome ?? current
+        let restored = planner.voters(after: current, returningTo: home)
+        guard scope >= .racks, restored == current else { return restored }
+        let candidates = scope == .balance ? nodes : nodes.filter { current.contains($0.id) || home.contains($0.id) }
         return VoterPlanner(candidates).voters(after: current, improves: true, mayShrink: mayShrink)
+    }
+
+    /// The voters before healing.
+    private var voterHome: [NodeID]? { image.placement.homes[.metadata] }
+
+    /// The voters to return to. A dead voter's claim ends when it votes again or is decommissioned, or when balancing adds voters.
+    private func home(ofVoters current: [NodeID], becoming next: [NodeID]) -> [NodeID]? {
+        let dropsDeadVoter = nodes.contains { $0.fate == .dead && current.contains($0.id) && !next.contains($0.id) }
+        guard image.featureLevel >= .replicaHomes, let home = voterHome ?? (dropsDeadVoter ? current : nil), home.count >= current.count
+        else { return nil }
+        return home.contains { image.nodes[$0] != nil && !(current.contains($0) && next.contains($0)) } ? home : nil
     }
 }
 

@@ -8,7 +8,7 @@ package struct PlacementState: Sendable {
     /// The partitions whose replicas or leader an operator has chosen.
     package internal(set) var manual = TreeDictionary<RaftGroupID, ManualPlacement>()
     /// The replicas that partitions had before healing, until they have them again. Balancing or an operator's reassignment ends the claim.
-    /// Since `FeatureLevel.replicaHomes`.
+    /// The entry of the metadata group has the voters. Since `FeatureLevel.replicaHomes`.
     package internal(set) var homes = TreeDictionary<RaftGroupID, [NodeID]>()
     /// Whether an operator has requested a balancing run that has not ended.
     package internal(set) var isBalanceRequested = false
@@ -48,7 +48,8 @@ package struct PlacementState: Sendable {
         }
     }
 
-    /// A node that joins inherits the claims of one node of its rack that healing has replaced.
+    /// A node that joins inherits the claims of one node of its rack that healing has replaced. Replay must agree with release 0.7.0 on
+    /// that, so the controller undoes it with ``restoringClaims(after:in:)``.
     /// - Parameter image: before the registration.
     mutating func replayRegistration(of node: NodeRecord, in image: MetadataImage) {
         guard image.nodes[node.id] == nil, !homes.isEmpty, !homes.values.joined().contains(node.id) else { return }
@@ -62,6 +63,14 @@ package struct PlacementState: Sendable {
             guard let home = homes[partition.group] else { continue }
             homes[partition.group] = home.map { $0 == predecessor ? node.id : $0 }
         }
+    }
+
+    /// The commands that must follow a registration, so that the replaced nodes keep their claims.
+    func restoringClaims(after registration: NodeRecord, in image: MetadataImage) -> [MetadataCommand] {
+        var after = self
+        after.replayRegistration(of: registration, in: image)
+        let lost = homes.compactMap { after.homes[$0.key] == $0.value ? nil : PartitionRecord(group: $0.key, replicas: $0.value) }
+        return lost.isEmpty ? [] : [.placement(.setHomes(lost.sorted { $0.group < $1.group }))]
     }
 
     /// The commands that end the reassignments of these partitions.

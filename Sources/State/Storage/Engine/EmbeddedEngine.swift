@@ -148,6 +148,7 @@ package final class EmbeddedEngine: StorageEngine {
         var usage = PartitionUsage(
             bytes: partition.state.log.byteCount, logStart: partition.logStart, highWatermark: partition.highWatermark,
             segments: partition.state.log.segmentCount, compaction: partition.compactionReport)
+        usage.incomingBytes = partition.state.intake?.stage.byteCount ?? 0
         for type in partition.state.sections { type.describe(partition.state, in: &usage) }
         return usage
     }

@@ -255,6 +255,8 @@ package struct ProducerSummary: Sendable {
 
 package struct PartitionUsage: Sendable {
     package var bytes: Int64
+    /// What has arrived of a snapshot that is still being received.
+    package var incomingBytes: Int64 = 0
     package var logStart: Int64
     package var highWatermark: Int64
     package var segments: Int

@@ -32,6 +32,8 @@ package final class PartitionState {
     package var attachments: [SectionSlot: AnyObject] = [:]
     /// Until then, a snapshot leaves out the archived records, because the disk was nearly full.
     var skipsArchivedUntil = Instant.origin
+    /// The snapshot that is being received. The replica owns it.
+    weak var intake: PartitionIntake?
     /// Shared by all partitions of the core; nil if no feature provides it.
     package internal(set) var logArchive: (any LogArchive)?
     /// Set by the engine.

@@ -288,6 +288,9 @@ import TransactionCoordinator
         let disk = DiskSpace(volumeBytes: 3, storedBytes: 1, roomBytes: 2)
         try expectRequest(
             DiskSpaceReport(disk: disk, isCordoned: true), "9d", "0000000000000003", "0000000000000001", "0000000000000002", "01")
+        let checked = DiskSpaceReport(disk: disk, isCordoned: false, address: .reached, listeners: [.init(name: "A", works: true)])
+        try expectRequest(
+            checked, "9d", "0000000000000003", "0000000000000001", "0000000000000002", "00", "02", "00000001", "0000000141", "01")
         try expectRequest(ReplicaSizesCall(listsReplicas: true), "9e", "01")
         try expectRequest(DiskReport(isSlow: true), "96", "000100", "ffffffffffffffff")
         try expectRequest(DiskReport(isStalled: true, latency: .zero), "96", "000001", "0000000000000000")

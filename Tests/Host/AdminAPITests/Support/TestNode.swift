@@ -7,6 +7,7 @@ import NIOHTTP1
 import NIOPosix
 import Node
 import Platform
+import Testing
 
 @testable import AdminAPI
 
@@ -34,6 +35,8 @@ final class TestNode: Sendable {
         try await cores.start { try node.makeCore($0) }
         router.runs(node, on: cores)
     }
+
+    func letClientsIn() throws { router.letsClientsIn(InSyncCheck(try #require(router.stage.running).node)) }
 
     func ask(
         _ path: String, _ method: HTTPMethod = .GET, body: String = "", isLocal: Bool = true, token: String? = nil

@@ -29,7 +29,7 @@ struct AddNode: AsyncParsableCommand {
 
     @Flag(help: "Only allow a decommissioned node to join again, and do not wait for it.") var admitOnly = false
 
-    @Flag(inversion: .prefixedNo, help: "Move replicas of existing partitions to it.") var spread = true
+    @Flag(inversion: .prefixedNo, help: "Move existing replicas and votes to it.") var spread = true
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 

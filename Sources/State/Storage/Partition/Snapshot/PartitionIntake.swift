@@ -34,6 +34,7 @@ final class PartitionIntake: SnapshotIntake {
         self.snapshotter = snapshotter
         self.stage = stage
         replacesRecords = snapshotter.isReplaced(by: snapshot)
+        snapshotter.partition.intake = self
         // Staged records can be as stale as the partition's own, or begin after them.
         if replacesRecords, stage.endOffset > 0, stageCleanedUpTo < cleanedUpTo || stage.startOffset > snapshot.startOffset { emptyStage() }
         // The stage was filled for an earlier snapshot that reached further than this one.
