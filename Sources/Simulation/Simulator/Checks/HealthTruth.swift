@@ -21,7 +21,7 @@ struct HealthTruth {
         /// for them here.
         init?(_ problem: HealthProblem) {
             switch problem.kind {
-            case .limitReached, .notArchived, .notCompacted, .registryUnavailable, .rebalanceStuck: return nil
+            case .limitReached, .notArchived, .notCompacted, .registryUnavailable, .rebalanceStuck, .noRoomToHeal: return nil
             // Retention may overtake publishing. `verifyPublished` checks the count.
             case .publishingSkipped: return nil
             // The workloads write the settings of share groups directly, so these have no owner.

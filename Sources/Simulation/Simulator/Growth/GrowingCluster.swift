@@ -145,6 +145,16 @@ final class GrowingCluster {
         }
     }
 
+    func requestBalance() throws(SimulationFailure) {
+        try decide("request a balancing run", until: { $0.placement.isBalanceRequested }) {
+            BalanceRun.start(in: $0, includesManual: false).commands
+        }
+    }
+
+    func awaitBalance() throws(SimulationFailure) {
+        try wait(for: "the balancing run to end") { !image.placement.isBalanceRequested && image.moves.isEmpty }
+    }
+
     /// Stops the controller or another node a few times. Each restarts before it would count as dead.
     func crashNodes() throws(SimulationFailure) {
         for _ in 0..<Int.random(in: 0...2, using: &random) {

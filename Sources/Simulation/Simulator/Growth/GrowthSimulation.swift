@@ -18,6 +18,7 @@ package struct GrowthSimulation: Sendable {
     package enum Situation: CaseIterable, Sendable {
         case replicaMoved, rackRepaired, votersAdded, controllerLostDuringRun, nodeHealed, nodeDecommissioned, rackLost
         case shareReturned, diskReplacedWhileHealing, drainedNodeAwaited, healingLeftRoom, healingSavedPartitions
+        case healingCancelled, trialEnded, laggardStartedCold, secondFailure
     }
 
     /// The result of a successful run.
@@ -30,7 +31,7 @@ package struct GrowthSimulation: Sendable {
 
     package func run() throws(Simulation.Failed) -> Outcome {
         let trace = Trace(printer: printer)
-        if seed % 20 > 12 { return try HealingComparison(seed: seed, nodes: nodes).run(trace) }
+        if seed % 20 >= HealingComparison.firstSeed { return try HealingComparison(seed: seed, nodes: nodes).run(trace) }
         let cluster = GrowingCluster(seed: seed, nodes: nodes, trace: trace)
         defer { cluster.world.end() }
         do throws(SimulationFailure) {
@@ -51,11 +52,9 @@ package struct GrowthSimulation: Sendable {
         let all = cluster.world.nodes.count
         for count in Set([(all + GrowingCluster.founders + 1) / 2, all]).sorted() {
             try cluster.join(upTo: count)
-            try cluster.decide("request a balancing run", until: { $0.placement.isBalanceRequested }) {
-                BalanceRun.start(in: $0, includesManual: false).commands
-            }
+            try cluster.requestBalance()
             try cluster.crashNodes()
-            try cluster.wait(for: "the balancing run to end") { !cluster.image.placement.isBalanceRequested && cluster.image.moves.isEmpty }
+            try cluster.awaitBalance()
         }
         try cluster.laws.checkSpread(in: cluster.image)
     }

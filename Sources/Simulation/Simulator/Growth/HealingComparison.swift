@@ -1,33 +1,58 @@
+import ClusterHealth
 import ClusterMetadata
 import Environment
 import KafkaProtocol
 import Node
+import Placement
 import SimulatedDisk
 import Storage
 
-/// Runs one schedule of faults twice, with healing and without. Healing must end with no fewer writable partitions, and survive no less.
+/// Runs one schedule of faults twice, with healing and without. The ``HealingLaw`` and the ``StopLaw`` hold throughout, and healing must
+/// end with no fewer writable partitions, and survive no less.
 ///
-/// A node is away for longer than the healing delay, the data grows, and then up to two nodes die in succession.
+/// After an incident, during which another node may fail briefly, the data grows. Then up to two nodes die in succession.
 struct HealingComparison {
-    fileprivate enum Absence: CaseIterable { case returnsLate, losesDisk, drained }
+    fileprivate enum Incident: CaseIterable {
+        /// A node is away for longer than the healing delay.
+        case losesDisk, drained, returnsLate, returnsDuringMove
+        /// Nodes are started, and stopped again.
+        case trial
+        /// All nodes start together, and one of them lacks records.
+        case coldStart
+    }
+
+    /// Of every 20 seeds, those from this one on run a comparison.
+    static let firstSeed: UInt64 = 13
 
     private let seed: UInt64
     fileprivate let nodes: Int
-    fileprivate let absence: Absence
+    fileprivate let incident: Incident
     /// Whether the disks are two thirds full.
     fileprivate let isCrowded: Bool
+    /// Whether an operator balances the cluster at first, which gives five nodes a vote.
+    fileprivate let isBalanced: Bool
     /// Positions among the world's nodes.
     fileprivate let absentee: Int
     fileprivate let deaths: [Int]
+    /// For how long the moves run before the absentee returns, or the nodes of a trial run.
+    fileprivate let duration: Int64
+    /// The node that fails briefly, and how long after the incident's last step.
+    fileprivate let secondFailure: (node: Int, delay: Int64)?
 
     init(seed: UInt64, nodes: Int?) {
         var random = SeededRandom(seed: seed)
+        let incident = Incident.allCases[Int((seed % 20 - Self.firstSeed + seed / 20) % UInt64(Incident.allCases.count))]
+        let count = max(GrowingCluster.founders + 1, nodes ?? (incident == .trial ? 5 : Int.random(in: 4...5, using: &random)))
         self.seed = seed
-        self.nodes = max(GrowingCluster.founders + 1, nodes ?? Int.random(in: 4...5, using: &random))
-        absence = Absence.allCases[Int(seed % 3)]
-        isCrowded = seed % 4 == 3
-        absentee = Int.random(in: 0..<self.nodes, using: &random)
-        deaths = Array((0..<self.nodes).shuffled(using: &random).prefix(seed % 2 == 0 ? 2 : Int.random(in: 0...1, using: &random)))
+        self.incident = incident
+        self.nodes = count
+        isCrowded = seed % 4 == 3 && incident != .trial
+        absentee = Int.random(in: 0..<count, using: &random)
+        deaths = Array((0..<count).shuffled(using: &random).prefix(seed % 2 == 0 ? 2 : Int.random(in: 0...1, using: &random)))
+        isBalanced = random.chance(0.5)
+        duration = Int64.random(in: 0...8 * GrowingCluster.second, using: &random)
+        let failure = (Int.random(in: 0..<count, using: &random), Int64.random(in: 0...6 * GrowingCluster.second, using: &random))
+        secondFailure = random.chance(0.5) ? failure : nil
     }
 
     func run(_ trace: Trace) throws(Simulation.Failed) -> GrowthSimulation.Outcome {
@@ -68,7 +93,7 @@ struct HealingComparison {
     }
 }
 
-/// One of the two runs. It checks the ``StopLaw`` whenever it waits.
+/// One of the two runs. It checks the laws whenever it waits.
 private final class HealingRun {
     struct End {
         var writable: Int
@@ -76,9 +101,15 @@ private final class HealingRun {
         var survives: Int
     }
 
+    /// Shorter than the healing delay.
+    private static let briefFailure = 4 * GrowingCluster.second
+
     private let cluster: GrowingCluster
     private let schedule: HealingComparison
     private var stopLaw = StopLaw()
+    private var healingLaw: HealingLaw?
+    /// What is left of the second failure, in order of time.
+    private var pending: [(at: Int64, step: () -> Void)] = []
 
     init(_ cluster: GrowingCluster, _ schedule: HealingComparison) {
         self.cluster = cluster
@@ -89,9 +120,15 @@ private final class HealingRun {
 
     func run() throws(SimulationFailure) -> End {
         try prepare()
-        try sendAway(world.nodes[schedule.absentee])
+        let before = cluster.partitions
+        switch schedule.incident {
+        case .trial: try runTrial()
+        case .coldStart: try startCold(world.nodes[schedule.absentee])
+        default: try sendAway(world.nodes[schedule.absentee])
+        }
+        try awaitRestoration(of: before)
         try write(batches: 4)
-        for index in schedule.deaths {
+        for index in schedule.deaths where world.nodes[index].alive != nil {
             try stopPastHealingDelay(world.nodes[index])
             try watch(seconds: 60) { cluster.image.moves.isEmpty }
             try watch(seconds: 3)
@@ -102,7 +139,11 @@ private final class HealingRun {
 
     private func prepare() throws(SimulationFailure) {
         try cluster.form()
-        try cluster.join(upTo: schedule.nodes)
+        if schedule.incident != .trial { try cluster.join(upTo: schedule.nodes) }
+        if schedule.isBalanced {
+            try cluster.requestBalance()
+            try cluster.awaitBalance()
+        }
         let topic = TopicCreation(name: "topic", id: .random(using: &cluster.random), partitions: 12, replicationFactor: 3)
         try cluster.decide("create the topic", until: { $0.topics.count == 1 }) {
             $0.createTopics([topic], defaults: TopicDefaults(partitions: 1, replicationFactor: 3), limits: MetadataLimits()).commands
@@ -113,35 +154,97 @@ private final class HealingRun {
             let stored = (node.alive?.cores ?? []).flatMap(\.engine.sizes).reduce(0) { $0 + $1.bytes }
             node.disk.fill(leaving: stored / 2 + Int64(world.profile.limits.journal.totalBytesMax))
         }
+        healingLaw = HealingLaw(cluster)
+    }
+
+    // MARK: - Incidents
+
+    private func runTrial() throws(SimulationFailure) {
+        // With these racks, five voters would survive more than the founders do.
+        for (node, rack) in zip(world.nodes.dropFirst(GrowingCluster.founders), ["b", "c"]) where node.configuration.rack != nil {
+            node.configure { $0.rack = rack }
+        }
+        try cluster.join(upTo: schedule.nodes)
+        try watch(for: 4 * GrowingCluster.second + schedule.duration)
+        for node in world.nodes.dropFirst(GrowingCluster.founders) { stop(node) }
+        let planner = VoterPlanner(cluster.image.nodesInOrder.map { PlacementNode($0.id, rack: $0.rack) })
+        if planner.improvement(over: cluster.image.shards?.replicas ?? []) != nil { cluster.situations.insert(.trialEnded) }
+        scheduleSecondFailure()
+    }
+
+    private func startCold(_ laggard: SimulatedNode) throws(SimulationFailure) {
+        stop(laggard)
+        try write(batches: 8)
+        for node in world.nodes { stop(node) }
+        try watch(seconds: 1)
+        for node in world.nodes { start(node) }
+        cluster.situations.insert(.laggardStartedCold)
+        scheduleSecondFailure()
+        // The leaders report the laggard within a second of their election.
+        try watch(for: 4 * GrowingCluster.second, step: GrowingCluster.second / 20)
     }
 
     private func sendAway(_ node: SimulatedNode) throws(SimulationFailure) {
         let id = node.configuration.id
         let before = cluster.partitions
-        if schedule.absence == .drained { try set(.drained, of: id) }
+        if schedule.incident == .drained { try set(.drained, of: id) }
         try stopPastHealingDelay(node)
-        switch schedule.absence {
+        switch schedule.incident {
         case .returnsLate:
             try watch(seconds: 60) { cluster.image.moves.isEmpty }
             if schedule.isCrowded, !cluster.image.holdsNothing(id) { cluster.situations.insert(.healingLeftRoom) }
+            if cluster.partitions != before { cluster.situations.insert(.shareReturned) }
         case .losesDisk:
             node.replaceDisk(seed: cluster.random.next(), directory: cluster.random.next(), faults: node.disk.faults)
             if !cluster.image.moves.isEmpty { cluster.situations.insert(.diskReplacedWhileHealing) }
         case .drained:
             guard cluster.partitions == before else { throw SimulationFailure(.safety, "the drained node \(id) was replaced") }
             cluster.situations.insert(.drainedNodeAwaited)
+        default: try watch(for: schedule.duration)
         }
-        let wasReplaced = cluster.partitions != before
-        cluster.bringBack(node)
-        try watch(seconds: 3)
+        start(node)
+        scheduleSecondFailure()
+        try watch(seconds: 3) {
+            let moves = cluster.image.moves
+            if cluster.partitions.contains(where: { moves[$0.group] == $0.replicas }) { cluster.situations.insert(.healingCancelled) }
+            return false
+        }
         try set(.active, of: id)
+    }
+
+    private func scheduleSecondFailure() {
+        guard let failure = schedule.secondFailure, case let node = world.nodes[failure.node], node.alive != nil else { return }
+        let time = world.queue.now + failure.delay
+        pending = [(time, { [unowned self] in stop(node) }), (time + Self.briefFailure, { [unowned self] in start(node) })]
+        cluster.situations.insert(.secondFailure)
+    }
+
+    /// Waits until the incident has left no trace.
+    private func awaitRestoration(of before: [PartitionRecord]) throws(SimulationFailure) {
         func isRestored() -> Bool {
-            cluster.partitions == before && cluster.image.moves.isEmpty
+            pending.isEmpty && cluster.partitions == before && cluster.image.moves.isEmpty && healingLaw?.isRestored == true
                 && cluster.groups.allSatisfy { StopLaw.spareVoters(of: $0, in: cluster) ?? 0 > 0 }
+                && cluster.verdict?.problems.contains { $0.kind == .underReplicated } == false
         }
         try watch(seconds: 150, until: isRestored)
-        guard isRestored() else { throw SimulationFailure(.liveness, "node \(id) has not got its replicas back: \(cluster.partitions)") }
-        if wasReplaced { cluster.situations.insert(.shareReturned) }
+        guard isRestored() else {
+            let problems = cluster.verdict?.problems.map(\.text) ?? []
+            throw SimulationFailure(
+                .liveness, "the cluster is not as before: \(problems), \(cluster.image.shards?.replicas ?? []), \(cluster.partitions)")
+        }
+        healingLaw = HealingLaw(cluster)
+    }
+
+    // MARK: - Steps
+
+    private func stop(_ node: SimulatedNode) {
+        cluster.stopForGood([node.configuration.id])
+        stopLaw.noteStop(of: node.configuration.id, in: cluster)
+    }
+
+    private func start(_ node: SimulatedNode) {
+        stopLaw.noteStart(of: node.configuration.id, in: cluster)
+        cluster.bringBack(node)
     }
 
     private func set(_ state: NodeState, of node: NodeID) throws(SimulationFailure) {
@@ -151,11 +254,8 @@ private final class HealingRun {
     }
 
     private func stopPastHealingDelay(_ node: SimulatedNode) throws(SimulationFailure) {
-        stopLaw.noteStop(of: node.configuration.id)
-        cluster.stopForGood([node.configuration.id])
-        // No verdict can know of a failure at once.
-        try world.run(until: world.queue.now + 5 * GrowingCluster.second)
-        try watch(seconds: world.profile.limits.metadata.healDelay.components.seconds + 1)
+        stop(node)
+        try watch(seconds: world.profile.limits.metadata.healDelay.components.seconds + 3)
     }
 
     /// - Returns: the number of partitions that have accepted all the batches.
@@ -173,12 +273,20 @@ private final class HealingRun {
         return producers.count { $0.acknowledged == batches }
     }
 
-    /// Returns after that time at the latest.
     private func watch(seconds: Int64, until isDone: () -> Bool = { false }) throws(SimulationFailure) {
-        let end = world.queue.now + seconds * GrowingCluster.second
+        try watch(for: seconds * GrowingCluster.second, until: isDone)
+    }
+
+    /// Returns after that time at the latest.
+    private func watch(for time: Int64, step: Int64 = GrowingCluster.second / 4, until isDone: () -> Bool = { false })
+        throws(SimulationFailure)
+    {
+        let end = world.queue.now + time
         while world.queue.now < end, !isDone() {
-            try world.run(until: world.queue.now + GrowingCluster.second / 2)
+            try world.run(until: min(end, world.queue.now + step))
             try stopLaw.check(cluster)
+            try healingLaw?.check(cluster)
+            if let next = pending.first, next.at <= world.queue.now { pending.removeFirst().step() }
         }
         try world.compareReplicas()
     }

@@ -45,7 +45,7 @@ struct PlacementLaws {
         return situations
     }
 
-    private static func survival(of replicas: [NodeID], without lost: Set<NodeID>, _ image: MetadataImage) -> (nodes: Int, rack: Bool) {
+    static func survival(of replicas: [NodeID], without lost: Set<NodeID>, _ image: MetadataImage) -> (nodes: Int, rack: Bool) {
         let working = replicas.filter { !lost.contains($0) }
         let racks = working.compactMap { image.nodes[$0]?.rack }
         let survivesRack = !racks.isEmpty && racks.allSatisfy { rack in racks.count { $0 != rack } * 2 > replicas.count }
