@@ -2,6 +2,7 @@
 
 import json
 import secrets
+import time
 from typing import Any
 
 from release import until
@@ -10,6 +11,56 @@ from scenario import Scenario, require
 FIFTH = 4
 """The node id of the fifth pod."""
 THROTTLE = "limits.snapshots.bytes-per-second"
+FIVE_VOTERS = {"machines": "preferred", "zones": "required"}
+"""Five voters need at most two pods in each zone."""
+SMALL_PODS = {"requests": {"cpu": "100m", "memory": "256Mi"}}
+
+
+class Voters(Scenario):
+    """Scaling from 3 to 5 pods, without and with the rebalance hook"""
+
+    def run(self) -> None:
+        self.start(spread=FIVE_VOTERS, resources=SMALL_PODS)
+        self.release.martlet("topics", "create", "wide", "--partitions", "15")
+        with self.load() as clients:
+            self.check(self.try_two_pods, clients)
+            self.check(self.grow_with_hook, clients)
+
+    def voters(self) -> list[int]:
+        return [node["id"] for node in self.release.nodes() if node["isVoter"]]
+
+    def try_two_pods(self) -> None:
+        """With rebalance=false two more pods get neither votes nor replicas, and can be removed again"""
+        release = self.release
+        release.apply(replicas=5, rebalance=False)
+        until("five nodes are healthy", lambda: len(release.nodes()) == 5)
+        # Longer than the controller needs to learn of their disks and addresses.
+        time.sleep(30)
+        replicas = [node["replicas"] for node in release.nodes()]
+        require(self.voters() == [0, 1, 2] and replicas[3:] == [0, 0], f"voters {self.voters()}, replicas {replicas}")
+        status = release.martlet("cluster", "status")
+        require("would survive the loss of any 2 nodes" in status, f"the status does not advise balancing: {status}")
+        release.apply(replicas=3)
+        until("three nodes remain", lambda: len(release.nodes()) == len(release.pods()) == 3)
+
+    def grow_with_hook(self) -> None:
+        """With rebalance=true they get both"""
+        release = self.release
+        release.apply(replicas=5, rebalance=True)
+        until("all five vote and have replicas", lambda: len(self.voters()) == 5 and all(node["replicas"] for node in release.nodes()))
+
+
+class FivePods(Scenario):
+    """An installation with 5 pods"""
+
+    def run(self) -> None:
+        self.check(self.install)
+
+    def install(self) -> None:
+        """All five vote"""
+        self.start(replicas=5, spread=FIVE_VOTERS, resources=SMALL_PODS)
+        until("all five vote", lambda: [node["isVoter"] for node in self.release.nodes()] == [True] * 5)
+        self.release.martlet("topics", "create", "wide", "--partitions", "15")
 
 
 class Growth(Scenario):
@@ -18,8 +69,7 @@ class Growth(Scenario):
     def run(self) -> None:
         # With this little memory, a new replica needs a snapshot, which can be throttled.
         config = {"leader-return-delay-ms": 4000, "limits.groups.shards": 3, "limits.memory.bytes-max": "32MiB"}
-        # Five voters need at most two pods in each zone.
-        self.start(config=config, spread={"machines": "preferred", "zones": "required"}, resources={"requests": {"cpu": "100m", "memory": "256Mi"}})
+        self.start(config=config, spread=FIVE_VOTERS, resources=SMALL_PODS)
         # Enough partitions for each of seven nodes to lead some.
         self.release.martlet("topics", "create", "wide", "--partitions", "21")
         with self.load() as clients:

@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 from former_chart import FormerChart
-from growth import Growth
+from growth import FivePods, Growth, Voters
 from installation import Development, Manual
 from machines import DownPod, LostMachine, Throttling
 from operations import Operations
@@ -24,6 +24,8 @@ SCENARIOS: dict[str, type[Scenario]] = {
     "manual": Manual,
     "development": Development,
     "operations": Operations,
+    "voters": Voters,
+    "five-pods": FivePods,
     "growth": Growth,
     "pods": Pods,
     "authentication": Authentication,

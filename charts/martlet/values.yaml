@@ -10,7 +10,7 @@ commonLabels: {}
 # 1 for development, which cannot grow later. Otherwise at least 3.
 # Change it with `helm upgrade`: `kubectl scale` neither adds nor decommissions nodes.
 replicas: 3
-# Whether added nodes get their share of the replicas. If false, they get it in the first upgrade that sets it to true.
+# Whether added nodes get their share of the replicas and the votes. If false, they get it in the first upgrade that sets it to true.
 rebalance: true
 # Kubernetes restarts pods even while another one is down, which stops the partitions that they share. The chart refuses that unless this is true.
 # It also refuses an upgrade while `martlet cluster status --may-stop any` forbids a stop, for example because a disk is failing.

@@ -37,6 +37,7 @@ fi
 
 # Up to here, the cluster has not changed.
 prepare_access
+note_first_joiners
 each "$returning" admit
 if is_connected; then decommission "${surplus[@]}"; fi
 # That may have taken hours.

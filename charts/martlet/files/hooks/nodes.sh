@@ -58,6 +58,11 @@ admit() {
     record leaving "$(without "$(recorded leaving)" "$1")"
 }
 
+# Only the first three nodes bootstrap a new cluster. The others join it, and vote once they are added.
+note_first_joiners() {
+    [[ $(pod_count) != 0 || -n $(recorded replicas) ]] || record_also joining "$(seq 3 $((REPLICAS - 1)))"
+}
+
 nodes_without_share() { union "$(recorded joining)" | awk -v count="$REPLICAS" '$1 < count + 0'; }
 
 # The nodes that get a share of the replicas now. Other upgrades must not balance the cluster.
