@@ -1,7 +1,8 @@
 /// Finds the ``ClockCorrections`` in the readings of a clock. Pure.
 ///
 /// A clock that goes back is either behind now, or was ahead before. Only a later jump forward shows that it was behind, so until then its
-/// readings are merely suspected, which affects nothing.
+/// readings are only suspected, and delay no expiry. A downtime looks like such a jump. A restart can therefore turn the readings of a
+/// clock that was rightly set back into a correction, and what they stamped then expires late.
 package struct ClockHistory: Equatable, Sendable {
     /// What a node keeps across a restart. Times are in milliseconds since the epoch.
     package struct Saved: Equatable, Sendable {

@@ -45,16 +45,18 @@ package final class ClusterClock: Clock {
 
     /// Nil before ``resume(_:)``.
     package var history: ClockHistory? {
-        _ = read()
-        return state.withLock { $0.history }
+        state.withLock { state in
+            _ = read(&state)
+            return state.history
+        }
     }
 
     package var now: Instant { machine.now }
 
-    package var wallTime: WallTime { read().time }
+    package var wallTime: WallTime { state.withLock { read(&$0) }.time }
 
     package var confirmedWallTime: WallTime? {
-        let reading = read()
+        let reading = state.withLock { read(&$0) }
         return reading.isConfirmed ? reading.time : nil
     }
 
@@ -62,17 +64,15 @@ package final class ClusterClock: Clock {
 
     package var hasGoneBack: Bool { history?.suspectedLag != nil }
 
-    private func read() -> (time: WallTime, isConfirmed: Bool) {
-        state.withLock { state in
-            let now = machine.now
-            var time = machine.wallTime
-            if let offset = state.calibration.offset {
-                let agreed = now.nanoseconds / 1_000_000 + offset
-                if abs(time.milliseconds - agreed) > state.calibration.tolerance { time = WallTime(milliseconds: agreed) }
-            }
-            let isConfirmed = now < state.calibration.confirmedUntil
-            state.history?.note(time, isConfirmed: isConfirmed, at: now)
-            return (time, isConfirmed)
+    private func read(_ state: inout State) -> (time: WallTime, isConfirmed: Bool) {
+        let now = machine.now
+        var time = machine.wallTime
+        if let offset = state.calibration.offset {
+            let agreed = now.nanoseconds / 1_000_000 + offset
+            if abs(time.milliseconds - agreed) > state.calibration.tolerance { time = WallTime(milliseconds: agreed) }
         }
+        let isConfirmed = now < state.calibration.confirmedUntil
+        state.history?.note(time, isConfirmed: isConfirmed, at: now)
+        return (time, isConfirmed)
     }
 }

@@ -20,6 +20,9 @@ final class GroupMachine: StateMachine {
 
     func noticeOfUncleanElection() -> ByteBuffer? { shard.noticeOfUncleanElection() }
 
+    /// An offset needs no earlier entry, and a record for a group or a member that is missing changes nothing.
+    func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] { entries }
+
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { shard.beginCheckpoint(mark) }
 
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) { shard.finishCheckpoint(mark, outcome) }

@@ -109,7 +109,10 @@ package final class Node: Sendable {
         peerRequests = PeerRequests(environment, peers)
         addresses = AddressProbes(peerRequests)
         let metadata = MetadataCell()
-        environment.jobs.namePartitions { metadata.current.partitionNames(of: $0) }
+        environment.jobs.namePartitions { groups in
+            let places = metadata.current.partitions(where: groups.contains)
+            return Dictionary(places.map { ($0.record.group, $0.name) }) { first, _ in first }
+        }
         let handlers = PeerHandlers(
             environment: environment, endpoints: configuration.endpoints, cores: inboxes, replicationCores: replicationInboxes,
             addresses: addresses, sync: sync, metadata: metadata, features: features)
@@ -150,13 +153,14 @@ package final class Node: Sendable {
         do throws(JournalError) {
             let opened = try Journal.open(
                 disk: environment.disk, lane: environment.journalLane, limits: configuration.limits.journal, random: random.fork(),
-                clock: environment.clock, client: client, bridgesDamage: history.recoversAlone
+                clock: environment.clock, client: client
             ) { end in
                 do throws(StartError) { try history.review(end, hasCheckpoint: hasCheckpoint, restoredAt: restoredAt) } catch {
                     refusal = error
                 }
                 return refusal == nil
             }
+            try history.loadSalvagedEntries()
             journal = opened.journal
             hadEarlierLife = metadataCheckpoint != nil || !opened.groups.isEmpty || history.isRecovering
             recovered = RecoveredGroups(opened.groups)
@@ -283,7 +287,8 @@ package final class Node: Sendable {
             return "this node has not compared its clock with those of the other nodes yet"
         }
         // Its other listeners work, so such a node starts. But a rolling restart must not go on to the next one.
-        if isServing, let keys = problems.all.first(where: { $0.kind == .tokenKeysMissing }) { return keys.text }
+        let keyProblems = isServing ? environment.jobs.overdue(in: .tokenKeys).compactMap(\.ownProblem) : []
+        if let missing = keyProblems.first(where: { $0.kind == .tokenKeysMissing }) { return missing.text }
         if isFull || !needsLeaders { return nil }
         if !isServing, !hadEarlierLife, isBootstrapping(image) { return "the new cluster is enabling its features" }
         // An offline replica waits for the operator, and must not keep the others out of service.
@@ -343,16 +348,6 @@ private final class Counter: Sendable {
 }
 
 extension MetadataImage {
-    fileprivate func partitionNames(of groups: Set<RaftGroupID>) -> [RaftGroupID: String] {
-        var names: [RaftGroupID: String] = [:]
-        for topic in topics.values {
-            for (index, partition) in topic.partitions.enumerated() where groups.contains(partition.group) {
-                names[partition.group] = "\(topic.name)-\(index)"
-            }
-        }
-        return names
-    }
-
     /// The Raft groups that have a replica on a node, except the metadata group.
     func groups(on node: NodeID) -> [RaftGroupID] {
         coordinators.flatMap { $0.replicas.contains(node) ? $0.groups : [] }

@@ -23,7 +23,7 @@ package final class NodeCore: CoreBody {
     let brokenLinks: BrokenLinkWatch?
     let clockWatch: ClockWatch?
     let historyRepair: HistoryRepair
-    let clusterEpoch: ClusterEpoch
+    let salvageCollector: SalvageCollector
     let steering: ReplicaSteering
     let featureServices = FeatureServices()
 
@@ -50,8 +50,8 @@ package final class NodeCore: CoreBody {
         opener = ReplicaOpener(context, history: node.history, unopened: node.recovered)
         replicationStep = ReplicationStep(context.replication, peers: node.peers)
         let features = context.partitionFeatures
-        leftovers = LeftoverCleaner(context, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
-        clusterEpoch = ClusterEpoch(node)
+        leftovers = LeftoverCleaner(context, history: node.history, leaders: node.gateway.leaders, unopened: node.recovered, at: now)
+        salvageCollector = SalvageCollector(context, node: node)
         let metadata = isHome ? MetadataHost(context, node: node, opener: opener, featureServices: featureServices) : nil
         let connectionLimits = isHome ? ConnectionLimitUpdater(context, registry: node.gateway.connections) : nil
         let heartbeats = isHome ? PeerHeartbeats(context, node: node) : nil

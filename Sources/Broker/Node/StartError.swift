@@ -46,7 +46,7 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
                 + "and start this node once with --accept-data-loss [data_lost]"
         case .unreadableJournal(let evidence):
             "\(evidence). If the disk recovers, start the node again. Otherwise start it once with --accept-data-loss: it then copies "
-                + "what it lacks from the other nodes, and loses the newest records of partitions that have no other replica [data_lost]"
+                + "what it lacks from the other nodes, and loses the damaged records of partitions that have no other replica [data_lost]"
         case .retiredDirectory:
             // [directory_retired] The cluster has continued without this data directory's history. Remedy: Start the node with its newer
             // directory or an empty one. To return to the old history instead, empty the other nodes and use `--accept-data-loss` once.

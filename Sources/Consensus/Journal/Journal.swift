@@ -78,14 +78,12 @@ public final class Journal: Sendable {
     ///   - lane: where writes and syncs will run.
     ///   - random: generates the generations that invalidate bytes from earlier uses of a file. Use a different seed for each opening.
     ///   - clock: measures how long syncs take.
-    ///   - bridgesDamage: after a loss, keep the flushes that follow the damage if possible. Only for a node whose entries no other leader
-    ///     replaces, because such a replacement may be among the damaged flushes.
     ///   - review: gets the journal's end before any file changes, and returns whether to open in spite of a loss. With it, the journal
     ///     also keeps a ``DurableMark``.
     /// - Throws: ``JournalError`` if the disk fails, or if durable bytes are damaged or missing. The journal is then left unchanged.
     public static func open(
         disk: any Disk, directory: String = "journal", lane: any Lane, limits: JournalLimits, random: SeededRandom,
-        clock: (any Environment.Clock)? = nil, client: any JournalClient, bridgesDamage: Bool = false, review: ((JournalEnd) -> Bool)? = nil
+        clock: (any Environment.Clock)? = nil, client: any JournalClient, review: ((JournalEnd) -> Bool)? = nil
     ) throws(JournalError) -> (journal: Journal, groups: [RaftGroupID: RecoveredGroup]) {
         var recovery = JournalRecovery(disk: disk, directory: directory)
         let mark = review.map { _ in DurableMark(ofJournalIn: directory, on: disk) }
@@ -96,16 +94,13 @@ public final class Journal: Sendable {
         var repairs: [JournalBatch] = []
         if let loss = recovery.loss {
             guard acceptsLoss else { throw loss }
-            if bridgesDamage, let repaired = try recovery.bridgeDamage(durable: durable ?? 0) { recovery = repaired }
-            if bridgesDamage { recovery.acceptGaps() }
+            repairs = [try recovery.salvage(durable: durable ?? 0)]
         }
-        if recovery.loss != nil { repairs = [try recovery.salvage()] }
         do throws(DiskError) {
             if recovery.loss == nil { try recovery.dropUnreadableSpace() }
             if recovery.loss != nil || durable == nil { try mark?.remove() }
         } catch { throw JournalError(error) }
         let groups = try recovery.groups()
-        repairs += recovery.fillings(of: groups)
         var writer = try JournalWriter(recovery, limits: limits, random: random)
         writer.mark = mark
         if let written = try writer.write(repairs) { try writer.sync(written, clock: nil) }

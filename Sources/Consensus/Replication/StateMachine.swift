@@ -64,6 +64,11 @@ public protocol StateMachine: AnyObject {
     /// - Returns: nil if the machine need not know.
     func noticeOfUncleanElection() -> ByteBuffer?
 
+    /// Makes the entries that were salvaged from damaged journals safe to replay, before an unclean election logs them again.
+    /// - Parameter entries: all that follow the applied ones, in order. A gap in their indexes stands for lost entries.
+    /// - Returns: the entries to log. It may add and drop some, and need not number them.
+    func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry]
+
     /// Whether this replica is known to have damaged data that is not repaired yet.
     var isDamaged: Bool { get }
 
@@ -87,6 +92,9 @@ extension StateMachine {
     public func prepareToAdd(_ members: [VoterID]) -> Bool { true }
 
     public func noticeOfUncleanElection() -> ByteBuffer? { nil }
+
+    /// A machine whose entries may mean something else without their predecessors.
+    public func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] { entries.prefix(consecutiveAfter: applied) }
 
     /// A machine without records.
     public func noteSkippedEntry() {}

@@ -11,12 +11,16 @@ import Synchronization
 package final class SimulatedDisk: Disk {
     let image: Mutex<DiskImage>
     private let shortages = ShortageRecorder()
+    private let openObserver = Mutex<(@Sendable (_ path: String) -> Void)?>(nil)
 
     package convenience init(seed: UInt64, faults: DiskFaults = .none) {
         self.init(DiskImage(faults: faults, random: SeededRandom(seed: seed)))
     }
 
     private init(_ image: DiskImage) { self.image = Mutex(image) }
+
+    /// Calls `observer` before each file is opened, so that a test can look at a node while the call hangs.
+    package func beforeOpening(_ observer: (@Sendable (_ path: String) -> Void)?) { openObserver.withLock { $0 = observer } }
 
     // MARK: Disk
 
@@ -37,6 +41,7 @@ package final class SimulatedDisk: Disk {
     }
 
     package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        openObserver.withLock { $0 }?(path)
         try requireResources("open", path, opens: true, creates: mode == .create)
         let writable = if case .read = mode { false } else { true }
         if hasRestrictions {

@@ -118,4 +118,4 @@ def test_a_single_node_needs_consent_to_serve_a_partition_without_a_damaged_reco
     assert node.says("vote again") and node.stop() == 0
     node.arguments.pop()
     node.start()
-    expect(node, [*VALUES[:3], b"late"])
+    expect(node, [*VALUES[:3], *VALUES[4:], b"late"])

@@ -122,8 +122,65 @@ def test_a_single_node_keeps_the_journal_after_a_bad_block_with_consent(new_node
     expect_stop(node, "--accept-data-loss")
     start_with_consent(node)
     expect(node.address, [*VALUES, b"only in the journal"])
-    [kept] = until("the damaged file is kept", lambda: list(data(node).glob("forgotten/*/journal.damaged/*")))
+    [kept] = until("the damaged file is kept", lambda: list(data(node).glob("forgotten/*/journal.damaged/*.journal")))
     assert kept.read_bytes() == before
+
+
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_a_recovery_keeps_the_records_after_the_damage_in_every_journal(new_cluster: Callable[..., Cluster], replicas: int) -> None:
+    cluster = new_cluster()
+    with Wire(cluster.host, cluster.port) as wire:
+        assert wire.create_topic("t", replicas=replicas) == 0
+    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
+    values = VALUES[:6]
+    holders = cluster.nodes if replicas == 3 else [cluster.leader("t", 0)]
+    journals = [next(data(node).glob("journal/*.journal")) for node in holders]
+    for value in values:
+        write(cluster.address, [value])
+        until("all replicas have the record", lambda: all(value in path.read_bytes() for path in journals))  # noqa: B023
+    for node in holders:
+        node.kill()
+    for number, path in enumerate(journals):
+        for value in (values[number], values[4]):
+            flip(path, path.read_bytes().index(value))
+    for node in holders:
+        node.launch()
+    assert holders[0].says("martlet cluster recover --execute")
+    assert "recovered" in holders[0].martlet("cluster", "recover", "--execute", bootstrap=cluster.address)
+    wait_for_healthy_status(holders[0])
+    write(cluster.address, [b"late"])
+    expect(cluster.address, [*values[0 if replicas == 3 else 1 : 4], values[5], b"late"])
+
+
+@pytest.mark.parametrize("name", ["lock", "replay.crashes"])
+def test_the_files_of_the_process_need_no_backup(new_node: NewNode, name: str) -> None:
+    """These rows of the table are not on a simulated disk. Nodes do not share the files, so one node stands for a cluster."""
+    node = new_node()
+    fill(node)
+    path = data(node) / name
+    # A note of one crash, and a part of a second.
+    notes = struct.pack("=4Q", 4096, 1, 30, 1) + b"torn"
+    for fault in ("missing", "flipped bit", "bad block", "cannot be opened"):
+        node.kill()
+        node.environment.clear()
+        path.write_bytes(notes)
+        if fault == "flipped bit":
+            flip(path, 23)
+        elif fault == "bad block":
+            break_block(node, path, 0)
+        else:
+            path.unlink()
+        if fault == "cannot be opened":
+            # Permissions do not stop root.
+            path.mkdir()
+            if name == "lock":
+                node.launch()
+                expect_stop(node, "lock")
+                path.rmdir()
+        node.start()
+        expect(node.address, VALUES)
+        wait_for_healthy_status(node)
+    assert name == "lock" or node.says("cannot record which entry crashes it")
 
 
 def test_a_cluster_repairs_journals_and_identities_and_names_the_node_that_rebuilds_a_manifest(new_cluster: Callable[..., Cluster]) -> None:

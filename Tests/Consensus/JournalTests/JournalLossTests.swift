@@ -60,6 +60,43 @@ import Testing
         #expect(try open(disk.crash()) == ("intact", file))
     }
 
+    private func salvaged(_ disk: SimulatedDisk) throws -> [UInt64] {
+        try DamagedJournal(on: disk).salvagedEntries()[Self.group]?.map(\.index.rawValue) ?? []
+    }
+
+    @Test func aDamagedByteCostsAtMostTheEntriesOfItsRecord() throws {
+        for offset in 0..<3 * Self.flushBytes {
+            let disk = SimulatedDisk(seed: 1)
+            try open(disk, appending: 3)
+            disk.damage(Self.first, at: offset, xor: 0x10)
+            let kept = try open(disk).entries
+            let isInHeader = offset % Self.flushBytes < 64
+            #expect(try salvaged(disk.crash()) == Array(UInt64(kept + (isInHeader ? 1 : 2))..<4), "byte \(offset)")
+        }
+    }
+
+    @Test(arguments: 1...3) func theEntriesAfterAMissingFileAreSalvaged(file: UInt64) throws {
+        let disk = SimulatedDisk(seed: 1)
+        try open(disk, appending: 3, segmentBytes: Self.flushBytes)
+        try disk.remove("journal/0000000000000000000\(file).journal")
+        try open(disk)
+        #expect(try salvaged(disk) == Array(file + 1..<4))
+    }
+
+    @Test func aPowerLossDuringTheRepairCostsNoSalvagedEntry() throws {
+        var interrupted = 0
+        for changes in 0..<40 {
+            let disk = SimulatedDisk(seed: UInt64(changes))
+            try open(disk, appending: 4)
+            disk.damage(Self.first, at: Self.flushBytes + 100, xor: 0x10)
+            disk.stop(afterChanges: changes)
+            do { try open(disk) } catch is JournalError { interrupted += 1 }
+            let restarted = disk.crash()
+            #expect(try open(restarted).entries == 1 && salvaged(restarted) == [3, 4], "after \(changes) changes")
+        }
+        #expect((5..<40).contains(interrupted))
+    }
+
     @Test func aPowerLossIsNeverTakenForALoss() throws {
         var ends: Set<String> = []
         for seed in 0..<300 {

@@ -197,6 +197,24 @@ import Testing
         #expect(try mirror.node.environment.disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
     }
 
+    @Test func divergedRecordsCountAsSavedOnlyOnceTheirFileCanBeWritten() throws {
+        for _ in 0..<3 { try source.append(batch(2)) }
+        try mirror.enter(.copying)
+        let disk = mirror.node.environment.simulatedDisk
+        try disk.createDirectory("diverged")
+        disk.faults.unwritable = ["diverged"]
+        let lost = source.log.removeLast().bytes
+        source.elect(epoch: 41)
+        for _ in 0..<3 { try source.append(batch(2, of: "other")) }
+        try mirror.run(for: .seconds(2))
+        let report = try mirror.report
+        #expect(report.savedFile == nil && report.endOffset == 6 && report.trouble?.contains("permission denied") == true, "\(report)")
+        disk.faults.unwritable = []
+        try mirror.run(for: .seconds(35))
+        let path = try #require(try mirror.report.savedFile?.split(separator: " ").first)
+        #expect(try disk.contents(String(path), max: 1000) == Array(lost.readableBytesView))
+    }
+
     @Test(arguments: [false, true]) func recordsThatTheSourceLosesBeforeTheCopyDoNotBlockThePromotion(keepsEpoch: Bool) throws {
         for _ in 0..<10 { try source.append(batch(10)) }
         mirror.settings.bytesPerSecond = 100

@@ -1,5 +1,6 @@
 import Environment
 import NIOSSL
+import Synchronization
 import Testing
 
 @testable import TransportSecurity
@@ -9,12 +10,27 @@ import Testing
     private let policy = TLSPolicy(peerCertificate: .required)
     private let now = WallTime(milliseconds: 1_800_000_000_000)
 
-    init() throws { folder = try CertificateFolder() }
+    private let clock = PollClock()
+    private let watch: JobWatch
+    private let reporter: ReloadReporter
+
+    private final class PollClock: Environment.Clock {
+        let time = Mutex(Instant.origin)
+        var now: Instant { time.withLock { $0 } }
+        var wallTime: WallTime { WallTime(milliseconds: 0) }
+    }
+
+    init() throws {
+        folder = try CertificateFolder()
+        watch = JobWatch(.fileReload, patience: ReloadReporter.patience, clock: clock)
+        reporter = ReloadReporter(watch)
+    }
 
     /// Looks at the files once, and says what the log was told.
     private func refresh(_ contexts: TLSContexts, always: Bool = false, days: Int64 = 0) -> [String] {
         var lines: [String] = []
-        contexts.refresh(always: always, at: WallTime(milliseconds: now.milliseconds + days * CertificateExpiry.day)) {
+        clock.time.withLock { $0 = $0 + .seconds(1) }
+        _ = reporter.refresh(contexts, always: always, at: WallTime(milliseconds: now.milliseconds + days * CertificateExpiry.day)) {
             lines.append("\($0): \($1)")
         }
         return lines
@@ -39,14 +55,16 @@ import Testing
         let old = try String(contentsOfFile: folder.file("node-1.key"), encoding: .utf8)
         let other = try String(contentsOfFile: folder.file("client.key"), encoding: .utf8)
         try folder.write(other, to: "node-1.key")
-        #expect(refresh(contexts).isEmpty, "the certificate may be on its way")
+        #expect(refresh(contexts).isEmpty && watch.overdue.isEmpty, "the certificate may be on its way")
         let lines = refresh(contexts)
         #expect(lines.count == 1 && lines[0].contains("is not the key of the certificate in"), "it did not come: \(lines)")
         #expect(refresh(contexts).isEmpty, "told once")
+        #expect(watch.overdue.map(\.ownProblem?.kind) == [.reloadFailed])
         #expect(contexts[policy] === first, "the old stays in use")
         #expect(refresh(contexts, always: true).count == 1, "who asks is told")
         try folder.write(old, to: "node-1.key")
         #expect(refresh(contexts).first?.hasPrefix("info: ") ?? false)
+        #expect(watch.overdue.isEmpty)
     }
 
     @Test func everySuiteCanBeChosen() throws {

@@ -14,12 +14,11 @@ import Testing
         let renewed = try chain()
         #expect(renewed != first)
         try folder.issue(usage: "serverAuth")
-        var errors: [String] = []
         for _ in 0..<12 {
             #expect(try chain() == renewed)
-            dialler.refresh(always: false, at: TLSTrial.now) { level, text in if level == .error { errors.append(text) } }
+            let problem = dialler.refresh(always: false, at: TLSTrial.now) { _, _ in }
+            #expect(problem?.text.contains("lacks the extended key usage clientAuth") == true)
         }
-        #expect(errors.map { $0.contains("lacks the extended key usage clientAuth") } == [true])
         #expect(try dialler.current.get().configuration.applicationProtocols == ["h2"])
     }
 

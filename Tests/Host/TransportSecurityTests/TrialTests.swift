@@ -14,10 +14,7 @@ import Testing
 
     init() throws { folder = try CertificateFolder() }
 
-    /// The problem after enough polls to report one.
-    private func problem(_ contexts: TLSContexts, polls: Int = 2) -> NodeProblem? {
-        (0..<polls).map { _ in contexts.refresh(always: false, at: TLSTrial.now) { _, _ in } }.last ?? nil
-    }
+    private func problem(_ contexts: TLSContexts) -> NodeProblem? { contexts.refresh(always: false, at: TLSTrial.now) { _, _ in } }
 
     /// Expects that a change is not adopted in any role, that the problem has the text, and that the remedy works.
     private func expectRejected(_ roles: [TLSRole], _ text: String, after change: () throws -> Void) throws {
@@ -29,7 +26,7 @@ import Testing
         #expect(found.kind == .reloadFailed && found.text.contains(text), "\(found.text)")
         #expect(contexts.generation == 0)
         try folder.shell("cp saved/* .")
-        #expect(problem(contexts, polls: 1) == nil)
+        #expect(problem(contexts) == nil)
     }
 
     private func expectAdopted(_ roles: [TLSRole], after change: () throws -> Void) throws {

@@ -14,7 +14,7 @@ package final class JobWatch: Sendable {
         var problem: NodeProblem?
     }
 
-    private let job: Job
+    let job: Job
     private let patience: Duration
     private let clock: any Clock
     private let describe: Describe
@@ -42,6 +42,12 @@ package final class JobWatch: Sendable {
     package func noteWork(on subject: JobSubject, since: Instant? = nil) {
         let now = clock.now
         pending.withLock { $0[subject] = $0[subject] ?? Pending(since: since ?? now) }
+    }
+
+    /// A long attempt has taken a step, so the subject's time starts again.
+    package func noteProgress(on subject: JobSubject) {
+        let now = clock.now
+        pending.withLock { $0[subject] = Pending(since: now) }
     }
 
     /// An attempt has failed, so the subject still has work.
@@ -75,15 +81,20 @@ package final class JobWatch: Sendable {
         return failed.compactMap { if case .group(let group) = $0 { group } else { nil } }.sorted()
     }
 
+    package func isOverdue(_ subject: JobSubject) -> Bool {
+        let now = clock.now
+        return pending.withLock { $0[subject].map { now - $0.since >= patience } ?? false }
+    }
+
     /// Those with an error come first, because they explain the others.
     package var overdue: [OverdueJob] {
         let now = clock.now
         return pending.withLock { $0.filter { now - $0.value.since >= patience } }
             .sorted { ($0.value.cause == nil ? 1 : 0, $0.key) < ($1.value.cause == nil ? 1 : 0, $1.key) }
             .map { subject, pending in
-                OverdueJob(job: job, subject: subject, age: now - pending.since, cause: pending.cause) { [describe] name in
-                    pending.problem ?? describe(name, pending.cause)
-                }
+                OverdueJob(
+                    job: job, subject: subject, age: now - pending.since, cause: pending.cause, ownProblem: pending.problem,
+                    describe: describe)
             }
     }
 }
@@ -96,8 +107,12 @@ package struct OverdueJob: Sendable {
     package let age: Duration
     /// The last error; nil if no attempt has ended.
     package let cause: String?
-    /// Takes the subject's name.
-    package let problem: @Sendable (String) -> NodeProblem
+    /// For a failure that has its own code or remedy.
+    package let ownProblem: NodeProblem?
+    let describe: JobWatch.Describe
+
+    /// - Parameter name: that of the subject.
+    package func problem(_ name: String) -> NodeProblem { ownProblem ?? describe(name, cause) }
 }
 
 extension NodeEnvironment {

@@ -29,6 +29,10 @@ public final class RecurringJobs: Sendable {
 
     package var overdue: [OverdueJob] { Array(overdueByWatch.joined()) }
 
+    package func overdue(in job: Job) -> [OverdueJob] {
+        members.withLock { $0.compactMap(\.watch) }.filter { $0.job == job }.flatMap(\.overdue)
+    }
+
     /// The subjects as an operator knows them, in the same order.
     package func names(of subjects: [JobSubject]) -> [String] {
         let groups = Set(subjects.compactMap { if case .group(let group) = $0, group.isPartition { group } else { nil } })

@@ -120,19 +120,16 @@ package final class NodeHealth: Sendable {
 
     package func compactionFailures(_ image: MetadataImage) -> [DescribeClusterResponse.CompactionTrouble] {
         var causes: [RaftGroupID: String] = [:]
-        for overdue in environment.jobs.overdue.filter({ $0.job == .compaction }).prefix(Self.compactionFailuresMax) {
-            if case .group(let group) = overdue.subject { causes[group] = overdue.cause }
+        for overdue in environment.jobs.overdue(in: .compaction).prefix(Self.compactionFailuresMax) {
+            guard case .group(let group) = overdue.subject else { continue }
+            causes[group] = overdue.cause ?? "it has made no progress for \(overdue.age.milliseconds / 1000) s, so the disk may hang"
         }
         guard !causes.isEmpty else { return [] }
-        return image.topicNamesInOrder.flatMap { name in
-            (image.topics[name]?.partitions ?? []).enumerated().compactMap { index, partition in
-                causes[partition.group].map { cause in
-                    .with {
-                        $0.topic = name
-                        $0.partition = Int32(index)
-                        $0.cause = cause
-                    }
-                }
+        return image.partitions { causes[$0] != nil }.map { partition in
+            .with {
+                $0.topic = partition.topic
+                $0.partition = partition.index
+                $0.cause = causes[partition.record.group] ?? ""
             }
         }
     }

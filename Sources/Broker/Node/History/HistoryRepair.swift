@@ -78,6 +78,8 @@ final class HistoryRepair: CoreService {
         let awaitsClosed = !context.replication.closedReplicas.isEmpty && !history.recoversAlone
         guard remaining.isEmpty, handled.opened == losses, handled.recovered != losses, !awaitsClosed else { return }
         handled.recovered = losses
+        // A replica that is still closed needs its entries when it opens.
+        history.salvaged.forget { context.owns($0) && !node.recovered.contains($0) }
         history.noteRecovered(core: context.index, from: losses)
     }
 
@@ -91,6 +93,9 @@ final class HistoryRepair: CoreService {
         handled.metadata = losses
         let next = controller.image.nextGroup
         history.noteMetadataCaughtUp(nextPartition: next)
+        do throws(DiskError) { try history.salvaged.forgetPartitions(from: next, on: context.environment.disk) } catch {
+            return context.environment.crash("the entries of lost topics cannot be discarded: \(error)")
+        }
         // Each core gets this after the metadata's earlier changes, and before its later ones.
         for inbox in node.inboxes {
             inbox.post { core in
@@ -104,7 +109,8 @@ final class HistoryRepair: CoreService {
     private func recover(_ groups: [RaftGroupID]) {
         for group in groups where quarantine.verdict(of: group) == .needsRecovery {
             let known = context.replication.replica(group)?.term ?? .zero
-            context.replication.refound(group, after: Term(afterLossAt: context.environment.clock.wallTime, known: known))
+            let term = Term(afterLossAt: context.environment.clock.wallTime, known: known)
+            context.replication.refound(group, after: term, salvaged: [history.salvaged[group]])
         }
     }
 
@@ -138,6 +144,8 @@ final class HistoryRepair: CoreService {
             }
         return NodeProblem(.lostHistory, "the node \(cause), and \(groups.count) of its replicas do not vote yet", remedy: remedy)
     }
+
+    func respond(to call: SalvagedEntriesCall) -> [LogEntry] { history.salvaged.page(of: call.group, after: call.after) }
 
     /// This core's part of the response to a node that is in quarantine.
     func respond(to call: ReplicaHistoriesCall) -> [ReplicaHistory] {

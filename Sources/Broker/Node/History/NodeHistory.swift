@@ -17,6 +17,7 @@ package final class NodeHistory: Sendable {
     }
 
     package let ledger: LedgerStore
+    let salvaged = SalvagedEntries()
     private let hasPeers: Bool
     private let hasOneFounder: Bool
     private let acceptsDataLoss: Bool
@@ -90,6 +91,12 @@ package final class NodeHistory: Sendable {
             ledger.update { if $0.isWitnessed, hasPeers { $0.loss = max($0.loss, .suspected) } }
         }
         if isRecovering { beginRecovery { _ in } }
+    }
+
+    /// Call it when the journal is open. Blocks.
+    func loadSalvagedEntries() throws(JournalError) {
+        guard isRecovering else { return }
+        for (group, entries) in try DamagedJournal(on: environment.disk).salvagedEntries() { salvaged.add(entries, of: group) }
     }
 
     /// Records that synced data is gone. The caller puts the open replicas into quarantine.

@@ -39,7 +39,12 @@ struct PeerHandlers: Sendable {
         table.add(HighestTermsCall.self, members) { call, _, respond in
             home.post { core in respond(call.groups.map(core.context.liveCluster.highestTerm)) }
         }
-        table.add(RefoundGroup.self, members) { request, _ in refoundGroup(request) }
+        table.add(RefoundGroup.self, members) { request, _ in
+            cores[owner(of: request.group)].post { $0.salvageCollector.refound(request.group, after: request.after) }
+        }
+        table.add(SalvagedEntriesCall.self, members) { call, _, respond in
+            cores[owner(of: call.group)].post { respond($0.historyRepair.respond(to: call)) }
+        }
         table.add(HistoryReport.self) { report, peer in home.post { $0.historyExchange?.receive(report, from: peer) } }
         table.add(ReplicaHistoriesCall.self, members) { call, _, respond in
             gather(from: cores, { $0.historyRepair.respond(to: call) }, done: { respond($0.flatMap { $0 }) })
@@ -110,14 +115,6 @@ struct PeerHandlers: Sendable {
     private func findLedGroups(_ call: LedGroupsCall, respond: @escaping Respond<LedGroupsCall>) {
         if call.electsPreferred { for core in cores { core.post { $0.steering.electPreferredLeaders(of: call.groups) } } }
         gather(from: replicationCores, { core in call.groups.filter(core.isLed) }, done: { respond($0.flatMap { $0 }) })
-    }
-
-    private func refoundGroup(_ request: RefoundGroup) {
-        cores[owner(of: request.group)].post { core in
-            guard let replica = core.replication.replica(request.group), replica.leader == nil else { return }
-            core.clusterEpoch.begin(replacing: replica.configuration)
-            core.replication.refound(request.group, after: request.after)
-        }
     }
 
     private func noteLaggingReplicas(_ report: LaggingReplicasReport, from peer: NodeID) {

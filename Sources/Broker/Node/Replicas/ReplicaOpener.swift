@@ -36,7 +36,11 @@ final class ReplicaOpener {
 
     /// Nil if this core has no replica of the group. A replica that is only on disk counts, so that no recovery takes it for lost.
     func memberReport(of group: RaftGroupID) -> MemberReport? {
-        if let report = context.replication.memberReport(of: group) { return report }
+        if var report = context.replication.memberReport(of: group) {
+            // A recovery does not restart this group empty. Without a term, the replica still ranks below all that have a log.
+            if report.last == .zero, let last = history.salvaged[group].last { report.last = LogPosition(index: last.index, term: .zero) }
+            return report
+        }
         guard context.owns(group), let journaled = unopened.peek(group) else { return nil }
         var report = MemberReport(group: group, member: context.replication.voter, voters: [], last: journaled.last, isLed: false)
         report.isOpening = true
@@ -89,6 +93,8 @@ final class ReplicaOpener {
         var entries = continues ? journaled.entries.filter { $0.index > mark.index } : []
         if continues, let lost = journaled.unreadable.first(where: { $0.index > mark.index }) {
             try history.noteLostEntry(lost.index, of: group, because: lost.reason, last: journaled.last)
+            let unreadable = Set(journaled.unreadable.map(\.index))
+            history.salvaged.add(entries.filter { $0.index > lost.index && !unreadable.contains($0.index) }, of: group)
             entries.removeAll { $0.index >= lost.index }
         }
         var hardState = journaled.hardState ?? .initial

@@ -42,16 +42,11 @@ final class HealthWatch: CoreService {
     private static func moves(_ replication: ReplicationCore, _ gateway: GatewayCore) -> [MoveWatch.Move] {
         let image = gateway.metadata
         guard !image.moves.isEmpty else { return [] }
-        var moves: [MoveWatch.Move] = []
-        for topic in image.topics.values {
-            for (index, partition) in topic.partitions.enumerated() where gateway.shared.owner(of: partition.group) == gateway.runtime.index
-            {
-                guard let before = image.moves[partition.group] else { continue }
-                moves.append(
-                    MoveWatch.Move(
-                        group: partition.group, name: "\(topic.name)-\(index)", from: before, to: partition.replicas,
-                        snapshot: replication.snapshotProgress(of: partition.group)))
-            }
+        let moves = image.partitions { image.moves[$0] != nil && gateway.shared.owner(of: $0) == gateway.runtime.index }.map { partition in
+            let group = partition.record.group
+            return MoveWatch.Move(
+                group: group, name: partition.name, from: image.moves[group] ?? [], to: partition.record.replicas,
+                snapshot: replication.snapshotProgress(of: group))
         }
         return moves.sorted { $0.group < $1.group }
     }

@@ -13,13 +13,15 @@ final class LeftoverCleaner: CoreService {
     }
 
     private let context: CoreContext
+    private let history: NodeHistory
     private let leaders: LeaderTable
     private let unopened: RecoveredGroups
     private var state: State
     private var moved = MovedPartitionFiles()
 
-    init(_ context: CoreContext, leaders: LeaderTable, unopened: RecoveredGroups, at now: Instant) {
+    init(_ context: CoreContext, history: NodeHistory, leaders: LeaderTable, unopened: RecoveredGroups, at now: Instant) {
         self.context = context
+        self.history = history
         self.leaders = leaders
         self.unopened = unopened
         state = .waiting(until: now + LogRetention.roundInterval)
@@ -58,7 +60,7 @@ final class LeftoverCleaner: CoreService {
     /// Discards the partitions that are in the journal or on the disk, but no longer in the metadata.
     ///
     /// Raft groups are numbered in the order of their creation. One below the next number that belongs to no topic was deleted. One at or
-    /// above that number may still appear in the metadata.
+    /// above that number may still appear in the metadata. After a gap in the metadata's log, its creation may be lost instead.
     private func discardLeftovers(_ image: MetadataImage) {
         let alive = Set(image.topics.values.flatMap { $0.partitions.map(\.group) })
         func isGone(_ group: RaftGroupID) -> Bool {
@@ -70,6 +72,7 @@ final class LeftoverCleaner: CoreService {
         moved.suspects = Set(onDisk.filter { context.owns($0) && alive.contains($0) && context.replication.replica($0) == nil }).sorted()
         let gone = Set((unopened.ids + onDisk).filter(isGone)).sorted()
         guard !gone.isEmpty else { return }
+        if history.lossCount > 0, image.hasHadUncleanElection { return setAside(gone.filter { !context.replication.leaving.contains($0) }) }
         context.environment.log(.info, "removing the leftover files of \(gone.count) deleted partitions")
         for group in gone { discard(group) }
     }
@@ -79,10 +82,16 @@ final class LeftoverCleaner: CoreService {
 
     /// Moves away the partitions that the metadata has forgotten in a loss of history. New topics get their Raft group ids.
     func setAsidePartitions(from next: RaftGroupID) {
+        let known = Set(unopened.ids + groupsOnDisk()).sorted()
+        setAside(known.filter { $0.isPartition && $0 >= next && context.owns($0) && context.replication.replica($0) == nil })
+        // The next start would take the others for deleted.
+        if context.gateway.metadata.hasHadUncleanElection { discardLeftovers(context.gateway.metadata) }
+    }
+
+    private func setAside(_ groups: [RaftGroupID]) {
         let disk = context.environment.disk
         let target = Self.forgottenDirectory(at: context.environment.clock.wallTime)
-        for group in Set(unopened.ids + groupsOnDisk()).sorted()
-        where group.isPartition && group >= next && context.owns(group) && context.replication.replica(group) == nil {
+        for group in groups {
             _ = unopened.take(group)
             context.replication.discard(group) {}
             let directory = PartitionHost.directory(of: group)

@@ -12,15 +12,20 @@ final class LogCompactor: CoreService {
         case compacting
     }
 
+    /// The longest step is the sync of a new segment.
+    private static let stepMax: Duration = .seconds(300)
+
     private let context: CoreContext
     private let watch: JobWatch
+    private let steps: JobWatch
     private let featureServices: FeatureServices
     private var state: State
 
     init(_ context: CoreContext, featureServices: FeatureServices, at now: Instant) {
         self.context = context
-        // A pass may take hours, so only its failure counts.
+        // A pass may take hours, so what counts is its failure, or a step that hangs.
         watch = context.environment.watch(.compaction, patience: .zero)
+        steps = context.environment.watch(.compaction, patience: Self.stepMax)
         self.featureServices = featureServices
         state = .waiting(until: now)
     }
@@ -50,7 +55,7 @@ final class LogCompactor: CoreService {
         state = .compacting
         let compactor = partition.compactor
         let group = partition.group
-        compactor.compact(at: wall, budget) { [weak self] in
+        compactor.compact(at: wall, budget, timing: steps) { [weak self] in
             guard let self else { return }
             // Continue soon, unless this pass failed. The pause leaves the disk to the journal, whose syncs are slower during a pass.
             let end = context.environment.clock.now

@@ -108,6 +108,7 @@ final class LogRetention: CoreService {
     private func visit(_ groups: ArraySlice<RaftGroupID>, isRound: Bool, isRetention: Bool) {
         let wall = context.environment.clock.wallTime
         let confirmed = context.environment.clock.confirmedWallTime
+        let corrections = context.environment.clock.corrections
         let now = context.environment.clock.now
         // On a full disk, retention runs in every round, because writes are rejected until it frees space.
         let isPressed = isRound && !context.replication.hasSpaceForRecords
@@ -122,7 +123,7 @@ final class LogRetention: CoreService {
         var withFiles: [RaftGroupID] = []
         for group in groups {
             guard let partition = context.engine.partition(group) else { continue }
-            if isRetention || isEager { partition.retention.enforce(at: confirmed, isPressed: isPressed, reportingTo: watch) }
+            if isRetention || isEager { partition.retention.enforce(at: confirmed, corrections, isPressed: isPressed, reportingTo: watch) }
             if isNearlyFull { for observer in featureServices.observers { observer.freeSpace(of: partition, at: wall) } }
             if isRound || nextExpiry != nil { partition.producers.expire(silentFor: expiration) }
             if isRound {

@@ -40,6 +40,7 @@ package let allPeerRequests: [any PeerRequest.Type] = [
     RegistryChangeReport.self,  // 192
     HistoryReport.self,  // 200
     ReplicaHistoriesCall.self,  // 201
+    SalvagedEntriesCall.self,  // 202
     ShareStateCall.self,  // 210
     DeadLettersCall.self,  // 211
     ShareStartsCall.self,  // 212

@@ -2,7 +2,8 @@
 
 package import Coordination
 package import Environment
-import Raft
+import NIOCore
+package import Raft
 package import Replication
 
 /// How far a node's journal was durable. Nodes also store this layout on disk.
@@ -103,6 +104,77 @@ package struct ReplicaHistoriesCall: PeerCall {
     package func write(to writer: inout EntryWriter) {
         self.sender.write(to: &writer)
         self.groups.write(to: &writer)
+    }
+}
+
+/// Requests the entries of a Raft group that a node has salvaged from its damaged journal, for an unclean election. The response has the
+/// next few, and none after the last.
+package struct SalvagedEntriesCall: PeerCall {
+    package static let kind: UInt8 = 202
+    package typealias Response = [LogEntry]
+    package typealias ResponseEncoding = OwnEncoding<Response>
+    package static let responseRepeatsKind = true
+    package static let failsWithNode = true
+
+    package var group: RaftGroupID
+    package var after: LogIndex
+
+    package init(group: RaftGroupID, after: LogIndex) {
+        self.group = group
+        self.after = after
+    }
+
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let group = try RaftGroupID(from: &reader)
+        let after = try LogIndex(from: &reader)
+        self.init(group: group, after: after)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.group.write(to: &writer)
+        self.after.write(to: &writer)
+    }
+}
+
+extension LogEntry: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        let index = try LogIndex(from: &reader)
+        let term = try Term(from: &reader)
+        let kind = try LogEntry.Kind(from: &reader)
+        let payload = try ByteBuffer(from: &reader)
+        self.init(index: index, term: term, kind: kind, payload: payload)
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        self.index.write(to: &writer)
+        self.term.write(to: &writer)
+        self.kind.write(to: &writer)
+        self.payload.write(to: &writer)
+    }
+}
+
+extension LogEntry.Kind: PeerValue {
+    package init(from reader: inout EntryReader) throws(EntryCodingError) {
+        switch try reader.int(UInt8.self) {
+        case 0:
+            self = .empty
+        case 1:
+            self = .normal
+        case 2:
+            self = .configuration
+        case let number: throw EntryCodingError(unknownKind: number, of: "a log entry")
+        }
+    }
+
+    package func write(to writer: inout EntryWriter) {
+        switch self {
+        case .empty:
+            writer.int(UInt8(0))
+        case .normal:
+            writer.int(UInt8(1))
+        case .configuration:
+            writer.int(UInt8(2))
+        }
     }
 }
 

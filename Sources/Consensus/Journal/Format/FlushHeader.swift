@@ -42,6 +42,9 @@ struct FlushHeader: Equatable, Sendable {
         target.store(checksum.value, at: 4)
     }
 
+    /// Reads this one field, and validates nothing.
+    static func generation(in source: UnsafeRawBufferPointer) -> UInt64 { source.integer(at: 32) }
+
     enum Fault: Error, Equatable, Sendable {
         /// No flush was written here, or it was destroyed. Only later flushes can show which.
         case notAHeader
@@ -60,7 +63,7 @@ struct FlushHeader: Equatable, Sendable {
         records = source.integer(at: 12)
         length = source.integer(at: 16)
         sequence = source.integer(at: 24)
-        generation = source.integer(at: 32)
+        generation = Self.generation(in: source)
         durableSegment = source.integer(at: 40)
         durableEnd = source.integer(at: 48)
         oldestSegment = source.integer(at: 56)

@@ -82,6 +82,19 @@ struct JournalRecordView {
         }
     }
 
+    /// Nil unless an intact record of one of these generations begins here. `source` must have the bytes of a record header.
+    init?(ifIntact source: UnsafeRawBufferPointer, generations: [UInt64], segment: UInt64, position: Int64) {
+        // This spares most positions the checksum.
+        guard source[9] == RecordFormat.version, RecordFormat.Kind(rawValue: source[8]) != nil else { return nil }
+        for generation in generations {
+            do throws(Fault) {
+                self = try JournalRecordView(source, generation: generation, segment: segment, position: position)
+                return
+            } catch { continue }
+        }
+        return nil
+    }
+
     private func linkedRange() throws(Fault) -> LinkedRange {
         var references: [EntryReference?] = []
         forEachEntry {

@@ -22,27 +22,6 @@ public struct JournalEnd: Sendable {
 }
 
 extension JournalRecovery {
-    /// Gives up only the damaged flushes, if the gaps that this leaves in the groups' logs can be filled.
-    /// - Returns: the recovery of the repaired journal; nil if nothing was changed.
-    func bridgeDamage(durable: UInt64) throws(JournalError) -> JournalRecovery? {
-        var trial = JournalRecovery(disk: disk, directory: directory)
-        try trial.scan(durable: durable, skipsDamage: true)
-        guard trial.loss == nil || trial.hasOnlyFillableGaps, !trial.skipped.isEmpty else { return nil }
-        do throws(DiskError) {
-            for segment in Set(trial.skipped.map(\.segment)).sorted() {
-                try DamagedJournal(of: directory, on: disk).keep(path(segment), segment: segment, willBeReplaced: true)
-                var bytes = try disk.readableBytes(of: path(segment))
-                bytes.withUnsafeMutableBytes { file in
-                    for span in trial.skipped where span.segment == segment { span.fill(file) }
-                }
-                try disk.replace(path(segment), with: bytes)
-            }
-        } catch { throw JournalError(error) }
-        var repaired = JournalRecovery(disk: disk, directory: directory)
-        try repaired.scan(durable: durable)
-        return repaired
-    }
-
     /// Moves everything from the damage on aside. Newer files go first, so that an interruption leaves no gap.
     func cutAtDamage() throws(DiskError) {
         let kept = DamagedJournal(of: directory, on: disk)
@@ -75,8 +54,8 @@ extension Disk {
 
 /// The files of a journal from its damage on. They may hold the only copy of a record, so they stay until the node has recovered.
 public struct DamagedJournal {
-    private let disk: any Disk
-    private let directory: String
+    let disk: any Disk
+    let directory: String
 
     public init(of journal: String = "journal", on disk: any Disk) {
         self.disk = disk

@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Raft
 
-/// Reads the journal at startup. ``scan(durable:skipsDamage:)`` and ``groups()`` modify no file.
+/// Reads the journal at startup. ``scan(durable:)`` and ``groups()`` modify no file.
 struct JournalRecovery {
     let disk: any Disk
     let directory: String
@@ -23,12 +23,8 @@ struct JournalRecovery {
     private(set) var isTorn = false
     /// The first block of the last segment that the device cannot read.
     private(set) var unreadableInTail: Int64?
-    /// The damage that the scan has skipped.
-    private(set) var skipped: [DamagedSpan] = []
     /// The first proof that synced data is damaged or missing.
     private(set) var loss: JournalError?
-    /// Whether empty entries take the place of the missing ones. See ``acceptGaps()``.
-    private var fillsGaps = false
 
     init(disk: any Disk, directory: String) {
         self.disk = disk
@@ -39,10 +35,8 @@ struct JournalRecovery {
     func path(_ segment: UInt64) -> String { directory + "/" + SegmentName.segment(segment) }
 
     /// First pass: validates and indexes every record of every segment. Finds the end of the log, which is before any damage.
-    /// - Parameters:
-    ///   - durable: a flush that is known to have been synced.
-    ///   - skipsDamage: continue after each ``DamagedSpan``.
-    mutating func scan(durable: UInt64, skipsDamage: Bool = false) throws(JournalError) {
+    /// - Parameter durable: a flush that is known to have been synced.
+    mutating func scan(durable: UInt64) throws(JournalError) {
         let numbers = try list()
         var expected: UInt64?
         var oldestNeeded: UInt64 = 0
@@ -52,10 +46,9 @@ struct JournalRecovery {
         for (place, number) in numbers.enumerated() {
             var segment = try self.segment(number, expected: expected)
             index.begin(segment: number)
-            var stop = try read(&segment, from: 0)
-            while skipsDamage, let span = try segment.skipDamage(at: stop.position) {
-                skipped.append(span)
-                stop = try read(&segment, from: span.bytes.upperBound)
+            let stop = try segment.run { found, end in
+                for record in found { index.note(record.content, of: record.group, position: record.position, length: record.length) }
+                index.advance(to: end)
             }
             expected = segment.nextSequence
             if let last = segment.lastFlush { lastFlush = (number, last) }
@@ -96,45 +89,14 @@ struct JournalRecovery {
         }
     }
 
-    private mutating func read(_ segment: inout SegmentScan, from start: Int64) throws(JournalError) -> SegmentScan.Stop {
-        try segment.run(from: start) { found, end in
-            for record in found { index.note(record.content, of: record.group, position: record.position, length: record.length) }
-            index.advance(to: end)
-        }
-    }
-
     var end: JournalEnd { JournalEnd(condition: loss.map { .lost($0) } ?? (isTorn ? .torn : .intact), lastFlush: nextSequence - 1) }
 
-    private var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
+    var groupsWithGaps: [GroupPlaces] { index.places.compactMap { $0?.hasGap == true ? $0 : nil } }
 
-    /// Whether nothing is wrong but gaps that empty entries can fill. The metadata must have none, because its records depend on each
-    /// other.
-    var hasOnlyFillableGaps: Bool {
-        guard case .inconsistent = loss else { return false }
-        return groupsWithGaps.allSatisfy { $0.group != .metadata && $0.hasOnlySmallGaps }
-    }
-
-    /// Skips the missing entries, as a replica skips one that it cannot apply. The later entries then keep their records and offsets.
-    mutating func acceptGaps() {
-        guard hasOnlyFillableGaps else { return }
-        loss = nil
-        fillsGaps = true
-    }
-
-    /// The first batch to write after ``acceptGaps()``: each log again, from its first gap on.
-    func fillings(of groups: [RaftGroupID: RecoveredGroup]) -> [JournalBatch] {
-        guard fillsGaps else { return [] }
-        var batch = JournalBatch(core: 0, id: nil, priority: .control)
-        for places in groupsWithGaps {
-            guard let gap = places.firstMissing, let entries = groups[places.group]?.entries else { continue }
-            batch.append(places.group, entries.filter { $0.index >= gap })
-        }
-        return [batch]
-    }
-
-    /// Gives up what the loss has made unusable.
+    /// Gives up what the loss has made unusable. The intact entries among that go to the ``DamagedJournal`` first.
     /// - Returns: the first batch to write. It drops the entries that no longer continue their groups' logs.
-    mutating func salvage() throws(JournalError) -> JournalBatch {
+    mutating func salvage(durable: UInt64) throws(JournalError) -> JournalBatch {
+        try DamagedJournal(of: directory, on: disk).add(intactEntriesAfterDamage(durable: durable))
         do { try cutAtDamage() } catch { throw JournalError(error) }
         unused = []
         spares = []
@@ -166,7 +128,7 @@ struct JournalRecovery {
         return numbers.sorted()
     }
 
-    private func segment(_ number: UInt64, expected: UInt64?) throws(JournalError) -> SegmentScan {
+    func segment(_ number: UInt64, expected: UInt64?) throws(JournalError) -> SegmentScan {
         do {
             return SegmentScan(
                 segment: number, path: path(number), window: try ReadWindow(try disk.open(path(number), .read)), nextSequence: expected)
@@ -188,7 +150,7 @@ struct JournalRecovery {
         var wanted: [LiveEntryReader.Wanted] = []
         var counts = [Int](repeating: 0, count: index.places.count)
         for (slot, places) in index.places.enumerated() {
-            guard let places, fillsGaps || !places.hasGap else { continue }
+            guard let places, !places.hasGap else { continue }
             for place in places.entries { wanted.append(LiveEntryReader.Wanted(place: place, slot: slot, group: places.group)) }
             counts[slot] = places.entryCount
         }
@@ -209,10 +171,8 @@ struct JournalRecovery {
             recovered.hardState = places.hardState?.state
             recovered.released = places.released?.position ?? .zero
             recovered.entries = entries[slot]
-            if fillsGaps || !places.hasGap {
-                if places.hasGap { recovered.fillGaps() }
+            if !places.hasGap {
                 do { try recovered.resolve(places, with: &references) } catch { throw JournalError(error) }
-                if let gap = places.firstMissing { recovered.forgetReferences(from: gap) }
             }
             result[places.group] = recovered
         }
@@ -221,18 +181,8 @@ struct JournalRecovery {
 }
 
 extension GroupPlaces {
-    /// A damaged block holds far fewer entries. A larger gap is what remains of a lost release.
-    private static let gapMax: UInt64 = 100_000
-
-    /// The index at which the record in this place of ``entries`` should begin.
-    private func expectedFirst(_ place: Int) -> LogIndex { (place == 0 ? releasedIndex : entries[place - 1].last).next }
-
-    /// The first entry that is missing between the released ones and the last one.
-    fileprivate var firstMissing: LogIndex? { entries.indices.first { entries[$0].first != expectedFirst($0) }.map(expectedFirst) }
-
-    fileprivate var hasGap: Bool { firstMissing != nil }
-
-    fileprivate var hasOnlySmallGaps: Bool {
-        entries.indices.allSatisfy { entries[$0].first.rawValue &- expectedFirst($0).rawValue <= Self.gapMax }
+    /// Whether an entry is missing between the released ones and the last one.
+    fileprivate var hasGap: Bool {
+        entries.indices.contains { entries[$0].first != ($0 == 0 ? releasedIndex : entries[$0 - 1].last).next }
     }
 }

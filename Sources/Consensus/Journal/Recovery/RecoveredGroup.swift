@@ -17,30 +17,6 @@ public struct RecoveredGroup: Sendable {
 
     public init() {}
 
-    /// Puts an empty entry in the place of each missing one.
-    mutating func fillGaps() {
-        var filled: [LogEntry] = []
-        var last = released
-        for entry in entries {
-            let term = last.term == .zero ? entry.term : last.term
-            var index = last.index.next
-            while index < entry.index {
-                filled.append(LogEntry(index: index, term: term, kind: .empty, payload: ByteBuffer()))
-                index = index.next
-            }
-            filled.append(entry)
-            last = entry.position
-        }
-        entries = filled
-    }
-
-    /// The entries from this index on are journaled again with their payloads. Those without one become empty entries.
-    mutating func forgetReferences(from index: LogIndex) {
-        for lost in unreadable where lost.index >= index { entries[Int(lost.index.rawValue - released.index.next.rawValue)].kind = .empty }
-        unreadable.removeAll { $0.index >= index }
-        referenced.removeAll { $0.index >= index.rawValue }
-    }
-
     /// Replaces the references among the entries with their payloads.
     mutating func resolve(_ places: GroupPlaces, with reader: inout ReferenceReader) throws(DiskError) {
         for place in places.entries {

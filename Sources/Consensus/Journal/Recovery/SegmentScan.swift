@@ -56,8 +56,8 @@ struct SegmentScan {
     }
 
     /// Reads up to the first invalid flush, and passes the records of each intact flush to `note`.
-    mutating func run(from start: Int64 = 0, _ note: (_ found: [Found], _ end: Int64) -> Void) throws(JournalError) -> Stop {
-        var position = start
+    mutating func run(_ note: (_ found: [Found], _ end: Int64) -> Void) throws(JournalError) -> Stop {
+        var position: Int64 = 0
         var found: [Found] = []
         while true {
             let header = try header(at: position)
@@ -81,16 +81,6 @@ struct SegmentScan {
             lastFlush = position..<end
             position = end
         }
-    }
-
-    /// Prepares to continue with the next flush after the damage at `position`.
-    /// - Returns: nil if this segment has none.
-    mutating func skipDamage(at position: Int64) throws(JournalError) -> DamagedSpan? {
-        guard let (header, end) = try youngerFlush(from: position),
-            let span = DamagedSpan(segment: segment, bytes: position..<end, first: nextSequence, before: header)
-        else { return nil }
-        nextSequence = header.sequence
-        return span
     }
 
     static let unreadable = "the disk cannot read a block"

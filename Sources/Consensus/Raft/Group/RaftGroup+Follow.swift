@@ -48,7 +48,7 @@ extension RaftGroup {
         }
     }
 
-    private mutating func truncate(from index: LogIndex) {
+    mutating func truncate(from index: LogIndex) {
         invariant(role == .follower && index > commit, "only a follower may truncate its log, and only uncommitted entries")
         log.truncate(from: index)
         membership.truncate(from: index)

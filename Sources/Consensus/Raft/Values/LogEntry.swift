@@ -25,6 +25,11 @@ public struct LogEntry: Hashable, Sendable {
 
     public var position: LogPosition { LogPosition(index: index, term: term) }
 
+    /// Whether the entry can directly follow this position in one log. A leader begins its term with an empty entry.
+    public func follows(_ previous: LogPosition) -> Bool {
+        index.previous == previous.index && (term == previous.term || term > previous.term && kind == .empty)
+    }
+
     /// The entry's size for byte limits: its payload plus a fixed overhead, so that empty payloads count too.
     var cost: Int { payload.readableBytes + 32 }
 }

@@ -1,4 +1,5 @@
 public import Environment
+import NIOCore
 public import Raft
 
 /// One node's state of a Raft group.
@@ -47,16 +48,39 @@ extension ReplicationCore {
     }
 
     /// Continues a group from this node's log, after an operator has declared its majority permanently lost. See
-    /// ``RaftGroup/refound(after:notice:)``.
-    public func refound(_ group: RaftGroupID, after term: Term) {
+    /// ``RaftGroup/refound(after:dropping:appending:)``.
+    /// - Parameter salvaged: what each node has salvaged of the group from a damaged journal.
+    public func refound(_ group: RaftGroupID, after term: Term, salvaged: [[LogEntry]] = []) {
         guard let replica = replicas[group], replica.raft.leader == nil, !replica.isBusyWithSnapshot else { return }
         guard quarantine.releaseForRecovery(group) else { return }
+        let (replaced, added) = replica.continuation(with: salvaged)
+        let payloads = added.filter { $0.kind == .normal }.map(\.payload)
+        let more = payloads.isEmpty ? "" : ", and \(payloads.count) from damaged journals"
         environment.log(
             .warning,
-            "Raft group \(group) continues with the \(replica.raft.last.index) entries on this node: entries that only the lost disks held are lost"
-        )
-        replica.raft.refound(after: term, notice: replica.machine.noticeOfUncleanElection())
+            "Raft group \(group) continues with the \(replica.raft.last.index) entries on this node\(more): "
+                + "entries that only the lost disks held are lost")
+        let notice = replica.machine.noticeOfUncleanElection().map { [$0] } ?? []
+        let known = salvaged.joined().reduce(term) { max($0, $1.term) }
+        replica.raft.refound(after: known, dropping: replaced, appending: payloads + notice)
         markDirty(replica)
+    }
+}
+
+extension Replica {
+    /// How the salvaged entries change this log.
+    /// - Returns: its first entry that a later leader has replaced, if any, and the entries that follow the remaining ones.
+    fileprivate func continuation(with salvaged: [[LogEntry]]) -> (replaced: LogIndex?, added: ArraySlice<LogEntry>) {
+        guard salvaged.contains(where: { !$0.isEmpty }), let base = appliedMark?.position else { return (nil, []) }
+        let own = stride(from: base.index.rawValue, to: last.rawValue, by: 1).compactMap { entry(at: LogIndex($0 + 1)) }
+        let log = machine.bridgeGaps(in: own.completed(with: salvaged, after: base), after: base.index)
+        let kept = zip(own, log).prefix { $0 == $1 }.count
+        let replaced = own.dropFirst(kept).first?.index
+        guard replaced.map({ $0 > raft.commit }) ?? true else {
+            core.environment.log(.error, "Raft group \(group): the salvaged entries contradict committed ones, and are not used")
+            return (nil, [])
+        }
+        return (replaced, log[kept...])
     }
 }
 

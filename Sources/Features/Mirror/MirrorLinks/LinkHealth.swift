@@ -12,7 +12,8 @@ final class LinkHealth {
     private let phases: PhaseDriver
     private let problems: NodeProblems
     private let watch: JobWatch
-    private var stalledSince: Instant?
+    /// For what never ends by itself.
+    private let blockers: JobWatch
     private var isStopped = false
 
     init(
@@ -26,6 +27,7 @@ final class LinkHealth {
         self.phases = phases
         self.problems = problems
         watch = source.context.node.environment.watch(.mirror, patience: source.context.limits.stallMax)
+        blockers = source.context.node.environment.watch(.mirror, patience: .zero)
     }
 
     func round(done: @escaping (Duration) -> Void) {
@@ -41,22 +43,25 @@ final class LinkHealth {
         isStopped = true
         for kind in [NodeProblem.Kind.mirrorGroupStuck, .mirrorSourceWritten] { set(kind, []) }
         for subject in [sourceSubject, copySubject] { watch.noteSuccess(of: subject) }
+        blockers.noteSuccess(of: copySubject)
     }
 
     private func publish(_ reports: [PartitionProgress]) {
         let context = source.context
-        let troubled = reports.filter {
-            $0.stage == .stopped || $0.lateRecords > 0 || $0.stopCause?.endsWriteBack == true
-                || ($0.trouble != nil && $0.troubleMilliseconds >= context.limits.stallMax.milliseconds)
-        }
+        let troubled = reports.filter { $0.trouble != nil || $0.lateRecords > 0 }
         let findings = LinkFindings(link: source.name, topics: troubled.isEmpty ? [] : source.topics, progress: LinkProgress(troubled))
         let ofController = context.isController ? topics.findings + access.findings + phases.findings : []
         let outage = context.isController ? topics.outage : nil
-        report(.mirrorSourceDown, outage.map { [findings.unreachable($0.reason)] } ?? [], of: sourceSubject, since: outage?.since)
-        // These have lasted for `stallMax` already, or never end by themselves.
-        let lasting = findings.troubles + ofController.filter { $0.severity == .blocker } + groups.lastingFailures
-        stalledSince = lasting.isEmpty ? nil : stalledSince ?? context.now + (.zero - context.limits.stallMax)
-        report(.mirrorStalled, lasting, of: copySubject, since: stalledSince)
+        report(
+            .mirrorSourceDown, outage.map { [findings.unreachable($0.reason)] } ?? [], of: sourceSubject, since: outage?.since, to: watch)
+        let troubles = findings.timedTroubles
+        let blocking = troubles.filter { $0.age == nil }.map(\.finding) + ofController.filter { $0.severity == .blocker }
+        report(.mirrorStalled, blocking, of: copySubject, since: nil, to: blockers)
+        let now = context.now
+        let ofPartitions = troubles.compactMap { trouble in trouble.age.map { (finding: trouble.finding, since: now + (.zero - $0)) } }
+        // A link has one such problem at a time.
+        let failures = blocking.isEmpty ? (ofPartitions + groups.failures).sorted { $0.since < $1.since } : []
+        report(.mirrorStalled, failures.map(\.finding), of: copySubject, since: failures.first?.since, to: watch)
         let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
         set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
@@ -65,7 +70,8 @@ final class LinkHealth {
     private var sourceSubject: JobSubject { .named("the source of mirror \(source.name)") }
     private var copySubject: JobSubject { .named("mirror \(source.name)") }
 
-    private func report(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding], of subject: JobSubject, since: Instant?) {
+    private func report(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding], of subject: JobSubject, since: Instant?, to watch: JobWatch)
+    {
         guard let problem = problem(kind, findings) else { return watch.noteSuccess(of: subject) }
         watch.noteFailure(of: subject, problem.text, since: since, as: problem)
     }

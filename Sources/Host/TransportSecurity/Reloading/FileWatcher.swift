@@ -8,7 +8,7 @@ package protocol Reloadable: Sendable {
     var subject: String { get }
 
     /// Reloads the files if they have changed or `always` is set. Blocks on the disk.
-    /// - Returns: what the health verdict must say about them; nil if nothing.
+    /// - Returns: what is wrong with them now; nil if nothing. The caller reports it.
     @discardableResult
     func refresh(always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) -> NodeProblem?
 }
@@ -23,8 +23,7 @@ package final class FileWatcher: Sendable {
     private let lane: any Lane
     /// A poll that takes this long hangs.
     private let polls: JobWatch
-    /// A file is reported at once, because ``Reloadable`` has already tried it several times.
-    private let failures: JobWatch
+    private let reporter: ReloadReporter
     /// Nil until the node exists.
     private let problems = Mutex<NodeProblems?>(nil)
     /// Keeps polls from piling up on a slow disk.
@@ -36,7 +35,7 @@ package final class FileWatcher: Sendable {
         self.environment = environment
         self.lane = lane
         polls = environment.watch(.fileReload, patience: .seconds(60))
-        failures = environment.watch(.fileReload, patience: .zero)
+        reporter = ReloadReporter(environment.watch(.fileReload, patience: ReloadReporter.patience))
     }
 
     /// Polls until the loop shuts down, starting now.
@@ -62,12 +61,34 @@ package final class FileWatcher: Sendable {
 
     private func refresh(always: Bool) {
         for (index, file) in files.enumerated() {
-            let problem = file.refresh(always: always, at: environment.clock.wallTime) { level, text in environment.log(level, text) }
-            // Any other problem is a flaw of files that were reloaded well.
-            let failure = problem.flatMap { [.reloadFailed, .fileUnusable].contains($0.kind) ? $0 : nil }
-            problems.withLock { $0 }?.set("reloaded file \(index)", failure == nil ? problem : nil)
-            let subject = JobSubject.named(file.subject)
-            if let failure { failures.noteFailure(of: subject, failure.text, as: failure) } else { failures.noteSuccess(of: subject) }
+            let flaw = reporter.refresh(file, always: always, at: environment.clock.wallTime) { level, text in environment.log(level, text)
+            }
+            problems.withLock { $0 }?.set("reloaded file \(index)", flaw)
         }
+    }
+}
+
+/// Reports the files that cannot be reloaded to a ``JobWatch``, and logs each problem once. Thread-safe.
+final class ReloadReporter: Sendable {
+    /// Longer than the time between two polls, because a certificate and its key are replaced one after the other.
+    static let patience: Duration = .milliseconds(600)
+
+    private let failures: JobWatch
+    private let logged = Mutex<[JobSubject: NodeProblem]>([:])
+
+    init(_ failures: JobWatch) { self.failures = failures }
+
+    /// See ``Reloadable/refresh(always:at:log:)``.
+    /// - Returns: the flaw of files that were reloaded well; nil if they have none.
+    func refresh(_ file: any Reloadable, always: Bool, at now: WallTime, log: (LogLevel, String) -> Void) -> NodeProblem? {
+        let subject = JobSubject.named(file.subject)
+        let problem = file.refresh(always: always, at: now, log: log)
+        let failure = problem.flatMap { [.reloadFailed, .fileUnusable].contains($0.kind) ? $0 : nil }
+        if let failure { failures.noteFailure(of: subject, failure.text, as: failure) } else { failures.noteSuccess(of: subject) }
+        if failure == nil || always || failures.isOverdue(subject) {
+            let previous = logged.withLock { exchange(&$0[subject], with: problem) }
+            if let problem, always || problem != previous { log(.error, "\(problem.text) [\(problem.kind.rawValue)]") }
+        }
+        return failure == nil ? problem : nil
     }
 }

@@ -16,14 +16,9 @@ package final class ReloadedFiles<Value: Sendable>: Reloadable {
         /// Of the files that the value is from, taken before they were read. Nil if no files are known to be usable.
         var stamps: [FileStamp?]?
         var failure: Failure?
-        /// The failure that the log and the health verdict have.
-        var reportedCause: TLSProblem?
-        var reportedProblem: NodeProblem?
         var loggedGeneration = 0
     }
 
-    /// A certificate and its key are replaced one after the other, so a failure is reported only when this many polls have found it.
-    private static var pollsBeforeReport: Int { 2 }
     /// Unusable files are tried again after this many polls, because certificates become valid and expire without a change to any file.
     private static var pollsPerRetry: Int { 5 }
 
@@ -79,16 +74,10 @@ package final class ReloadedFiles<Value: Sendable>: Reloadable {
             let isRetryDue = progress.failure.map { $0.polls % Self.pollsPerRetry == Self.pollsPerRetry - 1 } ?? false
             read(&progress, always: always || isRetryDue)
             progress.failure?.polls += 1
-            if progress.failure.map({ always || $0.polls >= Self.pollsBeforeReport }) ?? true {
-                progress.reportedCause = progress.failure?.cause
-            }
             let (value, generation) = state.withLock { $0 }
             if generation != progress.loggedGeneration, case .success(let value) = value { log(.info, "\(name): \(reloaded(value))") }
             progress.loggedGeneration = generation
-            let problem = problem(value, progress.reportedCause)
-            if let problem, always || problem != progress.reportedProblem { log(.error, "\(problem.text) [\(problem.kind.rawValue)]") }
-            progress.reportedProblem = problem
-            return problem
+            return problem(value, progress.failure?.cause)
         }
     }
 

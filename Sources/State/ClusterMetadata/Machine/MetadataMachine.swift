@@ -136,6 +136,8 @@ package final class MetadataMachine: StateMachine {
         image.featureLevel >= FeatureLevel.recoveryNotices ? MetadataCommand.noteUncleanElection.encoded(at: image.featureLevel) : nil
     }
 
+    package func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] { image.bridgeGaps(in: entries, after: applied) }
+
     /// If the proposal fails, the next entry or the next controller repeats it.
     private func logEarlierRecovery() {
         guard let pending = leadership?.pending, UnloggedRecovery.needsNotice(in: pending, term: replica.term) else { return }

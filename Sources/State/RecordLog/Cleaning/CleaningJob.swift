@@ -17,11 +17,12 @@ package struct CleaningJob: Sendable {
     let stop: CleaningStop
 
     /// Blocks, possibly for a long time.
-    package func run() -> CleaningResult {
+    /// - Parameter noteProgress: called for each batch.
+    package func run(noteProgress: () -> Void = {}) -> CleaningResult {
         var result = CleaningResult()
         do throws(RecordLogError) {
             var cleaner = BatchCleaner(rules, cleanedUpTo: cleanedUpTo)
-            let end = try learnKeys(&cleaner)
+            let end = try learnKeys(&cleaner, noteProgress)
             for group in groups(below: end) {
                 if stop.isSet { return result }
                 let size = group.reduce(0) { $0 + $1.size }
@@ -29,7 +30,7 @@ package struct CleaningJob: Sendable {
                 guard free - size >= rules.freeBytesMin else {
                     throw .disk(DiskError(.noSpace, operation: "compact \(size) bytes of", path: directory))
                 }
-                if let cleaned = try clean(group, &cleaner) { result.groups.append(cleaned) }
+                if let cleaned = try clean(group, &cleaner, noteProgress) { result.groups.append(cleaned) }
                 result.bytesRead += size
             }
             guard !stop.isSet else { return result }
@@ -42,11 +43,12 @@ package struct CleaningJob: Sendable {
     }
 
     /// - Returns: the offset up to which keys were collected: the end of the segments, or the record at which the key table was full.
-    private func learnKeys(_ cleaner: inout BatchCleaner) throws(RecordLogError) -> Int64 {
+    private func learnKeys(_ cleaner: inout BatchCleaner, _ noteProgress: () -> Void) throws(RecordLogError) -> Int64 {
         for segment in segments where segment.endOffset > cleanedUpTo {
             var segment = segment
             var batches = try BatchStream(&segment)
             while !stop.isSet, let batch = try batches.next() {
+                noteProgress()
                 if let end = try reading(batch, segment, { () throws(RecordsError) in try cleaner.learn(batch) }) { return end }
             }
         }
@@ -72,7 +74,9 @@ package struct CleaningJob: Sendable {
     }
 
     /// - Returns: nil if the segment is unchanged, or the job was stopped.
-    private func clean(_ group: [SegmentReader], _ cleaner: inout BatchCleaner) throws(RecordLogError) -> CleaningResult.Group? {
+    private func clean(
+        _ group: [SegmentReader], _ cleaner: inout BatchCleaner, _ noteProgress: () -> Void
+    ) throws(RecordLogError) -> CleaningResult.Group? {
         let id = SegmentID(baseOffset: group[0].baseOffset, generation: group.reduce(0) { max($0, $1.id.generation) } + 1)
         var first = group[0]
         let file = try first.openFile()
@@ -85,6 +89,7 @@ package struct CleaningJob: Sendable {
                 var segment = segment
                 var batches = try BatchStream(&segment)
                 while !stop.isSet, let batch = try batches.next() {
+                    noteProgress()
                     if let rest = try reading(batch, segment, { () throws(RecordsError) in try cleaner.rest(of: batch) }) {
                         try cleaned.append(rest, isSame: rest == batch.bytes)
                     } else {

@@ -1,4 +1,5 @@
 import Environment
+import KafkaRecords
 import NIOCore
 
 extension PartitionLog {
@@ -150,8 +151,6 @@ extension LogBatch {
     /// one would hide it from retention.
     fileprivate func hasAppendTime(longBefore timestamp: Int64) -> Bool {
         guard maxTimestamp >= 0, maxTimestamp < timestamp - ClockCorrections.tolerance else { return false }
-        let attributesPosition = 21
-        let logAppendTimeBit: UInt16 = 8
-        return bytes.getInteger(at: bytes.readerIndex + attributesPosition, as: UInt16.self).map { $0 & logAppendTimeBit != 0 } ?? false
+        do throws(RecordsError) { return try RecordBatchHeader(parsing: bytes).timestampType == .logAppendTime } catch { return false }
     }
 }

@@ -1,3 +1,4 @@
+import Algorithms
 package import Environment
 
 extension PartitionLog {
@@ -58,8 +59,25 @@ extension PartitionLog {
             self.arrival = arrival
         }
 
+        /// What retention needs to know of a segment, or of an archived object.
+        package struct Span {
+            var endOffset: Int64
+            var size: Int64
+            /// -1 for none.
+            var maxTimestamp: Int64
+            /// Compaction has left no record in it, and so no timestamp.
+            var isEmpty: Bool
+
+            package init(endOffset: Int64, size: Int64, maxTimestamp: Int64, isEmpty: Bool = false) {
+                self.endOffset = endOffset
+                self.size = size
+                self.maxTimestamp = maxTimestamp
+                self.isEmpty = isEmpty
+            }
+        }
+
         /// Retention's verdict on a segment. It goes through the segments from the oldest on.
-        package enum Verdict {
+        private enum Verdict {
             /// The segment and all before it are deleted.
             case deleted
             /// The segment and all after it stay.
@@ -69,10 +87,30 @@ extension PartitionLog {
             case inDoubt
         }
 
-        /// Judges a segment by the retention time.
-        /// - Parameter newest: its largest timestamp; -1 for none.
-        package func judge(newest: Int64, endOffset: Int64, at now: WallTime) -> Verdict {
-            guard let time, endOffset <= oldBelow, let newest = newest >= 0 ? newest : arrival(endOffset) else { return .kept }
+        /// The end of the last span that is to be deleted; nil if all stay.
+        /// - Parameter spans: a whole log, oldest first.
+        package func deletedEnd(of spans: some Collection<Span>, at now: WallTime) -> Int64? {
+            var excess = bytes.map { spans.reduce(0) { $0 + $1.size } - max(0, $0) } ?? 0
+            var end: Int64?
+            var previous = Verdict.deleted
+            for span in spans {
+                guard previous != .kept, span.endOffset <= endMax else { break }
+                if bytes != nil, excess >= span.size {
+                    previous = .deleted
+                } else if !span.isEmpty || time == nil {
+                    previous = judge(span, at: now)
+                }
+                // A span without records shares the verdict on the one before. It would otherwise block the deletion of all later ones.
+                if previous == .deleted { end = span.endOffset }
+                excess -= span.size
+            }
+            return end
+        }
+
+        /// Judges a span by the retention time.
+        private func judge(_ span: Span, at now: WallTime) -> Verdict {
+            guard let time, span.endOffset <= oldBelow, let newest = span.maxTimestamp >= 0 ? span.maxTimestamp : arrival(span.endOffset)
+            else { return .kept }
             let (oldest, overflow) = now.milliseconds.subtractingReportingOverflow(time.milliseconds)
             guard !overflow, newest < oldest else { return .kept }
             return corrections.actualTime(of: newest) < oldest ? .deleted : .inDoubt
@@ -82,18 +120,12 @@ extension PartitionLog {
     /// The log start offset that `retention.ms` and `retention.bytes` call for now. The caller logs it, and then applies it with
     /// ``advanceLogStart(to:)``. As in Kafka, whole segments are deleted, oldest first, including the active one.
     ///
+    /// - Parameter archived: the objects that precede the local segments. They count as a part of the log.
     /// - Returns: nil if there is nothing to delete.
-    package func retentionCandidate(at now: WallTime, _ retention: Retention) -> Int64? {
-        var start = startOffset
-        var excess = retention.bytes.map { byteCount - max(0, $0) } ?? 0
-        for segment in segments {
-            let isExcess = retention.bytes != nil && excess >= segment.size
-            let verdict = isExcess ? .deleted : retention.judge(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now)
-            guard verdict != .kept, segment.endOffset <= retention.endMax else { break }
-            excess -= segment.size
-            if verdict == .deleted { start = segment.endOffset }
-        }
-        return start > startOffset ? start : nil
+    package func retentionCandidate(at now: WallTime, _ retention: Retention, after archived: [Retention.Span] = []) -> Int64? {
+        let local = segments.lazy.map { Retention.Span(endOffset: $0.endOffset, size: $0.size, maxTimestamp: $0.maxTimestamp) }
+        guard let end = retention.deletedEnd(of: chain(archived, local), at: now) else { return nil }
+        return end > startOffset || !archived.isEmpty ? end : nil
     }
 
     /// The end offset of the last segment without any timestamp; nil if there is no such segment.

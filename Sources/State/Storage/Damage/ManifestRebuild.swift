@@ -65,7 +65,7 @@ package struct ManifestRebuild: Sendable {
     }
 
     /// A damaged marker counts as an abort, so that `read_committed` consumers get no record that may have been aborted.
-    private static func isCommit(_ marker: ByteBuffer) -> Bool {
+    static func isCommit(_ marker: ByteBuffer) -> Bool {
         do throws(RecordsError) {
             let batch = try RecordBatch(parsing: marker)
             guard batch.hasValidChecksum, case .commit = try batch.controlMarker() else { return false }

@@ -124,6 +124,17 @@ extension Partition: StateMachine {
         state.sections.compactMap { $0.noticeOfUncleanElection(in: state) }.first?.frame.encoded
     }
 
+    package func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] {
+        let consecutive = entries.prefix(consecutiveAfter: applied)
+        // A mirror copies the lost records again, and the later ones with them. Only a command can have promoted it since.
+        let hasCommand = entries[consecutive.count...].contains {
+            if case .feature = PartitionEntry(decoding: $0.payload, sections: state.sections) { true } else { false }
+        }
+        if state.rules.hasSource, !hasCommand { return consecutive }
+        return PartitionGapBridge.bridge(
+            entries, after: applied, producers: state.image.producers, logEnd: state.log.endOffset, mayAppend: !state.rules.hasSource)
+    }
+
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }
 
     package func remove(at now: Instant) {

@@ -247,6 +247,9 @@ import TransactionCoordinator
         try expectResponse(
             of: ReplicaHistoriesCall.self, [history], "c9", "00000001", five, voterBytes, five, five, five, "00000001", voterBytes,
             "00000000", "0102")
+        try expectRequest(SalvagedEntriesCall(group: RaftGroupID(5), after: LogIndex(5)), "ca", five, five)
+        let entry = LogEntry(index: LogIndex(5), term: Term(5), kind: .normal, payload: ByteBuffer(bytes: [7]))
+        try expectResponse(of: SalvagedEntriesCall.self, [entry], "ca", "00000001", five, five, "01", "00000001", "07")
     }
 
     @Test func compactionProgress() throws {

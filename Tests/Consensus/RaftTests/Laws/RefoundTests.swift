@@ -60,3 +60,34 @@ import Testing
         #expect(group.role == .leader && group.term == term)
     }
 }
+
+/// What an unclean election makes of the entries that damaged journals have left.
+@Suite struct SalvagedEntriesTests {
+    /// `5.2` is entry 5 of term 2, and `5.2e` is the empty entry with which that term began.
+    private func log(_ text: String) -> [LogEntry] {
+        text.split(separator: " ").map { word in
+            let numbers = word.split { !$0.isNumber }.compactMap { UInt64($0) }
+            return LogEntry(
+                index: LogIndex(numbers[0]), term: Term(numbers[1]), kind: word.last == "e" ? .empty : .normal, payload: .init())
+        }
+    }
+
+    @Test(arguments: [
+        ("3.1", ["5.1 6.1"], "3.1 5.1 6.1"),
+        ("3.1", ["5.1 7.1", "4.1 6.1", "1.1 2.1 3.1"], "3.1 4.1 5.1 6.1 7.1"),
+        // A later leader has replaced this member's entries, or those of the damaged log.
+        ("3.1 4.1 5.1 6.1", ["4.2e 5.2"], "3.1 4.2e 5.2"),
+        ("3.1 4.2e", ["4.1 5.1 6.1"], "3.1 4.2e"),
+        ("3.1", ["5.1 6.1 7.1", "4.2e 6.2"], "3.1 4.2e 6.2"),
+        // Figure 8 of the Raft paper: term 3 has committed an entry of term 1 in the place of one of term 2.
+        ("3.1 4.3e", ["3.2e 4.2 5.2"], "3.1 4.3e"),
+        ("3.2e", ["3.1 4.3e"], "3.1 4.3e"),
+        // Left over from before an earlier unclean election.
+        ("", ["3.0 4.0"], ""),
+    ])
+    func theMostUpToDateHistoryWins(own: String, salvaged: [String], expected: String) {
+        let applied = LogPosition(index: LogIndex(2), term: Term(1))
+        #expect(log(own).completed(with: salvaged.map(log), after: applied) == log(expected))
+        #expect(log(own).completed(with: salvaged.reversed().map(log), after: applied) == log(expected))
+    }
+}

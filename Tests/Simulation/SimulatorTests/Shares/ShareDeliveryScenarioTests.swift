@@ -153,7 +153,8 @@ import TransactionCoordinator
         let start = shares.offsets.lowerBound
         try shares.propose(DeliveryCommand(group: Name("workers"), epoch: 1, action: .forgetFailures(below: 0))) { _ in }
         let watch = try #require(cluster.node(1)).environment.watch(.retention, patience: .seconds(60))
-        cluster.replica(on: 1)?.retention.enforce(at: WallTime(milliseconds: SimulatedClock.epoch), isPressed: true, reportingTo: watch)
+        cluster.replica(on: 1)?.retention.enforce(
+            at: WallTime(milliseconds: SimulatedClock.epoch), ClockCorrections(), isPressed: true, reportingTo: watch)
         try cluster.appendRecords(1)
         #expect(shares.offsets.lowerBound > start)
     }

@@ -63,6 +63,32 @@ import Testing
         #expect(start(of: fixture.log, at: 900_150) == 1 && start(of: fixture.log, at: 900_151) == 2)
     }
 
+    /// Archived objects with these timestamps precede the log's record at offset 10. Nil is an object without records.
+    @Test(
+        arguments: [
+            ([nil, 50, 900_000], 1), ([50, nil, 900_000], nil), ([50, nil, 200, nil, 900_000], 4), ([200, 50, nil], 1), ([200, nil], 2),
+            ([900_000, nil, 200], nil),
+        ] as [([Int64?], Int64?)])
+    func anObjectWithoutRecordsGoesOnlyWithTheOneBefore(timestamps: [Int64?], start: Int64?) throws {
+        let fixture = try LogFixture()
+        try fixture.log.append([TestBatch(at: 10, timestamps: [900_000]).log])
+        var retention = PartitionLog.Retention(time: .milliseconds(100), bytes: nil)
+        retention.corrections.add(.init(first: 0, last: 100, lag: 900_000))
+        let archived = timestamps.enumerated().map {
+            PartitionLog.Retention.Span(endOffset: Int64($0 + 1), size: 100, maxTimestamp: $1 ?? -1, isEmpty: $1 == nil)
+        }
+        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 900_000), retention, after: archived) == start)
+    }
+
+    @Test(arguments: [(200, nil), (199, nil), (100, 1), (0, 2), (-1, 2)] as [(Int64, Int64?)])
+    func archivedObjectsCountTowardTheSizeLimit(beyondLocal: Int64, start: Int64?) throws {
+        let fixture = try LogFixture()
+        try fixture.log.append([TestBatch(at: 2, timestamps: [5]).log])
+        let archived = (1...2).map { PartitionLog.Retention.Span(endOffset: $0, size: 100, maxTimestamp: -1, isEmpty: $0 == 1) }
+        let retention = PartitionLog.Retention(time: nil, bytes: fixture.log.byteCount + beyondLocal)
+        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 10), retention, after: archived) == start)
+    }
+
     @Test func aLaterSegmentThatHasExpiredProvesThatOneInDoubtHas() throws {
         let fixture = try LogFixture(.small(segmentBytes: 90))
         for (offset, time) in [Int64(50), 500_000].enumerated() {

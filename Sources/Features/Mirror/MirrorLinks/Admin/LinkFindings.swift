@@ -39,25 +39,30 @@ struct LinkFindings {
     }
 
     /// One finding for each cause.
-    var troubles: [MirrorFinding] {
+    var troubles: [MirrorFinding] { timedTroubles.map(\.finding) }
+
+    /// Each with how long it has lasted; nil if it never ends by itself.
+    var timedTroubles: [(finding: MirrorFinding, age: Duration?)] {
         // A source that is switched off after the promotion harms nothing.
         let troubled = progress.named(topics.filter { !$0.state.phase.acceptsWrites || $0.state.phase == .writingBack })
         let causes = troubled.filter { $0.report.trouble != nil && !$0.report.hasGoneBack }
-        return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map { reason, partitions in
+        return Dictionary(grouping: causes) { $0.report.trouble ?? "" }.map {
+            reason, partitions -> (finding: MirrorFinding, age: Duration?) in
             let names = Phrase.list(partitions.map(\.name))
             let cause = partitions[0].report.stopCause
             if partitions[0].report.stage == .stopped {
                 let remedy = topicRemedy(partitions.map(\.name)).forStop(because: cause)
-                return MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy)
+                return (MirrorFinding(.partitionStopped, "the copy of \(names) has stopped: \(reason)", remedy: remedy), nil)
             }
             if cause?.endsWriteBack == true {
                 let places: [String] = partitions.map { "\($0.name) from offset \($0.report.writtenBackOffset ?? 0)" }
                 let remedy = "Stop the producers here, and start that copy at these offsets"
-                return MirrorFinding(.partitionStalled, "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy)
+                return (MirrorFinding(.partitionStalled, "the source lacks \(Phrase.list(places)): \(reason)", remedy: remedy), nil)
             }
             let remedy = "Check the source, and the ACLs of the link's user there"
-            return MirrorFinding(.partitionStalled, "no progress in \(names): \(reason)", remedy: remedy)
-        }.sorted { ($1.code, $0.text) < ($0.code, $1.text) }
+            let age = Duration.milliseconds(partitions.reduce(0) { max($0, $1.report.troubleMilliseconds) })
+            return (MirrorFinding(.partitionStalled, "no progress in \(names): \(reason)", remedy: remedy), age)
+        }.sorted { ($1.finding.code, $0.finding.text) < ($0.finding.code, $1.finding.text) }
     }
 
     var lateWrites: [MirrorFinding] {

@@ -80,11 +80,13 @@ final class GroupFollower {
         }
     }
 
-    var lastingFailures: [MirrorFinding] {
+    var failures: [(finding: MirrorFinding, since: Instant)] {
         let findings = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings())
-        if let failure { return context.now - failure.since >= context.limits.stallMax ? [findings.groupsUnknown(failure.reason)] : [] }
-        let lasting = known.inOrder.filter { context.now - $0.value.since >= context.limits.stallMax }
-        return lasting.compactMap { status($0.value) }.filter(\.hasFailed).compactMap(findings.finding(about:))
+        if let failure { return [(findings.groupsUnknown(failure.reason), failure.since)] }
+        return known.inOrder.compactMap { _, entry in
+            guard let status = status(entry), status.hasFailed else { return nil }
+            return findings.finding(about: status).map { ($0, entry.since) }
+        }
     }
 
     /// Nil for a group that has nothing to do with the link.

@@ -240,6 +240,8 @@ private struct ColdDownload: Sendable {
             return .damaged("\(error)")
         }
         do throws(RecordLogError) {
+            // An operator may have removed the cache to free space.
+            try onDisk { () throws(DiskError) in try disk.createDirectory(ColdSegments.directory) }
             return .copied(try ColdCopy(batches, on: disk, as: path, freeBytesMin: freeBytesMin))
         } catch {
             // Report a full disk as "archive unavailable": a fetch must not get a disk-full error.

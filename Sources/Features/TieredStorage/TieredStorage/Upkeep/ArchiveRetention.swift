@@ -15,22 +15,10 @@ package struct ArchiveRetention {
     /// Applies retention to the archive and the local log as if they were one log.
     /// - Returns: nil if nothing is to be deleted.
     func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let logStart = partition.logStart
-        let archived = partition.archive.segments.prefix { $0.endOffset <= log.startOffset }
-        var excess = retention.bytes.map { archived.reduce(log.byteCount) { $0 + $1.size } - max(0, $0) } ?? 0
-        var start = logStart
-        var isInDoubt = false
-        for segment in archived {
-            let isExcess = retention.bytes != nil && excess >= segment.size
-            // An object without records has no timestamp, and would block the deletion of all later ones.
-            let isEmpty = retention.time != nil && segment.isEmpty
-            let verdict = isExcess ? .deleted : retention.judge(newest: segment.maxTimestamp, endOffset: segment.endOffset, at: now)
-            guard verdict != .kept || isEmpty else { return start > logStart ? start : nil }
-            excess -= segment.size
-            if isEmpty && !isExcess ? !isInDoubt : verdict == .deleted { start = segment.endOffset }
-            isInDoubt = start != segment.endOffset
+        let archived = partition.archive.segments.prefix { $0.endOffset <= log.startOffset }.map {
+            PartitionLog.Retention.Span(endOffset: $0.endOffset, size: $0.size, maxTimestamp: $0.maxTimestamp, isEmpty: $0.isEmpty)
         }
-        return log.retentionCandidate(at: now, retention) ?? (start > logStart ? start : nil)
+        return log.retentionCandidate(at: now, retention, after: archived).flatMap { $0 > partition.logStart ? $0 : nil }
     }
 
     /// Deletes local copies of archived records only, and all of them if the disk is nearly full.

@@ -115,12 +115,16 @@ package final class PartitionCompactor {
     }
 
     /// Compacts the log on the compaction thread.
-    /// - Parameter done: called on this core when that has succeeded or failed. The log may then have files to remove.
-    package func compact(at now: WallTime, _ budget: CompactionBudget, done: @escaping () -> Void) {
+    /// - Parameters:
+    ///   - steps: times each step. It does not time the wait for the thread, which another compaction may hold for hours.
+    ///   - done: called on this core when that has succeeded or failed. The log may then have files to remove.
+    package func compact(at now: WallTime, _ budget: CompactionBudget, timing steps: JobWatch? = nil, done: @escaping () -> Void) {
         guard let dirt = dirt(at: now) else { return done() }
+        steps?.noteWork(on: .group(partition.group))
         // The aborted transactions get as much memory as the keys. With more of them, the next compaction continues where this one ends.
         let countMax = max(1, budget.keyBytesMax / 128)
         aborts.collect(in: min(log.cleanedUpTo, dirt.end)..<dirt.end, countMax: countMax) { [self] found in
+            steps?.noteSuccess(of: .group(partition.group))
             guard !partition.isRemoved, !partition.replica.isFetchingSnapshot, let compaction = partition.settings.compaction else {
                 return done()
             }
@@ -128,7 +132,7 @@ package final class PartitionCompactor {
             case .success((let aborted, let end)):
                 let rules = CleaningRules(for: partition, compaction, aborted: aborted, at: now, budget)
                 guard let job = log.beginCleaning(upTo: end, rules) else { return done() }
-                run(job, at: now, done: done)
+                run(job, at: now, timing: steps, done: done)
             case .failure(let error):
                 // Retention may have deleted the segment meanwhile, which is no failure.
                 if case .disk(let disk) = error, disk.kind == .notFound { return done() }
@@ -138,9 +142,12 @@ package final class PartitionCompactor {
         }
     }
 
-    private func run(_ job: CleaningJob, at now: WallTime, done: @escaping () -> Void) {
+    private func run(_ job: CleaningJob, at now: WallTime, timing steps: JobWatch?, done: @escaping () -> Void) {
+        let subject = JobSubject.group(partition.group)
         partition.replica.runOnWorker(on: partition.environment.cleaningLane) {
-            job.run()
+            steps?.noteWork(on: subject)
+            defer { steps?.noteSuccess(of: subject) }
+            return job.run { steps?.noteProgress(on: subject) }
         } done: { [self] result in
             guard !partition.isRemoved else { return done() }
             let saved = log.finishCleaning(result)

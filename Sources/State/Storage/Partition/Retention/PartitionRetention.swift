@@ -93,8 +93,9 @@ package struct PartitionRetention {
     /// Proposes the deletions that the retention settings require now. The core calls it periodically.
     /// - Parameters:
     ///   - time: nil if the clock is in doubt. Only the size limits apply then.
+    ///   - corrections: read them after `time`, so that they include any jump that led to it.
     ///   - isPressed: the disk is nearly full, so expired records are deleted even if they arrived after the last call.
-    package func enforce(at time: WallTime?, isPressed: Bool, reportingTo watch: JobWatch) {
+    package func enforce(at time: WallTime?, _ corrections: ClockCorrections, isPressed: Bool, reportingTo watch: JobWatch) {
         let subject = JobSubject.group(partition.group)
         guard let leadership = partition.leadership else { return watch.noteSuccess(of: subject) }
         guard leadership.commands.areSettled else { return watch.noteFailure(of: subject, "an earlier entry is not committed yet") }
@@ -102,7 +103,7 @@ package struct PartitionRetention {
         var retention = PartitionLog.Retention(
             time: partition.settings.retentionMilliseconds.map { .milliseconds($0) }, bytes: partition.settings.retentionBytes,
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
-        retention.corrections = partition.environment.clock.corrections
+        retention.corrections = corrections
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
         // A mirror deletes only what its source has deleted.
         if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {

@@ -143,7 +143,7 @@ struct MarkerWriter {
         }
     }
 
-    private static func marker(for end: TransactionEnd, at offset: Int64, epoch: Int32, timestamp: Int64) -> ByteBuffer {
+    static func marker(for end: TransactionEnd, at offset: Int64, epoch: Int32, timestamp: Int64) -> ByteBuffer {
         do throws(RecordsError) {
             return try RecordBatch.endOfTransaction(
                 end.commits ? .commit(coordinatorEpoch: end.coordinatorEpoch) : .abort(coordinatorEpoch: end.coordinatorEpoch),

@@ -14,11 +14,6 @@ private enum Remedy: String, CaseIterable {
     case restoreBackup = "restore a backup, or restore from the archive"
 }
 
-/// What may be gone after the remedy.
-private enum Loss {
-    case earlyRecords, lateRecords, committedOffset
-}
-
 /// A kind of file or directory.
 private struct Row {
     var name: String
@@ -31,9 +26,9 @@ private struct Row {
     var alone: [Remedy] = []
     var onAll: [Remedy] = []
     var needsOperator = false
-    var loses: Set<Loss> = []
-    /// What three nodes may lose besides.
-    var losesOnAll: Set<Loss> = []
+    /// The records whose only durable bytes the fault destroys, or that the backup lacks. All others must stay.
+    var loses: [String] = []
+    var losesCommittedOffset = false
     var faults = Set(FileFault.allCases)
     /// A bad block may become readable again, so even a node with peers waits for the operator.
     var readErrorNeedsConsent = false
@@ -54,8 +49,10 @@ enum DamageScope: CaseIterable { case singleNode, oneOfThree, allThree }
 private let ofBytes: Set<FileFault> = [.badBlock, .flippedBit]
 private let ofNames: Set<FileFault> = [.missing, .unreadable, .unwritable]
 private let partition = SmallCluster.directory
+private let early = SmallCluster.early
+private let late = SmallCluster.late
 
-/// The host's `lock` and `replay.crashes` are not on a simulated disk.
+/// The host's `lock` and `replay.crashes` are not on a simulated disk, so `test_damaged_files.py` has their rows.
 private let table: [Row] = [
     Row(name: "the data directory", prefix: "", faults: [.unwritable]),
     Row(name: "the node's identity", prefix: "identity", text: "\ndirectory"),
@@ -73,40 +70,46 @@ private let table: [Row] = [
     Row(name: "the reserve", prefix: "reserve", faults: ofNames),
     Row(name: "a note of damage", prefix: "damaged/", suffix: "", faults: ofNames),
     Row(name: "the notes of damage", prefix: "damaged", faults: ofNames),
+    Row(name: "a cached object of the archive", prefix: "cold/", suffix: ""),
+    Row(name: "the archive's cache", prefix: "cold", faults: ofNames),
+    Row(name: "a mirror's diverged records", prefix: "diverged/", suffix: ".log"),
+    Row(name: "all diverged records", prefix: "diverged", faults: ofNames),
     Row(name: "the history", prefix: "history/checkpoint"),
     Row(name: "the history's directory", prefix: "history", faults: ofNames),
 
+    Row(name: "the journal's directory", prefix: "journal", alone: [.acceptLoss], onAll: [.recover], loses: late, faults: ofNames),
     Row(
-        name: "the journal's directory", prefix: "journal", alone: [.acceptLoss], onAll: [.recover], loses: [.lateRecords], faults: ofNames),
+        name: "a journal file", prefix: "journal/", suffix: ".journal", alone: [.acceptLoss], onAll: [.recover], loses: late,
+        faults: ofNames),
     Row(
         name: "a journal write that a checkpoint covers", prefix: "journal/", suffix: ".journal", text: "second", alone: [.acceptLoss],
-        onAll: [.recover], losesOnAll: [.lateRecords], faults: ofBytes, readErrorNeedsConsent: true),
+        onAll: [.recover], faults: ofBytes, readErrorNeedsConsent: true),
     Row(
         name: "a journal write with the only copy", prefix: "journal/", suffix: ".journal", text: "in the journal", alone: [.acceptLoss],
-        onAll: [.recover], loses: [.lateRecords], readErrorNeedsConsent: true),
+        onAll: [.recover], loses: [late[0]], faults: ofBytes, readErrorNeedsConsent: true),
     Row(name: "the journal's preallocated zeros", prefix: "journal/", suffix: ".journal", text: "", faults: ofBytes),
     Row(name: "the journal's durable mark", prefix: "journal.durable"),
     Row(name: "a link of the journal", prefix: "journal.links/", suffix: ".log", faults: ofNames),
     Row(name: "the journal's links", prefix: "journal.links", faults: ofNames),
     Row(
         name: "a batch that bypassed the journal", prefix: "journal.links/", suffix: ".log", text: "large", alone: [.acceptLoss],
-        onAll: [.recover], loses: [.lateRecords], faults: ofBytes),
+        onAll: [.recover], loses: [late[2]], faults: ofBytes),
 
-    Row(name: "the metadata", prefix: "metadata/checkpoint", alone: [.restoreBackup], onAll: [.restoreBackup], loses: [.lateRecords]),
+    Row(name: "the metadata", prefix: "metadata/checkpoint", alone: [.restoreBackup], onAll: [.restoreBackup], loses: late),
     Row(
-        name: "the metadata's directory", prefix: "metadata", alone: [.restoreBackup], onAll: [.restoreBackup], loses: [.lateRecords],
+        name: "the metadata's directory", prefix: "metadata", alone: [.restoreBackup], onAll: [.restoreBackup], loses: late,
         faults: ofNames),
-    Row(name: "a group shard", prefix: "coordinators/1/checkpoint", alone: [.acceptLoss], onAll: [.recover], loses: [.committedOffset]),
+    Row(name: "a group shard", prefix: "coordinators/1/checkpoint", alone: [.acceptLoss], onAll: [.recover], losesCommittedOffset: true),
     Row(name: "a transaction shard", prefix: "coordinators/2814", suffix: "/checkpoint", alone: [.acceptLoss], onAll: [.recover]),
-    Row(name: "all shards", prefix: "coordinators", alone: [.acceptLoss], onAll: [.recover], loses: [.committedOffset], faults: ofNames),
+    Row(name: "all shards", prefix: "coordinators", alone: [.acceptLoss], onAll: [.recover], losesCommittedOffset: true, faults: ofNames),
     Row(name: "a shard's directory", prefix: "coordinators/1", faults: [.unreadable, .unwritable]),
 
     Row(name: "a manifest", prefix: partition + "/manifest", alone: [.acceptLoss], onAll: [.acceptLoss]),
     Row(name: "a segment", prefix: partition, suffix: ".log", text: "first", alone: [.restoreFile], onAll: [.restoreFile]),
     Row(name: "an index", prefix: partition, suffix: ".index"),
     Row(name: "an index of aborted transactions", prefix: partition, suffix: ".txnindex"),
-    Row(name: "a partition", prefix: partition, alone: [.acceptLoss], onAll: [.acceptLoss], loses: [.earlyRecords], faults: ofNames),
-    Row(name: "all partitions", prefix: "partitions", alone: [.acceptLoss], onAll: [.acceptLoss], loses: [.earlyRecords], faults: ofNames),
+    Row(name: "a partition", prefix: partition, alone: [.acceptLoss], onAll: [.acceptLoss], loses: early, faults: ofNames),
+    Row(name: "all partitions", prefix: "partitions", alone: [.acceptLoss], onAll: [.acceptLoss], loses: early, faults: ofNames),
 ]
 
 extension SimulatedDisk {
@@ -251,14 +254,15 @@ private final class Trial {
         return cluster.isHealthy
     }
 
-    func expectData(losing losses: Set<Loss>, _ cell: Comment) throws {
-        let all = SmallCluster.early + SmallCluster.late + written
-        let mayLack = (losses.contains(.earlyRecords) ? SmallCluster.early : []) + (losses.contains(.lateRecords) ? SmallCluster.late : [])
+    /// - Parameter row: nil if nothing may be lost.
+    func expectData(after row: Row?, _ cell: Comment) throws {
+        let all = early + late + written
+        let mayLack = row?.loses ?? []
         let logs = try cluster.ids.map { try cluster.consume(on: $0).filter { !unacknowledged.contains($0) } }
         let expected = all.filter { logs[0].contains($0) || !mayLack.contains($0) }
         for log in logs { #expect(log.map { $0.prefix(20) } == expected.map { $0.prefix(20) }, cell) }
         let offset = try cluster.fetchCommittedOffset()
-        #expect(offset == SmallCluster.committedOffset || losses.contains(.committedOffset), cell)
+        #expect(offset == SmallCluster.committedOffset || row?.losesCommittedOffset == true, cell)
     }
 }
 
@@ -286,8 +290,7 @@ private final class Trial {
                     let consent: [Remedy] = fault == .badBlock && row.readErrorNeedsConsent && scope != .singleNode ? [.acceptLoss] : []
                     #expect(trial.remedies == consent + (hasCopy ? [] : scope == .allThree ? row.onAll : row.alone), cell)
                 }
-                try trial.expectData(
-                    losing: hasCopy || fault.isPermission ? [] : row.loses.union(scope == .allThree ? row.losesOnAll : []), cell)
+                try trial.expectData(after: hasCopy || fault.isPermission ? nil : row, cell)
             }
         }
     }

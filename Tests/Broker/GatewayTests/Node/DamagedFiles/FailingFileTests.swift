@@ -142,32 +142,6 @@ import Testing
         }
     }
 
-    // MARK: - The journal
-
-    @Test func aSingleNodeLosesOnlyTheRecordsOfADamagedWrite() throws {
-        let cluster = try start(nodes: 1)
-        try cluster.awaitHealth()
-        cluster.checkpoint()
-        let values = ["before the damage", "the damaged one", "after the damage", "the last one"]
-        for value in values { try cluster.write(value) }
-        try cluster.commit(9)
-        let end = cluster.leader?.partition(SmallCluster.partition)?.highWatermark
-        try cluster.fixture.stop(1, checkpoints: false)
-        let disk = try cluster.disk(of: 1)
-        let files = try disk.list("journal").map { "journal/\($0)" }
-        let file = try #require(try files.first { try disk.contents($0, max: .max)?.firstRange(of: Array(values[1].utf8)) != nil })
-        disk.damage(file, at: try disk.position(of: values[1], in: file), xor: 1)
-        cluster.fixture.acceptingLoss = [1]
-        try cluster.startAll()
-        try cluster.awaitHealth()
-        cluster.fixture.acceptingLoss = []
-        try cluster.restart(1, checkpoints: false)
-        try cluster.awaitHealth()
-        #expect(try cluster.consume(on: 1) == Self.records + values.filter { $0 != values[1] })
-        #expect(cluster.leader?.partition(SmallCluster.partition)?.highWatermark == end, "no offset is reused")
-        #expect(try cluster.fetchCommittedOffset() == 9)
-    }
-
     // MARK: - Manifests
 
     @Test func theReplicaWithTheMostRecordsRebuildsTheManifestWhoeverHasTheFlag() throws {

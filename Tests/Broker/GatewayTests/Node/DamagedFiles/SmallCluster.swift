@@ -26,8 +26,8 @@ final class SmallCluster {
 
     /// A checkpoint covers these records.
     static let early = ["first", "second", "third"]
-    /// Only the journal has made these durable. The last one has bypassed it.
-    static let late = ["in the journal", "also in the journal", String(repeating: "large ", count: 400)]
+    /// Only the journal has made these durable, each in a block of its own. The large one has bypassed it.
+    static let late = ["in the journal", "also in the journal", String(repeating: "large ", count: 400), "the latest"]
     static let committedOffset: Int64 = 2
     static let partition = RaftGroupID.firstPartition
     static let directory = "partitions/\(partition)"
@@ -70,7 +70,7 @@ final class SmallCluster {
         }
         try cluster.startAll()
         try cluster.fixture.advance(by: .seconds(5))
-        try cluster.createTopic()
+        try cluster.createTopic("t", on: cluster.ids)
         for (number, value) in early.enumerated() {
             try cluster.write(value)
             try cluster.writeAborted(by: Int64(number))
@@ -84,12 +84,21 @@ final class SmallCluster {
         let backup = cluster.fixture.disks.mapValues { $0.clone() }
         try cluster.startAll()
         try cluster.awaitHealth()
-        for value in late { try cluster.write(value) }
+        for value in late {
+            try cluster.write(value)
+            for _ in 0..<2 { try cluster.commit(0, group: String(repeating: "g", count: 4000)) }
+        }
         try cluster.fixture.advance(by: .seconds(3))
         let latest = cluster.fixture.members.mapValues { $0.environment.simulatedDisk.clone() }
         for disk in latest.values {
             try disk.createDirectory("damaged")
             _ = try disk.open("damaged/\(partition)-0-1", .create)
+            // What tiered storage and a mirror leave behind.
+            let segment = try #require(try disk.contents(directory + "/00000000000000000000.log", max: .max))
+            for (folder, name) in [("cold", "\(partition)-0-1"), ("diverged/t-0", "from-0-of-\(partition).log")] {
+                try disk.createDirectory(folder)
+                try disk.replace("\(folder)/\(name)", with: segment)
+            }
         }
         return Disks(backup: backup, latest: latest, now: cluster.fixture.now)
     }
@@ -144,13 +153,19 @@ final class SmallCluster {
         try #require(isHealthy, "\(messages)")
     }
 
-    func engine(on id: Int32) -> EmbeddedEngine? { fixture.members[id]?.cores.first { $0.engine.partition(Self.partition) != nil }?.engine }
+    func engine(of group: RaftGroupID = SmallCluster.partition, on id: Int32) -> EmbeddedEngine? {
+        fixture.members[id]?.cores.first { $0.engine.partition(group) != nil }?.engine
+    }
 
     func replica(of group: RaftGroupID = SmallCluster.partition, on id: Int32) -> Replica? {
         fixture.members[id]?.cores.compactMap { $0.replication.replica(group) }.first
     }
 
-    var leader: EmbeddedEngine? { ids.compactMap(engine(on:)).first { $0.partition(Self.partition)?.isLeading == true } }
+    var leader: EmbeddedEngine? { leader(of: Self.partition) }
+
+    func leader(of group: RaftGroupID) -> EmbeddedEngine? {
+        ids.compactMap { engine(of: group, on: $0) }.first { $0.partition(group)?.isLeading == true }
+    }
 
     func checkpoint() {
         for member in fixture.members.values {
@@ -161,55 +176,72 @@ final class SmallCluster {
 
     // MARK: - Clients
 
-    private func createTopic() throws {
-        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = ("t", -1, -1) }
-        topic.assignments = [.with { $0.brokerIds = ids }]
+    /// - Returns: the Raft group of its only partition.
+    @discardableResult
+    func createTopic(_ name: String, on replicas: [Int32]) throws -> RaftGroupID {
+        var topic = CreateTopicsRequest.CreatableTopic.with { ($0.name, $0.numPartitions, $0.replicationFactor) = (name, -1, -1) }
+        topic.assignments = [.with { $0.brokerIds = replicas }]
         let response: CreateTopicsResponse = try fixture.send(CreateTopicsRequest.with { $0.topics = [topic] }, version: 7)
         try #require(response.topics.map(\.errorCode) == [.none])
+        try fixture.run(until: "the topic has a leader") { group(of: name).flatMap(leader(of:)) != nil }
         try awaitHealth()
+        return try #require(group(of: name))
     }
 
-    /// - Returns: whether the record was acknowledged within 2 s.
-    func tryWrite(_ value: String, by producer: Int64? = nil) throws -> Bool {
+    func group(of topic: String) -> RaftGroupID? { fixture.members[1]?.node.gateway.metadata.current.topics[topic]?.partitions[0].group }
+
+    /// - Parameter transaction: the number of the producer's transaction, which has only this batch.
+    /// - Returns: whether the record was acknowledged in time.
+    func tryWrite(
+        _ value: String, by producer: Int64? = nil, transaction: UInt64 = 1, to group: RaftGroupID = SmallCluster.partition,
+        within time: Duration = .seconds(2)
+    ) throws -> Bool {
         var options = RecordBatchBuilder.Options()
         if let producer {
-            (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer, 0, 0, true)
+            (options.producerID, options.producerEpoch, options.isTransactional) = (producer, 0, true)
+            options.baseSequence = Int32(transaction - 1)
         }
         var builder = RecordBatchBuilder(options)
         try builder.append(key: nil, value: ByteBuffer(string: value), timestamp: -1)
         var batch = AppendBatch(
             bytes: try builder.finish(), recordCount: 1, maxTimestamp: -1, producerID: options.producerID,
             producerEpoch: options.producerEpoch, baseSequence: options.baseSequence)
-        if producer != nil { (batch.isTransactional, batch.transaction) = (true, 1) }
+        if producer != nil { (batch.isTransactional, batch.transaction) = (true, transaction) }
         var result: Result<AppendOutcome, StorageError>?
-        leader?.append(batch, to: Self.partition) { result = $0 }
-        let deadline = fixture.now + .seconds(2)
+        leader(of: group)?.append(batch, to: group) { result = $0 }
+        let deadline = fixture.now + time
         try fixture.run(until: "the append ends") { result != nil || fixture.now >= deadline }
         guard case .success = result else { return false }
         return true
     }
 
-    func write(_ value: String, by producer: Int64? = nil) throws { try #require(try tryWrite(value, by: producer), "\(messages)") }
+    func write(_ value: String, by producer: Int64? = nil, transaction: UInt64 = 1, to group: RaftGroupID = SmallCluster.partition) throws {
+        try #require(try tryWrite(value, by: producer, transaction: transaction, to: group), "\(messages)")
+    }
 
     private func writeAborted(by producer: Int64) throws {
         try write("aborted", by: producer)
+        try endTransaction(1, of: producer, commits: false)
+    }
+
+    func endTransaction(_ number: UInt64, of producer: Int64, commits: Bool) throws {
         var result: Result<Void, StorageError>?
-        let end = TransactionEnd(producerID: producer, producerEpoch: 0, commits: false, serial: 1, coordinatorEpoch: 0)
+        let end = TransactionEnd(producerID: producer, producerEpoch: 0, commits: commits, serial: number, coordinatorEpoch: 0)
         leader?.endTransaction(end, in: Self.partition) { result = $0 }
         try fixture.run(until: "the marker is committed") { result != nil }
         try result?.get()
     }
 
     /// What a `read_committed` consumer gets from a replica.
-    func consume(on id: Int32) throws -> [String] {
-        let partition = try #require(engine(on: id)?.partition(Self.partition))
+    func consume(_ group: RaftGroupID = SmallCluster.partition, on id: Int32) throws -> [String] {
+        let partition = try #require(engine(of: group, on: id)?.partition(group))
         var values: [String] = []
         var offset = partition.logStart
         while offset < partition.highWatermark {
             var request = ReadRequest(offset: offset, bytesMax: 1, atLeastOneBatch: true)
             (request.committedOnly, request.mayFollow) = (true, true)
             var result: Result<ReadOutcome, StorageError>?
-            engine(on: id)?.read(request, from: Self.partition) { result = $0 }
+            engine(of: group, on: id)?.read(request, from: group) { result = $0 }
             try fixture.run(until: "the read ends") { result != nil }
             let outcome = try #require(result).get()
             let batch = try RecordBatch(parsing: Self.bytes(of: outcome.records))
@@ -257,10 +289,10 @@ final class SmallCluster {
     }
 
     /// The elections of `martlet cluster recover --execute`.
-    func electUncleanly() throws {
-        for topic in ["__cluster_metadata", "__consumer_offsets", "__transaction_state", "t"] {
+    func electUncleanly(topics: [String] = ["t"]) throws {
+        for topic in ["__cluster_metadata", "__consumer_offsets", "__transaction_state"] + topics {
             var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 10_000) }
-            request.topicPartitions = [.with { ($0.topic, $0.partitions) = (topic, topic == "t" ? [0] : []) }]
+            request.topicPartitions = [.with { ($0.topic, $0.partitions) = (topic, topics.contains(topic) ? [0] : []) }]
             let _: ElectLeadersResponse = try fixture.send(request, version: 2)
             try fixture.advance(by: .seconds(2))
         }
