@@ -23,8 +23,19 @@ final class ClassicGroupTable {
     func keep(_ group: LiveGroup) {
         guard live[group.name] == nil else { return }
         group.generation = logged(group.name)?.generation ?? 0
+        insert(group)
+    }
+
+    /// Adds the group, or replaces the one with its name, and counts its memory from now on.
+    func insert(_ group: LiveGroup) {
         live[group.name] = group
         state.memory.watch(group)
+    }
+
+    /// Drops all groups and their deadlines. The caller must respond to their parked requests first.
+    func removeAll() {
+        live = [:]
+        deadlines.removeAll()
     }
 
     /// Removes the group if it has neither members nor pending member ids.
@@ -76,8 +87,7 @@ final class ClassicGroupTable {
     /// and the timeout of a rebalance in progress restarts.
     func adoptMembers(_ adoption: Adoption) {
         let now = adoption.now
-        live = [:]
-        deadlines.removeAll()
+        removeAll()
         let sessionMin = rediscoveryTime(afterSilence: adoption.isAfterSilence)
         for name in adoption.groups(where: \.hasMembers) {
             guard let logged = logged(name.text) else { continue }
@@ -91,7 +101,7 @@ final class ClassicGroupTable {
     }
 
     /// If this is the first member to reconnect, and it is prompt, the others get one more session timeout.
-    private func noteReconnection(of client: GroupClient, to group: LiveGroup, at now: Instant) {
+    func noteReconnection(of client: GroupClient, to group: LiveGroup, at now: Instant) {
         guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
         for member in group.inOrder where member.connection == nil {
             var deadline = now + member.sessionTimeout
@@ -145,8 +155,7 @@ final class ClassicGroupTable {
             // It is unknown which members have fetched their assignment. Wait for no SyncGroup, and rely on session timeouts.
             adopted.phase = .stable(LivePhase.Syncing(since: now, deadline: deadline))
         }
-        live[name] = adopted
-        state.memory.watch(adopted)
+        insert(adopted)
         deadlines.armPhase(of: adopted)
     }
 
@@ -161,7 +170,6 @@ final class ClassicGroupTable {
                 member.takeHeartbeat()?.reply(.failure(error))
             }
         }
-        live = [:]
-        deadlines.removeAll()
+        removeAll()
     }
 }

@@ -44,7 +44,7 @@ final class Rebalancer {
 
     /// Cuts the extended session of a member that has sent no request to this leader back to its normal timeout. It may have died with the
     /// previous coordinator. In a stable group that only stalls its own partitions, but in a rebalance all members wait for it.
-    private func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
+    func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
         guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
         member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
         table.deadlines.armSession(of: member, in: group)

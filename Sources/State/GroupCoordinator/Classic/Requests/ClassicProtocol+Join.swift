@@ -128,7 +128,7 @@ extension ClassicProtocol {
     }
 
     /// Whether a consumer rejoins because of a failover, and its metadata has nothing new but its current assignment.
-    private func resumesWithAssignment(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup) -> Bool {
+    func resumesWithAssignment(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup) -> Bool {
         guard case .stable = group.phase, group.protocolType == ConsumerProtocolBytes.protocolType,
             member.contact.isReassigning || member.contact.wasInterrupted(before: join.client),
             let logged = member.imageID.flatMap({ table.logged(group.name)?.members[$0] })
