@@ -42,14 +42,6 @@ final class Rebalancer {
         table.deadlines.armPhase(of: group)
     }
 
-    /// Cuts the extended session of a member that has sent no request to this leader back to its normal timeout. It may have died with the
-    /// previous coordinator. In a stable group that only stalls its own partitions, but in a rebalance all members wait for it.
-    func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
-        guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
-        member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
-        table.deadlines.armSession(of: member, in: group)
-    }
-
     /// Forms the generation if there are no more members to wait for.
     func completeIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
         guard case .preparing(let preparing) = group.phase, group.joined > 0 else { return }

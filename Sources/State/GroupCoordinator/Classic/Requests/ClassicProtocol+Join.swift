@@ -127,24 +127,6 @@ extension ClassicProtocol {
         rebalancer.completeIfReady(group, &decision)
     }
 
-    /// Whether a consumer rejoins because of a failover, and its metadata has nothing new but its current assignment.
-    func resumesWithAssignment(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup) -> Bool {
-        guard case .stable = group.phase, group.protocolType == ConsumerProtocolBytes.protocolType,
-            member.contact.isReassigning || member.contact.wasInterrupted(before: join.client),
-            let logged = member.imageID.flatMap({ table.logged(group.name)?.members[$0] })
-        else { return false }
-        return SubscriptionComparison.onlyRestatesAssignment(join.protocols, of: logged, generation: group.generation)
-    }
-
-    /// Whether a group leader's requests may be due to a failover. It then stays in its generation and computes the assignment again, and
-    /// only a different result starts a rebalance. Otherwise a leader rejoins to ask for a rebalance, which it gets at once, as in Kafka.
-    func mayResume(_ member: LiveMember, in group: LiveGroup, from client: GroupClient) -> Bool {
-        guard member.id == group.leader, group.protocolType == ConsumerProtocolBytes.protocolType else { return false }
-        // This is KafkaJS's assignor. That library also rejoins whenever one of its partitions gets another leader.
-        if group.protocolName == "RoundRobinAssigner" { return true }
-        return member.contact.isReassigning || member.contact.wasInterrupted(before: client)
-    }
-
     /// Updates the member's protocols and timeouts from the request, and parks the request.
     func park(_ join: JoinAttempt, of member: LiveMember, _ group: LiveGroup, _ decision: inout GroupDecision) {
         group.setProtocols(join.protocols, of: member)
