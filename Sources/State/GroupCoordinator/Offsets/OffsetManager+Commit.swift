@@ -116,3 +116,149 @@ extension OffsetManager {
         return metadata.utf16.count > state.settings.offsetMetadataMax
     }
 }
+
+/// A TxnOffsetCommit that arrived before the marker of its producer's previous transaction, and waits for that marker.
+struct EarlyOffsets {
+    /// After this time the client gets a retriable error, because the waiting request blocks its connection.
+    static let waitMax: Duration = .seconds(1)
+
+    var until: Instant
+    var reply: Reply<TxnOffsetCommitResponse>
+    var commit: (OffsetManager, inout GroupDecision) -> Void
+}
+
+extension OffsetManager {
+    /// Serves TxnOffsetCommit, v0-v6. The offsets take effect when the transaction commits. The caller handles unknown topics.
+    ///
+    /// As in Kafka, a request with neither a member id nor a generation is not fenced. These fields were added in v3 (KIP-447).
+    /// - Parameter transaction: the transaction as the transaction coordinator reported it.
+    package func commit(
+        _ request: TxnOffsetCommitRequest, version: Int16, in transaction: GroupTransaction, from client: GroupClient,
+        reply: @escaping Reply<TxnOffsetCommitResponse>, _ decision: inout GroupDecision
+    ) {
+        if let open = state.image.transactional.open(of: transaction.producerID), open < transaction.number {
+            // The previous transaction's marker has not arrived yet.
+            let until = decision.now + EarlyOffsets.waitMax
+            earlyOffsetsDue = earlyOffsetsDue ?? until
+            return earlyOffsets[transaction.producerID, default: []].append(
+                EarlyOffsets(until: until, reply: reply) { offsets, decision in
+                    offsets.commit(request, version: version, in: transaction, from: client, reply: reply, &decision)
+                })
+        }
+        var refusal =
+            refusal(of: request, version: version, in: transaction, from: client, &decision) ?? limitRefusal(of: request, from: client)
+        for topic in request.topics where refusal == nil {
+            if !origins.prepareCommit(to: topic.name, id: topic.topicId, of: request.groupId, &decision) {
+                refusal = .coordinatorLoadInProgress
+            }
+        }
+        var changes: [GroupRecord.OffsetChange] = []
+        var response = TxnOffsetCommitResponse()
+        response.topics = request.topics.map { topic in
+            var answer = TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic()
+            answer.name = topic.name
+            answer.partitions = topic.partitions.map { partition in
+                var result = TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition()
+                result.partitionIndex = partition.partitionIndex
+                result.errorCode = refusal ?? (isTooLong(partition.committedMetadata) ? .offsetMetadataTooLarge : .none)
+                guard result.errorCode.isNone else { return result }
+                changes.append(
+                    GroupRecord.OffsetChange(
+                        GroupPartition(topic: topic.name, partition: partition.partitionIndex),
+                        CommittedOffset(
+                            offset: partition.committedOffset, leaderEpoch: partition.committedLeaderEpoch,
+                            metadata: partition.committedMetadata ?? "", committedAt: decision.wallTime)))
+                return result
+            }
+            return answer
+        }
+        if !changes.isEmpty {
+            let producer = transaction.producerID
+            // Offsets of another transaction replace all that the producer has pending.
+            let continues = state.image.transactional.open(of: producer) == transaction.number
+            let replaced = continues ? [] : state.image.transactional.groups(of: producer)
+            for name in replaced { state.memory.removePendingOffsets(of: name, by: producer) }
+            let growth = (continues ? pendingTable(of: request.groupId, by: producer) : OffsetTable()).growth(by: changes)
+            state.log(.transactionalOffsets(changes, in: transaction, at: decision.wallTime), of: request.groupId, in: &decision)
+            state.memory.addPendingOffsets(growth, to: request.groupId, by: transaction.producerID)
+            for topic in request.topics where pendingTable(of: request.groupId, by: producer)[topic.name]?.origin == nil {
+                origins.record(topic.name, of: request.groupId, &decision)
+            }
+            let overlapping = state.image.transactional.overlapping(changes, in: request.groupId)
+            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder {
+                state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
+            }
+        }
+        decision.respond(reply, response)
+    }
+
+    private func pendingTable(of group: String, by producer: Int64) -> OffsetTable {
+        state.image.transactional.offsets[group]?[producer] ?? OffsetTable()
+    }
+
+    private func refusal(
+        of request: TxnOffsetCommitRequest, version: Int16, in transaction: GroupTransaction, from client: GroupClient,
+        _ decision: inout GroupDecision
+    ) -> ErrorCode? {
+        // The transaction has already ended, so no marker would ever resolve these offsets.
+        if state.image.transactional.hasEnded(transaction) { return .producerFenced }
+        let committer = Committer(
+            member: request.memberId, instance: request.groupInstanceId, generation: request.generationId, client: client)
+        let code = memberships.validateTransactionalCommit(to: request.groupId, by: committer, at: decision.now) {
+            request.topics.flatMap { topic in topic.partitions.map { GroupPartition(topic: topic.name, partition: $0.partitionIndex) } }
+        }
+        // These two codes were added in v6 (KIP-1319).
+        return version < 6 && (code == .staleMemberEpoch || code == .groupIdNotFound) ? .illegalGeneration : code
+    }
+
+    /// Pending offsets need room of their own, and keep it if the transaction commits.
+    private func limitRefusal(of request: TxnOffsetCommitRequest, from client: GroupClient) -> ErrorCode? {
+        if state.image.groups.count >= state.limits.groupsMax, state.image.groups[request.groupId] == nil {
+            return .coordinatorNotAvailable
+        }
+        let growth = request.topics.reduce(GroupFootprint.pendingTableBytes(of: request.groupId)) { sum, topic in
+            topic.partitions.reduce(sum + OffsetTable.topicBytes(topic.name)) { sum, partition in
+                let bytes = isTooLong(partition.committedMetadata) ? 0 : partition.committedMetadata?.utf8.count ?? 0
+                return sum + OffsetTable.offsetBytes + bytes
+            }
+        }
+        return state.memory.admits(growth, for: request.groupId, by: client) ? nil : .invalidCommitOffsetSize
+    }
+
+    /// Applies a transaction marker to all groups of the shard at once. A repeated marker changes nothing.
+    package func endTransaction(
+        _ transaction: GroupTransaction, commits: Bool, reply: @escaping Reply<Void>, _ decision: inout GroupDecision
+    ) {
+        if !state.image.transactional.hasEnded(transaction) {
+            // Offsets of an earlier transaction are pending only if an unclean election has lost its marker, which may have been an abort.
+            let open = state.image.transactional.open(of: transaction.producerID) ?? transaction.number
+            let commits = commits && open >= transaction.number
+            let groups = state.image.transactional.groups(of: transaction.producerID).map { name in
+                let changes = commits ? pendingTable(of: name, by: transaction.producerID).changes : []
+                return (name: name, growth: offsetTable(of: name).growth(by: changes))
+            }
+            if commits, !groups.isEmpty { history.noteChange(decision) }
+            state.log(.transactionEnded(transaction, commits: commits, at: decision.wallTime), of: "", in: &decision)
+            for (name, growth) in groups where state.image.transactional.open(of: transaction.producerID) == nil {
+                state.memory.addOffsets(growth, to: name, in: state.image)
+                state.memory.removePendingOffsets(of: name, by: transaction.producerID)
+            }
+        }
+        decision.respond(reply, ())
+        for early in earlyOffsets.removeValue(forKey: transaction.producerID) ?? [] { early.commit(self, &decision) }
+    }
+
+    /// Whether the producer has pending offsets in this shard.
+    package func hasOpenTransaction(of producer: Int64, reply: @escaping Reply<Bool>, _ decision: inout GroupDecision) {
+        decision.respond(reply, state.image.transactional.open(of: producer) != nil)
+    }
+
+    /// - Parameter now: only requests that have timed out by then fail.
+    func failEarlyOffsets(_ error: CoordinatorError, dueBy now: Instant = .distantFuture) {
+        guard let due = earlyOffsetsDue, due <= now else { return }
+        let unanswered = earlyOffsets.sorted { $0.key < $1.key }.flatMap(\.value).filter { $0.until <= now }
+        earlyOffsets = earlyOffsets.mapValues { $0.filter { $0.until > now } }.filter { !$0.value.isEmpty }
+        earlyOffsetsDue = earlyOffsets.values.joined().map(\.until).min()
+        for early in unanswered { early.reply(.failure(error)) }
+    }
+}
