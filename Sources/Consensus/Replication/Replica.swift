@@ -141,7 +141,7 @@ public final class Replica {
         do throws(ProposeError) {
             let index = try raft.propose(payload, isAdmitted: isAdmitted)
             proposedBytes &+= payload.readableBytes
-            time(index)
+            noteProposal(index)
             core.markDirty(self)
             return index
         } catch {
@@ -150,7 +150,7 @@ public final class Replica {
     }
 
     /// Samples a proposal, unless the last sampled one is still uncommitted.
-    private func time(_ index: LogIndex) {
+    private func noteProposal(_ index: LogIndex) {
         isRarelyWritten = false
         guard latencySample == nil else { return }
         let now = core.environment.clock.now
@@ -243,8 +243,8 @@ extension Replica {
     /// Lets the core own a callback, so that a queue which the callback refers to can hold it without a reference cycle.
     /// - Returns: a function that runs the callback once.
     public func ownedByCore(_ callback: @escaping () -> Void) -> () -> Void {
-        let ticket = core.reads.issue { (_: Bool) in callback() }
-        return { [unowned core] in core.reads.redeem(ticket)?(true) }
+        let ticket = core.callbacks.issue { (_: Bool) in callback() }
+        return { [unowned core] in core.callbacks.redeem(ticket)?(true) }
     }
 
     /// Runs blocking disk work on a worker thread, by default the one for reads. `done` receives the result on this core, even if the
@@ -252,11 +252,11 @@ extension Replica {
     public func runOnWorker<Value: Sendable>(
         on lane: (any Lane)? = nil, _ work: @escaping @Sendable () -> Value, done: @escaping (Value) -> Void
     ) {
-        let ticket = core.reads.issue(done)
+        let ticket = core.callbacks.issue(done)
         let inbox = core.inbox
         (lane ?? core.environment.readLane).run {
             let value = work()
-            inbox.post { $0.reads.redeem(ticket)?(value) }
+            inbox.post { $0.callbacks.redeem(ticket)?(value) }
         }
     }
 }

@@ -90,8 +90,8 @@ public final class ReplicationCore {
     /// The counter that numbers snapshot requests and fetches.
     var nextRequestNumber: UInt64 = 0
     public let throttle: CatchUpThrottle
-    /// Reads that replicas wait for.
-    var reads = Tickets()
+    /// The callbacks of replicas that wait for work on another thread.
+    var callbacks = Tickets()
 
     /// The maximum number of rounds per turn. Later rounds handle the entries that applying proposed.
     private static let roundsMax = 4

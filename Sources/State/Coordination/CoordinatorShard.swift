@@ -121,9 +121,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// Flagged when the shard's next deadline changes. Set by the caller of ``timePassed(at:)``.
     public var deadlines = DeadlineChanges()
     /// Responses of large decisions that are ready to be sent.
-    @usableFromInline var leaving = PacedResponses() { didSet { deadlines.areThere = true } }
+    @usableFromInline var pacedResponses = PacedResponses() { didSet { deadlines.haveChanged = true } }
     /// Caches the logic's deadline, which is read every turn but changes only with a decision or a role change.
-    @usableFromInline var deadline: Instant? { didSet { if deadline != oldValue { deadlines.areThere = true } } }
+    @usableFromInline var deadline: Instant? { didSet { if deadline != oldValue { deadlines.haveChanged = true } } }
 
     @usableFromInline
     struct Leadership {
@@ -132,7 +132,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         /// Entries that are proposed and not yet committed, oldest first.
         @usableFromInline var proposed = Deque<(index: LogIndex, records: [Record])>()
         /// Responses and the entry that each waits for, in log order.
-        @usableFromInline var waiting = Deque<(index: LogIndex, answer: DeferredResponse, isOneOfMany: Bool)>()
+        @usableFromInline var waiting = Deque<(index: LogIndex, answer: DeferredResponse, isPaced: Bool)>()
 
         @inlinable
         init(term: Term, lastProposed: LogIndex) {
@@ -223,17 +223,17 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
             do throws(ProposalRefused) {
                 try propose(decision)
             } catch {
-                return takeBack(decision, CoordinatorError(error))
+                return rollBack(decision, CoordinatorError(error))
             }
         }
         let responses = decision.emitted.isEmpty ? decision.answers : responsesAndEffects(of: decision)
         guard !responses.isEmpty else { return }
-        guard decision.confirmsLeadership else { return hold(responses, until: seen) }
-        replica.confirmLeadership { [weak self, seen, term = leadership?.term] confirmed in
+        guard decision.confirmsLeadership else { return hold(responses, until: lastProposed) }
+        replica.confirmLeadership { [weak self, lastProposed, term = leadership?.term] confirmed in
             guard confirmed, let self, let leadership, leadership.term == term else {
                 return responses.forEach { $0(.outcomeUnknown) }
             }
-            hold(responses, until: seen)
+            hold(responses, until: lastProposed)
         }
     }
 
@@ -248,7 +248,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable var featureLevel: FeatureLevel { replica.featureLevel }
 
     /// The newest entry that a decision made now depends on.
-    @inlinable var seen: LogIndex { leadership?.lastProposed ?? .zero }
+    @inlinable var lastProposed: LogIndex { leadership?.lastProposed ?? .zero }
 
     @inlinable
     func propose(_ decision: ShardDecision) throws(ProposalRefused) {
@@ -263,29 +263,29 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     func hold(_ responses: [DeferredResponse], until index: LogIndex) {
-        guard index > replayed else { return give(responses) }
+        guard index > replayed else { return send(responses) }
         guard var place = leadership?.waiting.endIndex else { return responses.forEach { $0(.outcomeUnknown) } }
         // Keep the queue sorted. Only responses that waited for a leadership confirmation can arrive out of order.
         while place > 0, let before = leadership?.waiting[place - 1], before.index > index { place -= 1 }
-        let isMany = responses.count > PacedResponses.togetherMax
-        leadership?.waiting.insert(contentsOf: responses.map { (index, $0, isMany) }, at: place)
+        let isPaced = responses.count > PacedResponses.togetherMax
+        leadership?.waiting.insert(contentsOf: responses.map { (index, $0, isPaced) }, at: place)
     }
 
     @inlinable
-    func give(_ responses: [DeferredResponse]) {
-        if responses.count <= PacedResponses.togetherMax { responses.forEach { $0() } } else { leaveLater(responses) }
+    func send(_ responses: [DeferredResponse]) {
+        if responses.count <= PacedResponses.togetherMax { responses.forEach { $0() } } else { sendPaced(responses) }
     }
 
     @inlinable
-    func leaveLater(_ responses: [DeferredResponse]) {
+    func sendPaced(_ responses: [DeferredResponse]) {
         guard !responses.isEmpty else { return }
-        leaving.add(responses)
+        pacedResponses.add(responses)
         replica.wakeCore()
     }
 
     /// Rolls back a decision that could not be proposed. Rebuilds the pending image and drops all leader-only state.
     @inlinable
-    func takeBack(_ decision: ShardDecision, _ error: CoordinatorError) {
+    func rollBack(_ decision: ShardDecision, _ error: CoordinatorError) {
         var pending = image
         for entry in leadership?.proposed ?? [] { for record in entry.records { pending.replay(record) } }
         logic.resign(error)
@@ -312,9 +312,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// - Returns: when to call this again; nil if there is no deadline.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
-        if leaving.due != nil { for answer in leaving.take(at: now) { answer() } }
+        if pacedResponses.due != nil { for answer in pacedResponses.take(at: now) { answer() } }
         let next = decideDueWork(at: now)
-        guard let slice = leaving.due else { return next }
+        guard let slice = pacedResponses.due else { return next }
         return next.map { min(slice, $0) } ?? slice
     }
 
@@ -339,7 +339,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         let applied = entries.prefix { apply($0) }
         if let last = applied.last {
             replayed = last.index
-            answer(through: last)
+            releaseResponses(through: last)
         }
         return applied.count
     }
@@ -347,7 +347,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// - Returns: false if the entry cannot be decoded. The image is unchanged then.
     @inlinable
     func apply(_ entry: LogEntry) -> Bool {
-        var records = own(entry) ?? []
+        var records = takeProposedRecords(of: entry) ?? []
         if records.isEmpty, entry.kind == .normal {
             do throws(EntryCodingError) {
                 let level = try CoordinatorEntry.read(entry.payload, as: Record.self) { records.append($0) }
@@ -363,22 +363,22 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     /// Removes and returns the records of an entry that this node proposed in the current term; nil for any other entry.
     @inlinable
-    func own(_ entry: LogEntry) -> [Record]? {
+    func takeProposedRecords(of entry: LogEntry) -> [Record]? {
         guard let first = leadership?.proposed.first, first.index == entry.index, leadership?.term == entry.term else { return nil }
         return leadership?.proposed.popFirst()?.records
     }
 
     @inlinable
-    func answer(through last: LogEntry) {
+    func releaseResponses(through last: LogEntry) {
         // An entry of another term says nothing about the waiting responses. They fail when the role changes.
         guard leadership?.term == last.term else { return }
         // Pace the responses of large decisions. Those of small decisions are sent at once, so they do not queue behind a large group.
-        var many: [DeferredResponse] = []
+        var paced: [DeferredResponse] = []
         while let first = leadership?.waiting.first, first.index <= last.index {
             leadership?.waiting.removeFirst()
-            if first.isOneOfMany { many.append(first.answer) } else { first.answer() }
+            if first.isPaced { paced.append(first.answer) } else { first.answer() }
         }
-        leaveLater(many)
+        sendPaced(paced)
     }
 
     @inlinable

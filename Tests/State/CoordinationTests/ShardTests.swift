@@ -241,10 +241,10 @@ import Testing
         let cluster = try ShardCluster(3)
         let leader = try #require(cluster.elect())
         let responses = Answers()
-        leader.shard.deadlines.areThere = false
+        leader.shard.deadlines.haveChanged = false
         add(2, at: leader, responses)
         cluster.settle()
         #expect(responses.values == [2])
-        #expect(!leader.shard.deadlines.areThere)
+        #expect(!leader.shard.deadlines.haveChanged)
     }
 }

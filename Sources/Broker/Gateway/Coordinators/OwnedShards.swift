@@ -38,7 +38,7 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
         if byNumber.count <= number { byNumber += Array(repeating: nil, count: number + 1 - byNumber.count) }
         byNumber[number] = shard
         shard.deadlines = deadlines
-        deadlines.areThere = true
+        deadlines.haveChanged = true
         all.append(shard)
         all.sort { $0.group < $1.group }
     }
@@ -53,8 +53,8 @@ public final class OwnedShards<Logic: CoordinatorLogic> {
     /// - Returns: the next deadline, or nil if there is none.
     @inlinable
     public func timePassed(at now: Instant) -> Instant? {
-        if !deadlines.areThere, deadlines.earliest.map({ now < $0 }) ?? true { return deadlines.earliest }
-        deadlines.areThere = false
+        if !deadlines.haveChanged, deadlines.earliest.map({ now < $0 }) ?? true { return deadlines.earliest }
+        deadlines.haveChanged = false
         var next: Instant?
         var decisions = 0
         let shards = all

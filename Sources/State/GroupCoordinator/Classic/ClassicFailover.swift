@@ -71,7 +71,7 @@ extension ClassicGroupTable {
             // The wall-clock time is only available in a decision. The start time is computed when the generation is formed.
             var draft = RebalanceDraft(begunAt: nil, begun: now)
             draft.note(cause)
-            adopted.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: nil, draft: draft))
+            adopted.phase = .preparing(LivePhase.Preparing(deadline: deadline, initialDelay: nil, draft: draft))
         case .completing:
             for member in adopted.inOrder { adopted.setAwaitsSync(true, of: member) }
             adopted.phase = .completing(LivePhase.Syncing(since: now, deadline: deadline))
@@ -103,7 +103,7 @@ extension ClassicGroupTable {
 extension Rebalancer {
     /// Cuts the extended session of a member that has sent no request to this leader back to its normal timeout. It may have died with the
     /// previous coordinator. In a stable group that only stalls its own partitions, but in a rebalance all members wait for it.
-    func endPatience(with member: LiveMember, in group: LiveGroup, at now: Instant) {
+    func endExtendedSession(of member: LiveMember, in group: LiveGroup, at now: Instant) {
         guard member.connection == nil, member.lastSeen + member.sessionTimeout < member.sessionDeadline else { return }
         member.sessionDeadline = max(now, member.lastSeen + member.sessionTimeout)
         table.deadlines.armSession(of: member, in: group)

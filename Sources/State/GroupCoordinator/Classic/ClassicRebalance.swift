@@ -42,12 +42,12 @@ enum LivePhase {
         /// Dynamic members that have not rejoined by then are removed.
         var deadline: Instant
         /// Set only if the group was empty. No member has to rejoin then, but more new members may arrive.
-        var gathering: Gathering?
+        var initialDelay: InitialDelay?
         var draft: RebalanceDraft
     }
 
     /// The short wait for further members of a group that was empty.
-    struct Gathering {
+    struct InitialDelay {
         var quietUntil: Instant
         var until: Instant
     }
@@ -173,13 +173,13 @@ extension ClassicProtocol {
         if case .preparing(var preparing) = group.phase {
             preparing.draft.note(cause)
             preparing.draft.lastToJoin = member.id
-            preparing.gathering?.quietUntil = now + rebalancer.joinQuiet
+            preparing.initialDelay?.quietUntil = now + rebalancer.initialDelayPerMember
             group.phase = .preparing(preparing)
         } else {
             rebalancer.beginRebalance(of: group, cause, &decision)
-            joinedLast(member, group)
+            noteLastToJoin(member, group)
         }
-        rebalancer.completeIfReady(group, &decision)
+        rebalancer.formGenerationIfReady(group, &decision)
     }
 
     /// A known member joins again.
@@ -192,7 +192,7 @@ extension ClassicProtocol {
         case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
-            rebalancer.completeIfReady(group, &decision)
+            rebalancer.formGenerationIfReady(group, &decision)
             return
         case .completing where !changes, .stable where !changes && (member.id != group.leader || isResuming):
             member.contact.isReassigning = member.id == group.leader
@@ -206,8 +206,8 @@ extension ClassicProtocol {
         }
         park(join, of: member, group, &decision)
         rebalancer.beginRebalance(of: group, cause, &decision)
-        joinedLast(member, group)
-        rebalancer.completeIfReady(group, &decision)
+        noteLastToJoin(member, group)
+        rebalancer.formGenerationIfReady(group, &decision)
     }
 
     /// Updates the member's protocols and timeouts from the request, and parks the request.
@@ -220,10 +220,10 @@ extension ClassicProtocol {
         if let older = group.takeJoin(of: member) { decision.respond(older.reply, .failed(.rebalanceInProgress, member: member.id)) }
         group.park(join.parked(at: decision.now), of: member)
         table.deadlines.armSession(of: member, in: group)
-        joinedLast(member, group)
+        noteLastToJoin(member, group)
     }
 
-    func joinedLast(_ member: LiveMember, _ group: LiveGroup) {
+    func noteLastToJoin(_ member: LiveMember, _ group: LiveGroup) {
         guard case .preparing(var preparing) = group.phase else { return }
         preparing.draft.lastToJoin = member.id
         group.phase = .preparing(preparing)
@@ -268,20 +268,20 @@ extension ClassicProtocol {
         case .empty: violated("an empty group must have no members")
         case .preparing:
             park(join, of: member, group, &decision)
-            rebalancer.completeIfReady(group, &decision)
+            rebalancer.formGenerationIfReady(group, &decision)
         case .stable where Name(group.chooseProtocol()) == group.protocolName.map(Name.init):
-            takePlace(of: old.id, member, formerLeader: formerLeader, join, group, &decision)
+            replaceWithoutRebalance(old.id, member, formerLeader: formerLeader, join, group, &decision)
         case .stable, .completing:
             // The leader may be assigning to the old id at this moment.
             park(join, of: member, group, &decision)
             rebalancer.beginRebalance(of: group, RebalanceCause(.staticReplaced, of: member, reason: join.request.reason), &decision)
-            joinedLast(member, group)
-            rebalancer.completeIfReady(group, &decision)
+            noteLastToJoin(member, group)
+            rebalancer.formGenerationIfReady(group, &decision)
         }
     }
 
-    private func takePlace(
-        of old: String, _ member: LiveMember, formerLeader: String, _ join: JoinAttempt, _ group: LiveGroup,
+    private func replaceWithoutRebalance(
+        _ old: String, _ member: LiveMember, formerLeader: String, _ join: JoinAttempt, _ group: LiveGroup,
         _ decision: inout GroupDecision
     ) {
         member.imageID = member.id
@@ -310,17 +310,17 @@ final class Rebalancer {
     }
 
     /// How long a group that was empty waits for a further member.
-    var joinQuiet: Duration { max(state.limits.joinQuiet, state.settings.initialRebalanceDelay) }
+    var initialDelayPerMember: Duration { max(state.limits.joinQuiet, state.settings.initialRebalanceDelay) }
 
     /// Makes the members rejoin. Parked SyncGroup requests and held heartbeats get REBALANCE_IN_PROGRESS. If a JoinGroup is the cause, the
     /// caller has already parked it.
     func beginRebalance(of group: LiveGroup, _ cause: RebalanceCause, _ decision: inout GroupDecision) {
         let now = decision.now
-        var gathering: LivePhase.Gathering?
+        var initialDelay: LivePhase.InitialDelay?
         switch group.phase {
         case .empty:
             let waitMax = state.settings.initialRebalanceDelay > .zero ? group.rebalanceTimeout : state.limits.joinWaitMax
-            gathering = LivePhase.Gathering(quietUntil: now + joinQuiet, until: now + waitMax)
+            initialDelay = LivePhase.InitialDelay(quietUntil: now + initialDelayPerMember, until: now + waitMax)
         case .preparing: violated("a rebalance must not start while one is being prepared")
         case .completing: group.formerAssignments = [:]
         case .stable: break
@@ -329,28 +329,28 @@ final class Rebalancer {
             group.setAwaitsSync(false, of: member)
             if let sync = member.takeSync() { decision.respond(sync.reply, .failed(.rebalanceInProgress)) }
             member.respondToHeartbeat(.rebalanceInProgress, &decision)
-            endPatience(with: member, in: group, at: now)
+            endExtendedSession(of: member, in: group, at: now)
         }
         var draft = RebalanceDraft(begunAt: decision.wallTime, begun: now)
         draft.note(cause)
         let deadline = now + group.rebalanceTimeout
-        group.phase = .preparing(LivePhase.Preparing(deadline: deadline, gathering: gathering, draft: draft))
+        group.phase = .preparing(LivePhase.Preparing(deadline: deadline, initialDelay: initialDelay, draft: draft))
         table.deadlines.armPhase(of: group)
     }
 
     /// Forms the generation if there are no more members to wait for.
-    func completeIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
+    func formGenerationIfReady(_ group: LiveGroup, _ decision: inout GroupDecision) {
         guard case .preparing(let preparing) = group.phase, group.joined > 0 else { return }
-        if let gathering = preparing.gathering {
-            let isQuiet = group.awaited.isEmpty && gathering.quietUntil <= decision.now
-            guard isQuiet || gathering.until <= decision.now else {
+        if let initialDelay = preparing.initialDelay {
+            let isQuiet = group.awaited.isEmpty && initialDelay.quietUntil <= decision.now
+            guard isQuiet || initialDelay.until <= decision.now else {
                 table.deadlines.armPhase(of: group)
                 return
             }
         } else if !group.hasAllJoined {
             return
         }
-        complete(group, preparing.draft, &decision)
+        formGeneration(group, preparing.draft, &decision)
     }
 
     /// Handles the rebalance timeout by removing the dynamic members that have not rejoined. Static members stay until their session
@@ -365,7 +365,7 @@ final class Rebalancer {
         }
         group.awaited = []
         if group.joined > 0 {
-            complete(group, preparing.draft, &decision)
+            formGeneration(group, preparing.draft, &decision)
             return
         }
         if group.members.isEmpty {
@@ -379,7 +379,7 @@ final class Rebalancer {
         }
     }
 
-    private func complete(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
+    private func formGeneration(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
         let now = decision.now
         let members = group.inOrder
         if let leader = group.leader, group.members[leader]?.join != nil {
@@ -539,7 +539,7 @@ extension Rebalancer {
         case .preparing(var preparing):
             for (_, cause) in leavers { preparing.draft.note(cause) }
             group.phase = .preparing(preparing)
-            completeIfReady(group, &decision)
+            formGenerationIfReady(group, &decision)
             // If a generation was formed, its record lists the members, so the removal needs no record of its own.
             if case .preparing = group.phase { logRemoval(of: leavers.map(\.member), from: group, &decision) }
         case .completing, .stable:

@@ -64,13 +64,13 @@ extension OffsetManager {
         if committer.generation < 0, !changes.isEmpty {
             history.noteCommit(changes, over: table, of: request.groupId, byNonMember: client, &decision)
         }
-        let unidentified = request.topics.filter { table[$0.name]?.origin == nil }
+        let topicsWithoutID = request.topics.filter { table[$0.name]?.origin == nil }
         // With a second reference, the commit would copy the table.
         _ = consume table
         if !changes.isEmpty {
             history.noteChange(decision)
             state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
-            for topic in unidentified { origins.record(topic.name, of: request.groupId, &decision) }
+            for topic in topicsWithoutID { origins.record(topic.name, of: request.groupId, &decision) }
             if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }
         decision.respond(reply, response)

@@ -46,8 +46,8 @@ final class LiveGroup {
         switch phase {
         case .empty: nil
         case .preparing(let preparing):
-            if let gathering = preparing.gathering {
-                awaited.isEmpty ? min(gathering.quietUntil, gathering.until) : gathering.until
+            if let initialDelay = preparing.initialDelay {
+                awaited.isEmpty ? min(initialDelay.quietUntil, initialDelay.until) : initialDelay.until
             } else {
                 preparing.deadline
             }

@@ -72,10 +72,10 @@ package final class MemberLiveness {
         switch group.phase {
         case .empty: break
         case .preparing(let preparing):
-            if preparing.gathering == nil {
+            if preparing.initialDelay == nil {
                 rebalancer.dropUnjoined(from: group, preparing, &decision)
             } else {
-                rebalancer.completeIfReady(group, &decision)
+                rebalancer.formGenerationIfReady(group, &decision)
             }
         case .completing, .stable:
             let late = group.inOrder.filter(\.awaitsSync).map { ($0, RebalanceCause(.notSynced, of: $0)) }
@@ -90,7 +90,7 @@ package final class MemberLiveness {
             stopAwaiting(id, in: group, &decision)
         } else {
             group.removePending(id)
-            rebalancer.completeIfReady(group, &decision)
+            rebalancer.formGenerationIfReady(group, &decision)
             table.forgetIfIdle(group)
         }
     }
@@ -100,6 +100,6 @@ package final class MemberLiveness {
         guard group.awaited.remove(id) != nil, case .preparing(var preparing) = group.phase else { return }
         preparing.draft.note(RebalanceCause(.pendingExpired, member: id, clientID: group.pending[id]?.clientID ?? ""))
         group.phase = .preparing(preparing)
-        rebalancer.completeIfReady(group, &decision)
+        rebalancer.formGenerationIfReady(group, &decision)
     }
 }

@@ -21,7 +21,7 @@ extension ClassicProtocol {
         }
         if let group {
             rebalancer.remove(leavers, from: group, answering: .unknownMemberId, &decision)
-            rebalancer.completeIfReady(group, &decision)
+            rebalancer.formGenerationIfReady(group, &decision)
             table.forgetIfIdle(group)
         }
         decision.respond(reply, response)
