@@ -4,6 +4,27 @@ public import NIOCore
 public import Raft
 public import Replication
 
+// How a coordinator shard turns a request into replicated state and a response. A shard is one Raft group, and its leader is the
+// coordinator of the consumer groups or transactional ids that hash to it.
+//
+// A client must never be told something that a failover could undo. But a coordinator that waited for each commit before it looked at the
+// next request would be slow. So the leader has two images of its state: the *committed* image, which every replica builds from the log,
+// and the *pending* image, which also has the records that are only proposed. A request takes four steps, and this file follows them:
+//
+// 1. `perform` checks that this node leads, and that the log has room.
+// 2. The logic decides on the pending image. It writes and sends nothing: it collects records, responses and effects in a `Decision`.
+// 3. `carryOut` proposes the records as one entry, and holds the responses.
+// 4. Raft commits the entry once a majority of the replicas have it on disk. `replay` applies it to the committed image, and releases the
+//    responses.
+//
+// Followers replay the same entries, so a new leader starts from its committed image and has nothing to load (`roleChanged`).
+//
+// Invariants:
+// - Only a leader that is not stopping decides.
+// - The pending image equals the committed image plus the proposed records. A decision that cannot be proposed is rolled back.
+// - A response waits for every entry that was proposed up to its decision, even if that decision logged nothing.
+// - Every request gets exactly one response. If leadership is lost first, the response says that the outcome is unknown.
+
 /// The result of one operation of a coordinator: records to log, responses to send, and effects for the host to perform.
 public struct Decision<Record, Effect> {
     /// The leader's clock, for deadlines.
@@ -12,7 +33,7 @@ public struct Decision<Record, Effect> {
     public let wallTime: WallTime
     /// The time by which a timer expires state: see `Clock.expiryTime`.
     public var expiryTime: WallTime
-    /// A timer applies these to the timestamps of what it expires.
+    /// The periods in which the cluster's clock was behind. Expiry corrects stored timestamps with them, so that nothing expires early.
     public var corrections = ClockCorrections()
     /// The cluster's feature level. Records that require a higher level must not be logged yet.
     public let featureLevel: FeatureLevel
@@ -42,8 +63,11 @@ public struct Decision<Record, Effect> {
         self.featureLevel = featureLevel
     }
 
+    /// Adds a record to the entry that the shard proposes when the operation returns.
     @inlinable public mutating func log(_ record: Record) { logged.append(record) }
 
+    /// Queues a response. The shard sends it once this decision and all earlier ones are committed. If the decision logs nothing, a
+    /// majority must also confirm that this node still leads.
     @inlinable
     public mutating func respond<Value>(_ reply: @escaping Reply<Value>, _ value: Value) {
         needsCurrentState = true
@@ -92,10 +116,6 @@ public struct DeferredResponse {
 
 /// Hosts a ``CoordinatorLogic``: one coordinator shard as the state machine of its Raft group. Confined to the core that owns the group.
 ///
-/// On the leader, operations run against the logic's pending image, and the records of a decision are proposed as one entry. Once the entry
-/// is committed, its records are replayed on ``image`` without decoding, and the responses that depend on them are sent. Followers decode
-/// and replay each entry, so they have nothing to load when they are elected.
-///
 /// The type is inlinable because its logic is in another module. Without specialization, each request would look up the logic's types at
 /// run time. The code that hosts a shard wraps it in a non-generic state machine.
 public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
@@ -106,7 +126,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     public let logic: Logic
     /// Set once, right after the replica is added to its core. The replica owns this shard.
     public unowned var replica: Replica!
-    /// The committed image.
+    /// The committed image. The logic's `image` is the pending one.
     @inlinable public var image: Logic.Image { committed }
     @usableFromInline var committed: Logic.Image
     @usableFromInline let environment: any NodeEnvironment
@@ -171,7 +191,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// The number of proposed decisions that are not yet committed.
     @inlinable public var proposedCount: Int { leadership?.proposed.count ?? 0 }
 
-    // MARK: - Operations
+    // MARK: - Deciding
 
     /// Runs an operation on the logic.
     /// - Parameters:
@@ -206,6 +226,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable @inline(never)
     func decide(_ operation: (Logic, inout ShardDecision) -> Void) {
+        invariant(leadership != nil && !isStopping, "only a leader that is not stopping may decide")
         let clock = environment.clock
         let before = deadline
         var decision = ShardDecision(now: clock.now, wallTime: clock.wallTime, featureLevel: featureLevel)
@@ -216,6 +237,9 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if let next = deadline, before.map({ next < $0 }) ?? true { replica.wakeCore() }
     }
 
+    // MARK: - Proposing, and holding the responses
+
+    /// Proposes the decision's records, and holds its responses and effects until all that they depend on is committed.
     @inlinable @inline(never)
     func carryOut(_ decision: ShardDecision) {
         for effect in decision.immediateEffects { performer.perform(effect, of: self) }
@@ -255,12 +279,14 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         var writer = EntryWriter(capacity: writerCapacity, featureLevel: decision.featureLevel)
         CoordinatorEntry.write(decision.records, into: &writer)
         writerCapacity = min(max(256, writer.buffer.readableBytes), 4096)
-        // The limits were checked before the decision. The pending image has changed now, so the entry may exceed them.
+        // `refusal` checked the limits before the decision. The pending image has changed since, so the entry is proposed even if it
+        // exceeds them: `isAdmitted` skips Raft's limit on uncommitted bytes.
         let index = try replica.propose(writer.buffer, onFullDisk: true, isAdmitted: true)
         leadership?.proposed.append((index, decision.records))
         leadership?.lastProposed = index
     }
 
+    /// Sends the responses once the entry at `index` is applied, which may be now.
     @inlinable
     func hold(_ responses: [DeferredResponse], until index: LogIndex) {
         guard index > replayed else { return send(responses) }
@@ -276,6 +302,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         if responses.count <= PacedResponses.togetherMax { responses.forEach { $0() } } else { sendPaced(responses) }
     }
 
+    /// Leaves the responses to ``timePassed(at:)``, which sends them in slices.
     @inlinable
     func sendPaced(_ responses: [DeferredResponse]) {
         guard !responses.isEmpty else { return }
@@ -332,7 +359,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         return nextDeadline.map { max($0, now) }
     }
 
-    // MARK: - StateMachine
+    // MARK: - Applying committed entries
 
     @inlinable
     public func replay(_ entries: [LogEntry], at now: Instant) -> Int {
@@ -361,7 +388,8 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         return true
     }
 
-    /// Removes and returns the records of an entry that this node proposed in the current term; nil for any other entry.
+    /// Removes and returns the records of an entry that this node proposed in the current term; nil for any other entry. The leader
+    /// thus does not decode its own entries.
     @inlinable
     func takeProposedRecords(of entry: LogEntry) -> [Record]? {
         guard let first = leadership?.proposed.first, first.index == entry.index, leadership?.term == entry.term else { return nil }
@@ -381,6 +409,10 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         sendPaced(paced)
     }
 
+    // MARK: - Leadership
+
+    /// Fails all that waits from an earlier leadership. A new leader is announced only after it has applied every committed entry, so
+    /// the committed image is complete, and becomes the pending image.
     @inlinable
     public func roleChanged(_ role: GroupRole, at now: Instant) {
         let lost = leadership

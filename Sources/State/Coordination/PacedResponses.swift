@@ -3,6 +3,7 @@ public import Environment
 
 /// Tracks whether the deadline of any shard of a core has changed, so that most turns do not have to poll every shard.
 public final class DeadlineChanges {
+    /// Whether a deadline may have changed since the last poll.
     public var haveChanged = true
     /// The earliest deadline at the last poll; nil if there was none.
     public var earliest: Instant?

@@ -14,18 +14,22 @@ package enum GroupEffect: Equatable, Sendable {
     case changeShareState(ShareStateJob)
 }
 
-/// The coordinator of one shard's consumer groups, while this node leads the shard. Confined to the core that owns the shard.
+/// The coordinator of all of one shard's groups (classic, consumer, share and streams), while this node leads the shard. Confined to the
+/// core that owns the shard.
 ///
 /// Requests about offsets go to ``offsets``, and ConsumerGroupHeartbeat to ``consumer``. This type passes leadership and time on to the
-/// parts, routes the classic requests to the protocol that has the group, and serves the admin requests.
+/// parts. ConsumerGroups+Members.swift routes the classic requests to the protocol that has the group, and ConsumerGroups+Admin.swift
+/// serves the admin requests.
 package final class ConsumerGroups: CoordinatorLogic {
     package let offsets: OffsetManager
     package let classic: ClassicProtocol
+    /// The groups of the consumer protocol (KIP-848).
     package let consumer: ServerAssignedGroups
     package let share: ShareGroups
     package let streams: StreamsGroups
     let state: GroupShardState
 
+    /// The pending image.
     package var image: GroupsImage { state.image }
     package var memory: ShardMemory<GroupFootprint> { state.memory.shard }
 
@@ -51,7 +55,7 @@ package final class ConsumerGroups: CoordinatorLogic {
         settings: GroupSettings, limits: GroupLimits, random: SeededRandom, exportsOffsets: Bool = false,
         meter: RebalanceMeter = RebalanceMeter(), load: HeartbeatLoad = HeartbeatLoad(),
         memory: ShardMemory<GroupFootprint> = ShardMemory(),
-        catalog: @escaping () -> any GroupCatalog = { violated("a shard at feature level 10 must have a catalog") }
+        catalog: @escaping () -> any GroupCatalog = { violated("a shard that reads the cluster's metadata must have a catalog") }
     ) {
         let state = GroupShardState(
             settings: settings, limits: limits, random: random, meter: meter, memory: GroupMemory(shard: memory),

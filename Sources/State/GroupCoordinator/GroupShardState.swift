@@ -4,10 +4,11 @@ import KafkaProtocol
 
 /// What the offset manager and the group protocols of one shard share: the pending image, and everything that is counted from its records.
 final class GroupShardState {
+    /// The pending image: the committed state, and all records that are proposed.
     private(set) var image = GroupsImage()
     /// Counters for the groups that have changed since this node became the leader.
     private(set) var tallies = SortedNameTable<GroupTally>()
-    /// Nil if this node does not lead, or does not export offsets.
+    /// The groups whose offsets are yet to be copied to tiered storage. Nil if this node does not lead, or does not export offsets.
     var uncopied: UncopiedGroups?
     /// See ``ConsumerGroups/changedGroups``.
     var changedGroups: Set<Name>?
@@ -37,6 +38,7 @@ final class GroupShardState {
     func membership(of group: String) -> GroupMembership? { image.groups[group]?.membership }
 
     /// Replays a record on the pending image and adds it to the decision. An operation has no other way to change the image.
+    /// Nothing is written yet: the shard proposes the record when the operation returns.
     func log(_ change: GroupRecord.Change, of group: String, in decision: inout GroupDecision) {
         let record = GroupRecord(group: group, memory.fitted(change))
         if uncopied != nil { noteUncopied(change, of: group) }
@@ -47,7 +49,7 @@ final class GroupShardState {
         case .deleted: tallies[group] = nil
         // This record names no group.
         case .transactionEnded: break
-        // The group may be deleted.
+        // A deleted group still has a history, and must not get a tally again.
         case .history: break
         default: tallies[group, default: GroupTally()].note(change)
         }

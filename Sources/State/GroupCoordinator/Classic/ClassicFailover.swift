@@ -2,6 +2,28 @@ import Coordination
 import Environment
 import KafkaProtocol
 
+// How a classic group survives the loss of its coordinator without a rebalance. A rebalance stops the group's consumers, and nothing
+// about them has changed when a server fails.
+//
+// The generation, the member ids and the assignments were committed before any member learned of them, so every replica of the shard has
+// them in its image. Only parked requests and deadlines are lost. A failover has four steps, and this file follows them:
+//
+// 1. The old coordinator, if it is alive, fails its parked requests.
+// 2. The new one *adopts* each group: it rebuilds the `LiveGroup` from the image. The members' next heartbeats pass its checks.
+// 3. It waits for the members to find it. That can take longer than a session timeout, so a stable group's sessions are extended. The
+//    extension is cut short if a member reconnects promptly, or if a rebalance starts.
+// 4. Some client libraries send JoinGroup whenever they lose their coordinator. They get the current generation again. A group leader
+//    then computes the assignment again, and `ClassicProtocol.sync` starts a rebalance only if it differs from the logged one.
+//
+// A group that was logged as rebalancing goes on with that, and a member that never returns expires as usual.
+//
+// Invariants:
+// - Adoption logs nothing. A group keeps the generation, members, group leader and phase that the image has.
+// - Every adopted member gets at least one full session timeout from the adoption.
+// - A member that resumes its generation gets the assignment that was logged for it.
+
+// MARK: - 1. The old coordinator resigns
+
 extension ClassicGroupTable {
     /// Fails every parked request with the error, and drops all state that was not logged.
     func failParked(_ error: CoordinatorError) {
@@ -18,9 +40,9 @@ extension ClassicGroupTable {
     }
 }
 
-extension ClassicGroupTable {
-    // MARK: - Leadership
+// MARK: - 2. Adopting the groups
 
+extension ClassicGroupTable {
     /// Rebuilds the table from the image when this node becomes the leader. Every member gets a full session, a stable group stays stable,
     /// and the timeout of a rebalance in progress restarts.
     func adoptMembers(_ adoption: Adoption) {
@@ -34,6 +56,8 @@ extension ClassicGroupTable {
     }
 
     /// How long a stable group waits for members that have lost their coordinator, whatever their session timeouts (``ReconnectionWait``).
+    /// - Parameter afterSilence: the old coordinator stopped responding without closing its connections. Clients notice that only when
+    ///   a request times out, so they get the longer time.
     func rediscoveryTime(afterSilence: Bool) -> Duration {
         afterSilence ? state.limits.unheardMin : ReconnectionWait.promptTime(state.limits)
     }
@@ -44,6 +68,7 @@ extension ClassicGroupTable {
         if let logged = logged(name) { adopt(logged, name, sessionMin: .zero, cause: cause, at: now) }
     }
 
+    /// - Parameter sessionMin: shorter sessions are extended to this length.
     private func adopt(
         _ group: ClassicMembership, _ name: String, sessionMin: Duration, cause: RebalanceCause = RebalanceCause(.coordinatorMoved),
         at now: Instant
@@ -84,13 +109,17 @@ extension ClassicGroupTable {
     }
 }
 
+// MARK: - 3. Waiting for the members
+
 extension ClassicGroupTable {
-    /// If this is the first member to reconnect, and it is prompt, the others get one more session timeout.
+    /// Shortens the extended sessions if this is the first member to reconnect, and it is prompt (``ReconnectionWait``). Those that are
+    /// still missing then have one session timeout from now, or somewhat more if their client library may be slow to reconnect.
     func noteReconnection(of client: GroupClient, to group: LiveGroup, at now: Instant) {
         guard let wait = group.reconnectionWait.take(), wait.isEnded(byFirstReconnectionAt: now) else { return }
         for member in group.inOrder where member.connection == nil {
             var deadline = now + member.sessionTimeout
-            // The image has no library names. A library shows in its default client id, or in the member that has reconnected.
+            // The image does not say which client library a member uses. Guess it from the member that has reconnected, and from the
+            // missing member's client id, which may be its library's default.
             if !client.traits.contains(.reconnectsPromptly) || ClientTraits.reconnectsLate(clientID: member.info.clientID) {
                 deadline = max(deadline, wait.promptUntil)
             }
@@ -110,7 +139,9 @@ extension Rebalancer {
     }
 }
 
-/// Tells a JoinGroup that a failover has caused from one that asks for a rebalance.
+// MARK: - 4. Members that rejoin
+
+/// Distinguishes two kinds of JoinGroup request: one that a failover has caused, and one that asks for a rebalance.
 ///
 /// Sarama, kafka-go, KafkaJS and ruby-kafka rejoin when they lose their coordinator, before they send another heartbeat. Commits do not
 /// count as contact, because Sarama commits between the two.
@@ -127,7 +158,8 @@ struct MemberContact {
     /// The member leads the group and has rejoined the current generation, so its SyncGroup has an assignment to compare.
     var isReassigning = false
 
-    /// False from a failover until the member's next JoinGroup, SyncGroup or Heartbeat request.
+    /// False from a failover until the member's next JoinGroup, SyncGroup or Heartbeat request. By contrast, a commit too sets
+    /// `LiveMember.connection`, and `LiveMember.absence` is about a connection to this coordinator that has closed.
     var hasFoundCoordinator: Bool { if case .formerCoordinator = path { false } else { true } }
 
     mutating func noteCoordinatorChange() { path = .formerCoordinator }
@@ -135,7 +167,8 @@ struct MemberContact {
     /// Notes a JoinGroup, SyncGroup or Heartbeat request.
     mutating func noteRequest(from client: GroupClient) { path = client.isForwarded ? .forwarded(client.connection) : .direct }
 
-    /// Whether the member may have lost its coordinator just before this request. Libraries with held heartbeats do not rejoin then.
+    /// Whether the member may have lost its coordinator just before this request. The libraries that tolerate held heartbeats
+    /// are also those that keep their generation when they lose their coordinator, so their JoinGroup always has another cause.
     func wasInterrupted(before client: GroupClient) -> Bool {
         guard !client.traits.contains(.toleratesHeldHeartbeats) else { return false }
         return switch path {

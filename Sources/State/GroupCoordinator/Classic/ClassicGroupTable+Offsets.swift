@@ -8,6 +8,8 @@ extension ClassicGroupTable {
     /// The rules are Kafka's. A commit with a negative generation is that of a standalone consumer, and is accepted if the group has no
     /// members. While a rebalance is being prepared, every member that knows the generation may commit, even one that has only just
     /// joined. Once the next generation is formed, members must sync first.
+    ///
+    /// A commit from a member of the current generation also restarts its session.
     func validateCommit(to name: String, by committer: Committer, version: Int16, at now: Instant) -> ErrorCode? {
         guard let group = live[name], !group.members.isEmpty else {
             if committer.generation < 0 { return nil }

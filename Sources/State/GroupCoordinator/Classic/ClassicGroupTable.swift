@@ -11,7 +11,7 @@ final class ClassicGroupTable {
 
     init(state: GroupShardState) { self.state = state }
 
-    /// The group's last logged generation; nil if the image has no classic group of that name.
+    /// The group's last logged generation, which may not be committed yet. Nil if the pending image has no classic group of that name.
     func logged(_ name: String) -> ClassicMembership? {
         switch state.membership(of: name) {
         case .classic(let membership): membership
@@ -57,6 +57,7 @@ final class ClassicGroupTable {
 
     /// The error for a member's request to a group that is not in this table.
     func refusal(forAbsent name: String) -> ErrorCode {
+        // The cases are listed so that the compiler asks for a decision when a group protocol is added.
         switch state.membership(of: name) {
         case .classic, .consumer, .share, .streams, nil: .unknownMemberId
         }
@@ -75,7 +76,8 @@ final class ClassicGroupTable {
 
     /// Records a request from the member, which restarts its session.
     func touch(_ member: LiveMember, in group: LiveGroup, from client: GroupClient, for purpose: LiveMember.Purpose, at now: Instant) {
-        // A relayed member never lost its own connection, so it says nothing about how long the others need.
+        // A former coordinator forwards the requests of libraries that would rejoin if they lost it (see ``MemberContact``). Such a
+        // member has not had to reconnect, so it says nothing about how long the others need.
         let isRelayed = client.isForwarded && !client.traits.contains(.toleratesHeldHeartbeats)
         if member.connection == nil, !isRelayed { noteReconnection(of: client, to: group, at: now) }
         member.touch(from: client, for: purpose, at: now)

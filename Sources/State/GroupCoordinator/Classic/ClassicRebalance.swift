@@ -4,9 +4,32 @@ package import KafkaMessages
 import KafkaProtocol
 import NIOCore
 
-/// Serves the classic group protocol for one shard: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, with one file for each in `Requests/`.
-///
-/// A request that has to wait is parked on its member, and a later decision responds to it.
+// How a group of the classic protocol rebalances. Its members must agree on who belongs to the group and on who consumes what. The
+// coordinator settles the first question, and each answer is a *generation*. One member, the *group leader*, settles the second. It is a
+// client, and has nothing to do with the Raft leader on which this code runs.
+//
+// A rebalance has three steps, and this file follows them:
+//
+// 1. A member joins, changes its metadata, leaves or expires. The group enters `preparing`, and heartbeat responses tell the others to
+//    rejoin. Each JoinGroup request is *parked*: it stays on its member, without a response.
+// 2. The join phase ends when all members have rejoined, or at the rebalance timeout, which removes the dynamic members that have not. The
+//    coordinator logs the new generation and responds to the parked requests. The group enters `completing`.
+// 3. The group leader sends the assignment in its SyncGroup request. The coordinator logs it, and gives each member its part. The group
+//    is `stable`.
+//
+// The file ends with the removal of members. `MemberLiveness` has the timers, and ClassicFailover.swift continues on a new coordinator.
+// Parked requests and deadlines exist only in the `LiveGroup`. `state.log` and `decision.respond` only queue: the shard sends a response
+// once the records are committed (CoordinatorShard.swift).
+//
+// Invariants:
+// - A generation or an assignment is committed before any member learns of it.
+// - A member has at most one parked JoinGroup and one parked SyncGroup, and each gets exactly one response.
+// - Forming a generation responds to every parked JoinGroup. The group then awaits a SyncGroup from every member, and a new rebalance
+//   ends that wait.
+// - The group leader is a member that has joined the generation.
+// - A group in the phase `empty` has no members.
+
+/// Serves the classic group protocol for one shard: JoinGroup, SyncGroup, Heartbeat and LeaveGroup. The last two are in `Requests/`.
 package final class ClassicProtocol {
     package let liveness: MemberLiveness
     let state: GroupShardState
@@ -46,7 +69,8 @@ enum LivePhase {
         var draft: RebalanceDraft
     }
 
-    /// The short wait for further members of a group that was empty.
+    /// The short wait for further members of a group that was empty. It ends at `quietUntil`, which each new member postpones, and at
+    /// `until` at the latest.
     struct InitialDelay {
         var quietUntil: Instant
         var until: Instant
@@ -59,6 +83,8 @@ enum LivePhase {
         var deadline: Instant
     }
 }
+
+// MARK: - 1. Joining
 
 /// A JoinGroup request that is being processed.
 struct JoinAttempt {
@@ -182,7 +208,8 @@ extension ClassicProtocol {
         rebalancer.formGenerationIfReady(group, &decision)
     }
 
-    /// A known member joins again.
+    /// A known member joins again. If its metadata is the same, it gets the current generation and no rebalance starts. A stable
+    /// group's leader is the exception: it rejoins to ask for a rebalance, unless a failover has made it rejoin.
     private func rejoin(_ member: LiveMember, _ join: JoinAttempt, _ group: LiveGroup, _ decision: inout GroupDecision) {
         let changes = member.info.protocols != join.protocols && !resumesWithAssignment(member, join, group)
         let isResuming = mayResume(member, in: group, from: join.client)
@@ -223,6 +250,7 @@ extension ClassicProtocol {
         noteLastToJoin(member, group)
     }
 
+    /// Records whom the rebalance has waited for the longest, for the group's history.
     func noteLastToJoin(_ member: LiveMember, _ group: LiveGroup) {
         guard case .preparing(var preparing) = group.phase else { return }
         preparing.draft.lastToJoin = member.id
@@ -280,6 +308,7 @@ extension ClassicProtocol {
         }
     }
 
+    /// Gives the new member the generation and the assignment of the member with the id `old`.
     private func replaceWithoutRebalance(
         _ old: String, _ member: LiveMember, formerLeader: String, _ join: JoinAttempt, _ group: LiveGroup,
         _ decision: inout GroupDecision
@@ -298,6 +327,8 @@ extension ClassicProtocol {
         decision.respond(join.reply, response)
     }
 }
+
+// MARK: - 2. The join phase
 
 /// Moves a classic group through a rebalance: starts it, waits until the members have rejoined, and logs the new generation.
 final class Rebalancer {
@@ -331,6 +362,7 @@ final class Rebalancer {
             member.respondToHeartbeat(.rebalanceInProgress, &decision)
             endExtendedSession(of: member, in: group, at: now)
         }
+        invariant(group.unsynced == 0, "a group that starts a rebalance must await no SyncGroup")
         var draft = RebalanceDraft(begunAt: decision.wallTime, begun: now)
         draft.note(cause)
         let deadline = now + group.rebalanceTimeout
@@ -379,6 +411,8 @@ final class Rebalancer {
         }
     }
 
+    /// Ends the join phase. Every member that is still in the group enters the generation, whether it has rejoined or not, so the
+    /// caller must first remove those that should not (``dropUnjoined(from:_:_:)``).
     private func formGeneration(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
         let now = decision.now
         let members = group.inOrder
@@ -415,6 +449,8 @@ final class Rebalancer {
             }
             decision.respond(join.reply, group.joinResponse(to: member))
         }
+        invariant(group.joined == 0, "forming a generation must respond to every parked JoinGroup")
+        invariant(group.unsynced == members.count, "a new generation must await a SyncGroup from each of its members")
         group.phase = .completing(LivePhase.Syncing(since: now, deadline: now + group.rebalanceTimeout))
         table.deadlines.armPhase(of: group)
     }
@@ -422,6 +458,8 @@ final class Rebalancer {
     /// Generations wrap to 1 after 2^31 - 1.
     static func next(_ generation: Int32) -> Int32 { generation == .max ? 1 : generation + 1 }
 }
+
+// MARK: - 3. Distributing the assignment
 
 extension ClassicProtocol {
     /// Serves SyncGroup, all versions. The group leader sends the assignment, and the other members' responses wait for it.
@@ -440,7 +478,9 @@ extension ClassicProtocol {
             decision.respond(reply, .failed(.unknownMemberId))
             return
         }
-        // The previous coordinator may have responded to the JoinGroup. A leader that has skipped the assignment sends none.
+        // Whether this is an assignment that the group leader has computed again because of a failover. Either this node responded to
+        // its JoinGroup and set the flag, or the previous coordinator did, and only the assignments in the request show it. A static
+        // leader that was told to skip the assignment sends none, which must not count as a different assignment.
         let isReassigning = mayResume(member, in: group, from: client) && (member.contact.isReassigning || !request.assignments.isEmpty)
         member.contact.isReassigning = false
         table.touch(member, in: group, from: client, for: .joining, at: decision.now)
@@ -495,6 +535,7 @@ extension ClassicProtocol {
         return byMember
     }
 
+    /// Logs the group leader's assignment, and responds to the parked SyncGroup requests.
     private func assign(
         _ request: SyncGroupRequest, _ group: LiveGroup, _ syncing: LivePhase.Syncing, _ decision: inout GroupDecision
     ) {
@@ -518,6 +559,8 @@ extension ClassicProtocol {
         return response
     }
 }
+
+// MARK: - Removing members
 
 extension Rebalancer {
     /// Removes members that left, expired or were evicted. Their parked requests fail with `error`, and the rest of the group rebalances.
@@ -576,6 +619,7 @@ extension Rebalancer {
 
     /// Called when the last member is gone. Logs a generation without members, which records the cause.
     func becomeEmpty(_ group: LiveGroup, _ draft: RebalanceDraft, _ decision: inout GroupDecision) {
+        invariant(group.members.isEmpty, "only a group without members may become empty")
         if let former = table.logged(group.name), !former.members.isEmpty {
             let number = Self.next(former.generation)
             var fact = draft.fact(generation: number, members: 0, at: decision)

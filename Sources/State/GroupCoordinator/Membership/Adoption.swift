@@ -4,7 +4,8 @@ import KafkaProtocol
 /// The terms on which a new leader takes over the members in its image, for all types of group.
 struct Adoption {
     let now: Instant
-    /// The previous leader may be unresponsive. Members then get the time that their clients need to notice.
+    /// A node has just stopped responding, and it may be the previous leader. Its clients notice that only when a request times out, so
+    /// members get a session of at least `GroupLimits.unheardMin`.
     let isAfterSilence: Bool
     let state: GroupShardState
 

@@ -2,10 +2,11 @@ import Environment
 
 /// A group's wait, beyond the session timeouts, for members that have lost their coordinator.
 ///
-/// The wait costs nothing until a member reconnects, because none could take over the partitions of those that died with the coordinator.
-/// If one reconnects promptly, the others get one more session timeout. If the first is late, it has waited for a request to the
-/// unresponsive node to time out. Java and kafka-python then often ask that node again, so living members can be another 30 s behind, and
-/// the wait goes on.
+/// While no member has reconnected, waiting costs nothing, because nobody could take over the partitions of a dead member. The first member
+/// to reconnect decides how the wait goes on:
+/// - If it is prompt, living members can evidently find the new coordinator. The wait is cut to one session timeout from then.
+/// - If it is late, it had to wait for a request to the unresponsive node to time out. Java and kafka-python often ask that node a second
+///   time, so other living members can be another 30 s behind. The wait keeps its full length.
 struct ReconnectionWait {
     /// Until then a reconnection counts as prompt.
     let promptUntil: Instant

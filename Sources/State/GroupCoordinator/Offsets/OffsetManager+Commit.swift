@@ -3,6 +3,27 @@ import Environment
 package import KafkaMessages
 import KafkaProtocol
 
+// How offsets are committed, directly (OffsetCommit) or in a transaction (TxnOffsetCommit). A consumer resumes from its committed offset,
+// so an acknowledged commit must survive a failover, and a member that has lost its partitions must not overwrite their new owner's offsets.
+//
+// Both requests take the same steps, so a new check usually belongs in both `commit` functions:
+//
+// 1. Check the request as a whole. The group's protocol says whether this member may commit (`Memberships`), and `OffsetOrigins` whether
+//    the topics still exist. A failure is reported for every partition.
+// 2. Check each partition's metadata, and the memory that the new offsets need.
+// 3. Log the accepted offsets as one record, which changes the pending image at once.
+// 4. Queue the response. The shard sends it once a majority of the replicas have the record on disk (CoordinatorShard.swift).
+//
+// A transaction's offsets are kept apart as *pending offsets*, until its marker applies or drops them (`endTransaction`).
+//
+// Invariants:
+// - A partition's offset is logged if and only if the response has no error for it.
+// - The accepted offsets of a request take effect together or not at all.
+// - A producer has pending offsets of at most one transaction, and a transaction that has ended gets no more.
+// - Limits are checked here and never in replay, so all replicas store the same offsets.
+
+// MARK: - OffsetCommit
+
 extension OffsetManager {
     /// Serves OffsetCommit, v0-v10. The caller handles unknown topics, and passes only existing ones, by name.
     ///
@@ -10,7 +31,8 @@ extension OffsetManager {
     /// - v6: leader epochs (KIP-320). v7: static members (KIP-345).
     /// - v9: an unknown group is GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
     /// - A standalone consumer or an admin sends a negative generation. Such a commit creates the group, and is rejected if it has members.
-    /// - Parameter isRestore: the offsets come from the archive. They are accepted although the group has members, which wait for them.
+    /// - Parameter isRestore: the offsets come from a restore or a mirror, and not from a consumer. Every check of the group's
+    ///   membership is then skipped. The limits still apply.
     package func commit(
         _ request: OffsetCommitRequest, version: Int16, from client: GroupClient, isRestore: Bool = false,
         reply: @escaping Reply<OffsetCommitResponse>,
@@ -27,7 +49,7 @@ extension OffsetManager {
         }
 
         for topic in request.topics where refusal == nil {
-            // The retry is validated against the new metadata.
+            // The topic was deleted after the caller checked it. The client retries on this error, and the caller then sees the deletion.
             if !origins.prepareCommit(to: topic.name, id: topic.topicId, of: request.groupId, &decision) {
                 refusal = .coordinatorLoadInProgress
             }
@@ -55,6 +77,7 @@ extension OffsetManager {
             }
             response.topics.append(answer)
         }
+        invariant(refusal == nil || changes.isEmpty, "a rejected commit must change no offset")
         let table = offsetTable(of: request.groupId)
         var growth = table.growth(by: changes)
         if !state.memory.admits(growth, for: request.groupId, by: client) {
@@ -64,6 +87,7 @@ extension OffsetManager {
         if committer.generation < 0, !changes.isEmpty {
             history.noteCommit(changes, over: table, of: request.groupId, byNonMember: client, &decision)
         }
+        // The group's first offsets for a topic are followed by a record of that topic's id, their *origin*.
         let topicsWithoutID = request.topics.filter { table[$0.name]?.origin == nil }
         // With a second reference, the commit would copy the table.
         _ = consume table
@@ -79,6 +103,7 @@ extension OffsetManager {
     /// Do not keep the result across a commit, which would then copy the table.
     func offsetTable(of group: String) -> OffsetTable { state.image.groups[group]?.offsets ?? OffsetTable() }
 
+    /// At the memory limit, sets an error for each partition whose offset would need more memory.
     /// - Parameter changes: one for each partition of the response that has no error, in the same order.
     /// - Returns: the changes that need no more memory.
     private func rejectGrowing(
@@ -92,6 +117,7 @@ extension OffsetManager {
                 response.topics[topic].partitions[place].errorCode = .invalidCommitOffsetSize
             }
         }
+        invariant(remaining.isEmpty, "every offset to be logged must have a partition in the response")
         return changes.filter { table.growth(by: $0) <= 0 }
     }
 
@@ -116,6 +142,8 @@ extension OffsetManager {
         return metadata.utf16.count > state.settings.offsetMetadataMax
     }
 }
+
+// MARK: - Offsets in transactions
 
 /// A TxnOffsetCommit that arrived before the marker of its producer's previous transaction, and waits for that marker.
 struct EarlyOffsets {

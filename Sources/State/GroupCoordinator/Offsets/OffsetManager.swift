@@ -2,7 +2,7 @@ import Coordination
 import Environment
 import KafkaProtocol
 
-/// Serves the requests about the committed offsets of one shard's groups, with one file for each request.
+/// Serves the requests about the committed offsets of one shard's groups. Its extensions have the requests.
 ///
 /// It does not know which protocol a group uses. It learns about members only from ``Memberships`` and ``GroupMembership``.
 package final class OffsetManager {

@@ -31,6 +31,7 @@ extension ClassicProtocol {
             return
         }
         member.holdTolerance.noteRequest(from: client, replacesHold: member.heartbeat != nil)
+        // The only record that a heartbeat can log: the member has hung up on a held heartbeat, so no coordinator may hold another.
         member.holdTolerance.replicate(for: member.id, of: group.name, in: state, &decision)
         table.touch(member, in: group, from: client, for: .working, at: decision.now)
         member.respondToHeartbeat(.none, &decision)
