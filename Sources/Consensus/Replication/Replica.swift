@@ -129,7 +129,7 @@ public final class Replica {
     /// Appends to the group's log. The state machine receives the entry in ``StateMachine/replay(_:at:)`` once it is committed.
     /// - Parameter onFullDisk: propose even if the disk is below its reserve. For small commands that free space.
     /// - Parameter onFullMemory: propose even if the core holds too many entries. For small commands that waiting batches must not starve.
-    /// - Parameter isAdmitted: see ``RaftGroup/propose(_:isAdmitted:)``.
+    /// - Parameter isAdmitted: skips Raft's limit on uncommitted bytes. For an entry whose work has already passed that limit.
     public func propose(_ payload: ByteBuffer, onFullDisk: Bool = false, onFullMemory: Bool = false, isAdmitted: Bool = false)
         throws(ProposalRefused) -> LogIndex
     {
@@ -149,7 +149,8 @@ public final class Replica {
         }
     }
 
-    /// Samples a proposal, unless the last sampled one is still uncommitted.
+    /// Starts to measure the proposal's commit latency, unless the last sampled one is still uncommitted. Also notes whether the
+    /// partition is rarely written, which lets it sleep sooner.
     private func noteProposal(_ index: LogIndex) {
         isRarelyWritten = false
         guard latencySample == nil else { return }

@@ -76,7 +76,8 @@ final class Ticker {
         round += 1
         let limit = core.featureLevel >= FeatureLevel.stretchedTicks ? ticksMax : .max
         let electing = counts[Queue.electing.rawValue]
-        // A follower counts the leaderless partitions too: their leaders are awake, and send their heartbeats that much less often.
+        // The partitions that have a leader are slowed by the count of both queues. A partition whose leader this node does not know may
+        // have one elsewhere. It adds to the load on that node, which then sends all its heartbeats less often.
         let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], limit)
         let ticked =
             take(from: .control, stretch: 1, atMost: .max)

@@ -3,6 +3,7 @@ public import Environment
 /// What the host needs to bring back a member that has lost part of its durable state.
 extension RaftGroup {
     /// Stops leading and campaigning. The member gives no vote in `term`, or in its own term if that is later: it may have voted already.
+    /// - Parameter term: zero if the member's own term is the latest in which it may have voted.
     public mutating func abstain(in term: Term) {
         if case .commitBeyondLog = violation { violation = nil }
         becomeFollower(max(term, self.term), leader: nil)

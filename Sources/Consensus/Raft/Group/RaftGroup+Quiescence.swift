@@ -1,7 +1,7 @@
 import Environment
 
 /// Quiescence. A node hosts thousands of groups, and the idle ones sleep: they neither tick nor send. The host monitors the nodes instead,
-/// and wakes the affected groups when a node fails (``forgetLeader()``, ``campaign(prompt:)``).
+/// and wakes the affected groups when a node fails (``forgetLeader(campaignAfter:)``, ``campaign(prompt:)``).
 extension RaftGroup {
     /// Whether this leader can safely stop sending heartbeats: every voter and every active learner has the entire log, all entries are
     /// committed and applied, and nothing is pending.

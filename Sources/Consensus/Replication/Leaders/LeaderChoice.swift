@@ -66,7 +66,7 @@ struct LeaderRanking {
     }
 
     /// A voter's place in the order of campaigns: by rank, and within a rank rotated by the group id, which spreads the leaderships.
-    /// - Returns: nil if it is not a voter.
+    /// - Returns: nil if it is not a voter, or if its node is not online.
     func place(of voter: VoterID, in group: RaftGroupID, _ configuration: Configuration, _ presence: Presence) -> Int? {
         let online = configuration.voters.filter { presence.isHere($0.node) }
         let own = rank(of: voter.node)
@@ -138,7 +138,8 @@ public struct LeaderChoice {
     /// to apply metadata before it is synced.
     func adapt(_ replica: Replica) {
         replica.raft.defersToOthers = core.ranking.excludes(core.voter.node, in: replica.configuration, core.presence)
-        // A controller matches entries to waiting requests by index alone, so it must learn that it is deposed before it applies more.
+        // Only a replica that was announced as a follower may apply early. A deposed controller that has not been told yet would take its
+        // successor's entries for its own, because it matches entries to waiting requests by their index alone.
         let isFollower = if case .follower = replica.announcedRole { true } else { false }
         replica.raft.appliesBeforeSync = replica.group == .metadata && isFollower && core.ranking.sick[core.voter.node] != nil
     }
