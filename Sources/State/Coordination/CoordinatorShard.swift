@@ -22,7 +22,7 @@ public import Replication
 // Invariants:
 // - Only a leader that is not stopping decides.
 // - The pending image equals the committed image plus the proposed records. A decision that cannot be proposed is rolled back.
-// - A response waits for every entry that was proposed up to its decision, even if that decision logged nothing.
+// - A decision's responses wait for every entry that was proposed so far, even if the decision itself logged nothing.
 // - Every request gets exactly one response. If leadership is lost first, the response says that the outcome is unknown.
 
 /// The result of one operation of a coordinator: records to log, responses to send, and effects for the host to perform.

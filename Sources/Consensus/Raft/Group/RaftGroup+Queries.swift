@@ -18,7 +18,8 @@ extension RaftGroup {
     public var isEstablished: Bool { role == .leader && commit >= leaderState.termStart }
     /// The index of this leader's first entry; nil on other members.
     public var firstIndexOfTerm: LogIndex? { role == .leader ? leaderState.termStart : nil }
-    /// Whether ``tick(sparesHeartbeats:slack:patience:)`` has anything to do. False for a quiescent group, and for a leader without other members.
+    /// Whether ``tick(sparesHeartbeats:slack:patience:)`` has anything to do. False for a quiescent group, and for a leader without
+    /// other members.
     public var needsTicks: Bool { !isQuiescent && !(role == .leader && leaderState.progress.isEmpty) && violation == nil }
 
     /// The state that the host checks after every step. It is `mutating` only to avoid copying a group stored in a class.

@@ -324,6 +324,7 @@ extension [RaftMessage] {
 }
 
 extension RaftMessage {
+    /// Used only by a patch in Tests/mutant-patches.txt.
     fileprivate var isElection: Bool {
         switch kind {
         case .vote, .voteResponse: true

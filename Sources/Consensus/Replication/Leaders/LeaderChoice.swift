@@ -34,7 +34,7 @@ public enum LeaderRank: Comparable, Sendable {
     case slowDisk
     /// Its node has run out of disk space, inodes or file descriptors.
     case cannotWrite
-    /// Its node's security settings are weaker than the cluster's.
+    /// Its node rejects all clients, because its security settings are weaker than the cluster's.
     case servesNoClient
 }
 

@@ -19,7 +19,7 @@ import KafkaProtocol
 //
 // Invariants:
 // - Adoption logs nothing. A group keeps the generation, members, group leader and phase that the image has.
-// - Every adopted member gets at least one full session timeout from the adoption.
+// - Every adopted member starts with a full session. Cutting an extension short never leaves it less than that.
 // - A member that resumes its generation gets the assignment that was logged for it.
 
 // MARK: - 1. The old coordinator resigns
@@ -168,7 +168,7 @@ struct MemberContact {
     mutating func noteRequest(from client: GroupClient) { path = client.isForwarded ? .forwarded(client.connection) : .direct }
 
     /// Whether the member may have lost its coordinator just before this request. The libraries that tolerate held heartbeats
-    /// are also those that keep their generation when they lose their coordinator, so their JoinGroup always has another cause.
+    /// are also known not to rejoin when they lose their coordinator, so their JoinGroup has another cause.
     func wasInterrupted(before client: GroupClient) -> Bool {
         guard !client.traits.contains(.toleratesHeldHeartbeats) else { return false }
         return switch path {

@@ -26,8 +26,8 @@ import NIOCore
 // - A member has at most one parked JoinGroup and one parked SyncGroup, and each gets exactly one response.
 // - Forming a generation responds to every parked JoinGroup. The group then awaits a SyncGroup from every member, and a new rebalance
 //   ends that wait.
-// - The group leader is a member that has joined the generation.
-// - A group in the phase `empty` has no members.
+// - A new generation's group leader is a member whose JoinGroup was parked.
+// - Between decisions, a group in the phase `empty` has no members.
 
 /// Serves the classic group protocol for one shard: JoinGroup, SyncGroup, Heartbeat and LeaveGroup. The last two are in `Requests/`.
 package final class ClassicProtocol {

@@ -4,7 +4,7 @@ package import KafkaMessages
 import KafkaProtocol
 
 // How offsets are committed, directly (OffsetCommit) or in a transaction (TxnOffsetCommit). A consumer resumes from its committed offset,
-// so an acknowledged commit must survive a failover, and a member that has lost its partitions must not overwrite their new owner's offsets.
+// so an acknowledged commit must survive a failover, and a member that has lost its partitions must not overwrite newer offsets.
 //
 // Both requests take the same steps, so a new check usually belongs in both `commit` functions:
 //
