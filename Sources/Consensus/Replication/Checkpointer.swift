@@ -116,10 +116,10 @@ final class Checkpointer {
         watch.noteOutcome(of: .group(group), diskError: outcome.failure)
         replica.checkpointing = false
         replica.machine.finishCheckpoint(mark, outcome)
-        if let failure = outcome.failure, !replica.hasLoggedCheckpoint {
+        if let failure = outcome.failure, !replica.hasLoggedCheckpointFailure {
             core.environment.log(.error, "checkpoint of Raft group \(group) failed and will be retried: \(failure)")
         }
-        replica.hasLoggedCheckpoint = outcome.failure != nil
+        replica.hasLoggedCheckpointFailure = outcome.failure != nil
         guard outcome.isDurable else {
             // A shortage affects the whole node, and has its own handling. A checkpoint without new entries would release nothing.
             if let failure = outcome.failure, !failure.isShortage, mark.index > replica.checkpointed.index {

@@ -25,7 +25,7 @@ public final class Replica {
     /// Whether the stall for lack of disk space has been logged.
     var hasLoggedStall = false
     /// Whether a checkpoint failure has been logged, and no checkpoint has succeeded since.
-    var hasLoggedCheckpoint = false
+    var hasLoggedCheckpointFailure = false
     /// The ``Ticker``'s round in which the replica last applied an entry.
     var idleSinceRound = 0
     /// The last proposal followed a pause, so the partition sleeps again as soon as all members have it.
@@ -115,7 +115,7 @@ public final class Replica {
     /// Whether the last checkpoint includes the whole log.
     public var isCoveredByCheckpoint: Bool { hasCheckpoint && raft.last.index == checkpointed.index }
     /// Whether the last checkpoint failed, or could not remove its obsolete files.
-    public var hasFailedCheckpoint: Bool { hasLoggedCheckpoint }
+    public var hasFailedCheckpoint: Bool { hasLoggedCheckpointFailure }
     /// Whether the replica is so far behind that it is fetching a snapshot.
     public var isFetchingSnapshot: Bool { fetch != nil }
     /// The last entry of the log, committed or not.
@@ -173,7 +173,7 @@ public final class Replica {
         return core.hasMemory(for: self) ? nil : .uncommittedBytesLimit
     }
 
-    /// Campaigns now. Called on the preferred leader. It has no effect if the group already has a leader.
+    /// Campaigns now. Called on the preferred leader. A leader that works stays, because its followers reject the pre-vote.
     public func campaign() {
         // A sole voter is already campaigning.
         guard raft.role == .follower else { return }

@@ -196,7 +196,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     /// Runs an operation on the logic.
     /// - Parameters:
     ///   - bytes: an estimate of what the operation will log, to check the log's limits beforehand.
-    ///   - onFullDisk: run even if free disk space is below the reserve. For operations that are small or free space.
+    ///   - onFullDisk: the operation may use most of the disk's reserve. For operations that are small or free space.
     ///   - reply: receives a rejection before the operation runs. After that, the operation itself must respond.
     @inlinable
     public func perform<Value>(

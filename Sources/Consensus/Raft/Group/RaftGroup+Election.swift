@@ -103,7 +103,7 @@ extension RaftGroup {
     /// True for a voter, and for one whose removal is uncommitted: its log may be the only one that can win (thesis §4.2.2). Such a member
     /// leads without counting itself, commits its removal and steps down.
     var mayCampaign: Bool {
-        if isInstalling || abstains || catchUpTarget.isPresent { return false }
+        if isInstalling || neverCampaigns || catchUpTarget.isPresent { return false }
         if membership.current.isVoter(id) { return true }
         return configurationIndex > commit && membership.previous?.isVoter(id) == true
     }

@@ -7,7 +7,7 @@ extension RaftGroup {
     public mutating func abstain(in term: Term) {
         if case .commitBeyondLog = violation { violation = nil }
         becomeFollower(max(term, self.term), leader: nil)
-        abstains = true
+        neverCampaigns = true
         vote = vote ?? id
         hardStateDirty = true
     }

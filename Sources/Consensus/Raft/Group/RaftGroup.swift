@@ -84,9 +84,8 @@ public struct RaftGroup: Sendable {
     var isInstalling = false
     /// Set by the host: this member campaigns only when the others have failed to elect a leader for several election timeouts.
     public var defersToOthers = false
-    /// Whether this member must not campaign, because it may have lost entries. It does not stop the member from voting. The host
-    /// clears it.
-    public var abstains = false
+    /// Whether this member must not campaign, because it may have lost entries. It still votes. The host clears it.
+    public var neverCampaigns = false
     /// Set by the host: committed entries are handed out for applying before they are durable locally. The host must not checkpoint such a
     /// state (``isAppliedDurable``).
     public var appliesBeforeSync = false

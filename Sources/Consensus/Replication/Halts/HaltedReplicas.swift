@@ -104,7 +104,7 @@ public final class HaltedReplicas {
         stuckSince[group] = hasConsent && isStuck(replica) ? stuckSince[group] ?? now : nil
         if hasWaited, stuckSince[group] != nil {
             allowCampaigns(of: replica)
-        } else if !replica.raft.abstains {
+        } else if !replica.raft.neverCampaigns {
             replica.raft.abstain(in: .zero)
             core.markDirty(replica)
         }
@@ -150,7 +150,7 @@ public final class HaltedReplicas {
     }
 
     private func allowCampaigns(of replica: Replica) {
-        if !core.quarantine.contains(replica.group) { replica.raft.abstains = false }
+        if !core.quarantine.contains(replica.group) { replica.raft.neverCampaigns = false }
         core.markDirty(replica)
     }
 

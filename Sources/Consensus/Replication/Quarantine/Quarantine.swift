@@ -59,7 +59,7 @@ public final class Quarantine {
 
     public func releaseSoleVoters() {
         for group in heldSoleVoters ?? [] where !contains(group) {
-            core.replica(group)?.raft.abstains = false
+            core.replica(group)?.raft.neverCampaigns = false
             core.replica(group)?.campaign()
         }
         heldSoleVoters = nil
@@ -140,7 +140,7 @@ public final class Quarantine {
         guard core.replica(group) === entry.replica else { return entries[group] = nil }
         guard let floor = entry.floor, entry.replica.peek({ $0.isDurable(through: floor) }) else { return }
         entries[group] = nil
-        entry.replica.raft.abstains = false
+        entry.replica.raft.neverCampaigns = false
         if entry.replica.leader == nil { core.elect(entry.replica) }
     }
 
@@ -154,7 +154,7 @@ public final class Quarantine {
         }
         dropDetachedJournal(&entry)
         entries[group] = nil
-        entry.replica.raft.abstains = false
+        entry.replica.raft.neverCampaigns = false
         return true
     }
 

@@ -19,7 +19,7 @@ import KafkaProtocol
 //
 // Invariants:
 // - Adoption logs nothing. A group keeps the generation, members, group leader and phase that the image has.
-// - Every adopted member starts with a full session. Cutting an extension short never leaves it less than that.
+// - Every adopted member starts with a full session. An extension that is cut short still lasts that long after the adoption.
 // - A member that resumes its generation gets the assignment that was logged for it.
 
 // MARK: - 1. The old coordinator resigns
@@ -158,8 +158,7 @@ struct MemberContact {
     /// The member leads the group and has rejoined the current generation, so its SyncGroup has an assignment to compare.
     var isReassigning = false
 
-    /// False from a failover until the member's next JoinGroup, SyncGroup or Heartbeat request. By contrast, a commit too sets
-    /// `LiveMember.connection`, and `LiveMember.absence` is about a connection to this coordinator that has closed.
+    /// False from a failover until the member's next JoinGroup, SyncGroup or Heartbeat request. A commit does not count.
     var hasFoundCoordinator: Bool { if case .formerCoordinator = path { false } else { true } }
 
     mutating func noteCoordinatorChange() { path = .formerCoordinator }

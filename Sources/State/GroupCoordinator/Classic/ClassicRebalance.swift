@@ -12,8 +12,9 @@ import NIOCore
 //
 // 1. A member joins, changes its metadata, leaves or expires. The group enters `preparing`, and heartbeat responses tell the others to
 //    rejoin. Each JoinGroup request is *parked*: it stays on its member, without a response.
-// 2. The join phase ends when all members have rejoined, or at the rebalance timeout, which removes the dynamic members that have not. The
-//    coordinator logs the new generation and responds to the parked requests. The group enters `completing`.
+// 2. The join phase ends when all members have rejoined, or at the rebalance timeout, which removes the dynamic members that have not. It also
+//    waits for clients that were just given a member id, and for the initial delay of a group that was empty.
+//    The coordinator logs the new generation and responds to the parked requests. The group enters `completing`.
 // 3. The group leader sends the assignment in its SyncGroup request. The coordinator logs it, and gives each member its part. The group
 //    is `stable`.
 //
@@ -479,8 +480,8 @@ extension ClassicProtocol {
             return
         }
         // Whether this is an assignment that the group leader has computed again because of a failover. Either this node responded to
-        // its JoinGroup and set the flag, or the previous coordinator did, and only the assignments in the request show it. A static
-        // leader that was told to skip the assignment sends none, which must not count as a different assignment.
+        // its JoinGroup (`contact.isReassigning`), or the previous coordinator did, and only the assignments in the request show it. A
+        // static leader that was told to skip the assignment sends none, which must not count as a different assignment.
         let isReassigning = mayResume(member, in: group, from: client) && (member.contact.isReassigning || !request.assignments.isEmpty)
         member.contact.isReassigning = false
         table.touch(member, in: group, from: client, for: .joining, at: decision.now)

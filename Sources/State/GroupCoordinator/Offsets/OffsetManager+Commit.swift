@@ -88,13 +88,13 @@ extension OffsetManager {
             history.noteCommit(changes, over: table, of: request.groupId, byNonMember: client, &decision)
         }
         // The group's first offsets for a topic are followed by a record of that topic's id, their *origin*.
-        let topicsWithoutID = request.topics.filter { table[$0.name]?.origin == nil }
+        let topicsWithoutOrigin = request.topics.filter { table[$0.name]?.origin == nil }
         // With a second reference, the commit would copy the table.
         _ = consume table
         if !changes.isEmpty {
             history.noteChange(decision)
             state.log(.offsets(changes, at: decision.wallTime), of: request.groupId, in: &decision)
-            for topic in topicsWithoutID { origins.record(topic.name, of: request.groupId, &decision) }
+            for topic in topicsWithoutOrigin { origins.record(topic.name, of: request.groupId, &decision) }
             if growth != 0 { state.memory.addOffsets(growth, to: request.groupId, in: state.image) }
         }
         decision.respond(reply, response)
