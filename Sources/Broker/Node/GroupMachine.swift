@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import Gateway
+import GroupCoordinator
 import NIOCore
 import Raft
 import Replication
@@ -20,8 +21,33 @@ final class GroupMachine: StateMachine {
 
     func noticeOfUncleanElection() -> ByteBuffer? { shard.noticeOfUncleanElection() }
 
-    /// An offset needs no earlier entry, and a record for a group or a member that is missing changes nothing.
-    func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] { entries }
+    /// An offset needs no earlier entry, and a record for a group or a member that is missing changes nothing. But a transaction whose
+    /// marker is lost may have aborted, so its offsets must not commit with the producer's next transaction.
+    func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] {
+        var image = shard.image
+        var bridged: [LogEntry] = []
+        for entry in entries {
+            for record in Self.records(in: entry) {
+                if case .transactionEnded(let next, true, let time) = record.change, let open = image.transactional.open(of: next.producerID),
+                    open < next.number
+                {
+                    var abort = record
+                    abort.change = .transactionEnded(GroupTransaction(producerID: next.producerID, number: open), commits: false, at: time)
+                    bridged.append(entry.with(payload: CoordinatorEntry.payload(of: abort, featureLevel: image.featureLevel)))
+                    image.replay(abort)
+                }
+                image.replay(record)
+            }
+            bridged.append(entry)
+        }
+        return bridged
+    }
+
+    /// None if the entry cannot be decoded. Replay then halts at it, and says why.
+    private static func records(in entry: LogEntry) -> [GroupRecord] {
+        guard entry.kind == .normal else { return [] }
+        do throws(EntryCodingError) { return try CoordinatorEntry.read(entry.payload, as: GroupRecord.self) } catch { return [] }
+    }
 
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? { shard.beginCheckpoint(mark) }
 

@@ -16,7 +16,7 @@ public enum CoordinatorEntry {
 
     /// An entry with this one record.
     @inlinable
-    static func payload<Record: CoordinatorRecord>(of record: Record, featureLevel: FeatureLevel) -> ByteBuffer {
+    public static func payload<Record: CoordinatorRecord>(of record: Record, featureLevel: FeatureLevel) -> ByteBuffer {
         var writer = EntryWriter(featureLevel: featureLevel)
         write([record], into: &writer)
         return writer.buffer

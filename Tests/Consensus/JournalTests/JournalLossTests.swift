@@ -1,8 +1,9 @@
 import Environment
-import Journal
 import Raft
 import SimulatedDisk
 import Testing
+
+@testable import Journal
 
 /// A journal whose host reviews its end, and continues after a loss.
 @Suite struct JournalLossTests {
@@ -81,6 +82,26 @@ import Testing
         try disk.remove("journal/0000000000000000000\(file).journal")
         try open(disk)
         #expect(try salvaged(disk) == Array(file + 1..<4))
+    }
+
+    @Test func aDiskThatIsTooFullForTheSalvagedEntriesIsToldHowMuchTheyNeed() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try open(disk, appending: 3)
+        disk.damage(Self.first, at: 100, xor: 0x10)
+        disk.fill(leaving: 0)
+        let error = #expect(throws: JournalError.self) { try open(disk) }
+        #expect(error?.description.contains("needs 1 MiB of free space") == true, "\(String(describing: error))")
+        disk.fill(leaving: 1 << 20)
+        #expect(try open(disk).end == "lost" && salvaged(disk) == [2, 3])
+    }
+
+    @Test func theSalvagedEntriesGetTheSpaceOfTheSpares() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try open(disk, appending: 3)
+        disk.damage(Self.first, at: 100, xor: 0x10)
+        try disk.replace("journal/" + SegmentName.spare(0), with: Array(repeating: 1, count: 1 << 16))
+        disk.fill(leaving: 0)
+        #expect(try open(disk).end == "lost" && salvaged(disk) == [2, 3])
     }
 
     @Test func aPowerLossDuringTheRepairCostsNoSalvagedEntry() throws {

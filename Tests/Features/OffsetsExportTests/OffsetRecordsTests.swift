@@ -111,12 +111,6 @@ struct OffsetRecordsTests {
         #expect(records(to: image(.transactionEnded(transaction, commits: true, at: Self.time), after: open)).count == 2)
     }
 
-    @Test func offsetsWhoseMarkerIsLostDoNotCommitWithTheNextTransaction() {
-        let open = image(.transactionalOffsets([change(0, to: 5)], in: GroupTransaction(producerID: 1, number: 1), at: Self.time))
-        let next = GroupTransaction(producerID: 1, number: 2)
-        #expect(records(to: image(.transactionEnded(next, commits: true, at: Self.time), after: open)).isEmpty)
-    }
-
     @Test func aGroupWithAnOverlongIDIsLeftOut() {
         let group = image(.offsets([change(0, to: 5)], at: Self.time)).groups["g"]
         let longest = String(repeating: "g", count: OffsetRecords.groupIDBytesMax)

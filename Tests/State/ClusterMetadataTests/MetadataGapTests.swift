@@ -19,10 +19,12 @@ struct MetadataGapTests {
     }
 
     /// - Parameter commands: nil is a lost one.
+    /// - Parameter firstTerm: how many of them the first leader has logged.
     /// - Returns: the partitions of each topic.
-    private func replay(_ commands: [MetadataCommand?]) throws -> [String: [PartitionRecord]] {
+    private func replay(_ commands: [MetadataCommand?], firstTerm: Int = .max) throws -> [String: [PartitionRecord]] {
         let entries = commands.enumerated().compactMap { number, command in
-            command.map { LogEntry(index: LogIndex(UInt64(number + 1)), term: Term(1), kind: .normal, payload: $0.encoded(at: .first)) }
+            let term = Term(number < firstTerm ? 1 : 2)
+            return command.map { LogEntry(index: LogIndex(UInt64(number + 1)), term: term, kind: .normal, payload: $0.encoded(at: .first)) }
         }
         var image = MetadataImage()
         for entry in image.bridgeGaps(in: entries, after: .zero) { image.replay(try MetadataCommand(decoding: entry.payload)) }
@@ -31,6 +33,12 @@ struct MetadataGapTests {
 
     @Test func aTopicReplacesItsNamesakeWhoseDeletionIsLost() throws {
         #expect(try replay([create("a", 0), nil, create("a", 1)]) == ["a": partitions(1)])
+    }
+
+    @Test func aDeposedLeadersTopicSharesNoRaftGroupWithALaterOne() throws {
+        let later = MetadataCommand.createTopic(TopicRecord(name: "y", id: id(9), partitions: partitions(1), configs: [:]))
+        let commands = [create("a", 0), create("x", 1), .deleteTopic(id: id(0)), nil, later]
+        #expect(try replay(commands, firstTerm: 3) == ["a": partitions(0), "y": partitions(1)])
     }
 
     @Test func noPartitionTakesTheNumberOfALostOne() throws {

@@ -7,7 +7,7 @@ import Testing
 @testable import Storage
 
 /// Each word is an entry with one offset: `a1` opens transaction 1 of producer `a`, `a` continues it, `a1+` commits and `a1-` aborts it.
-/// `x` is a record without a producer, and `?` is a lost entry.
+/// `x` is a record without a producer, and `?` is a lost entry. The sequence number of `a>` follows that of the others.
 @Suite struct PartitionGapBridgeTests {
     private func entry(_ word: Substring, at offset: Int64, index: UInt64, term: UInt64 = 1) throws -> LogEntry {
         let producer = Int64(try #require(word.utf8.first))
@@ -20,6 +20,7 @@ import Testing
             var options = RecordBatchBuilder.Options()
             if word != "x" {
                 (options.producerID, options.producerEpoch, options.baseSequence, options.isTransactional) = (producer, 0, 0, true)
+                if word.last == ">" { options.baseSequence = 1 }
             }
             var builder = RecordBatchBuilder(options)
             try builder.append(key: nil, value: ByteBuffer(), timestamp: 5)
@@ -56,8 +57,14 @@ import Testing
         ("a1 ? ? a a2+", "a1 a1- ? a a2+"),
         ("? a ? ? a a2+", "? a a0- ? a a2+"),
         ("a1 b1 ? ? b2 a2 a2+ b2+", "a1 b1 b1- a1- b2 a2 a2+ b2+"),
-        // The last gap has no offset left for the second marker.
-        ("a1 b1 ? ? x ? a2 b2 a2+ b2+", "a1 b1 ? ? x a1- a2 b2 a2+ b2-"),
+        ("a1 b1 ? ? x ? a2 b2 a2+ b2+", "a1 b1 a1- b1- x ? a2 b2 a2+ b2+"),
+        ("a1 ? b1 ? a2 b2 a2+ b2+", "a1 a1- b1 b1- a2 b2 a2+ b2+"),
+        ("a1 ? ? a ? a> a2+", "a1 a1- ? a ? a a2+"),
+        // No gap has an offset left for the second marker.
+        ("a1 b1 ? a2 b2 a2+ b2+", "a1 b1 a1- a2 b2 a2+ b2-"),
+        // The producer has lost no batch. But without a number, the next transaction begins like any other batch.
+        ("a1 ? a>", "a1 ? a"),
+        ("a ? a>", "a ? a a0-"),
         // The open transaction may be two.
         ("a1 ? ? a", "a1 ? ? a a1-"),
     ])

@@ -112,7 +112,8 @@ final class CoordinatorHost: CoreService {
             group: group, logic: logic, image: checkpoint?.image ?? TransactionsImage(), cluster: cluster,
             performer: TransactionMarkerSender(context), environment: node.environment)
         shard.replica = try opener.add(
-            group, shard, checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group), isNewcomer: isNewcomer)
+            group, TransactionMachine(shard), checkpoint?.mark ?? .initial(first), in: TransactionShard.directory(of: group),
+            isNewcomer: isNewcomer)
         gateway.transactions.insert(shard)
     }
 

@@ -25,7 +25,13 @@ extension DamagedJournal {
     func add(_ found: [RaftGroupID: [LogEntry]]) throws(JournalError) {
         guard !found.isEmpty else { return }
         let all = try salvagedEntries().merging(found) { $0.united(with: $1) }
-        do { try replaceSalvagedEntries(with: all) } catch { throw JournalError(error) }
+        do { try replaceSalvagedEntries(with: all) } catch {
+            guard error.kind == .noSpace else { throw JournalError(error) }
+            // The headers of an entry, of its record and of its flush take less than this.
+            let overhead = 256
+            let mebibytes = all.values.joined().reduce(0) { $0 + $1.payload.readableBytes + overhead } >> 20 + 1
+            throw .disk("\(error): keeping the intact entries of the damaged journal needs \(mebibytes) MiB of free space")
+        }
     }
 
     /// Blocks. It is atomic, and durable when it returns.

@@ -27,8 +27,6 @@ extension JournalRecovery {
         let kept = DamagedJournal(of: directory, on: disk)
         if let tail { try kept.keep(path(tail.segment), segment: tail.segment, willBeReplaced: unreadableInTail != nil) }
         for number in unused.reversed() { try disk.rename(path(number), to: kept.path(number)) }
-        // Segment numbers are used again, so a spare's old bytes could pass their checksums.
-        for number in spares { try disk.remove(directory + "/" + SegmentName.spare(number)) }
         guard let tail else { return }
         try disk.syncDirectory(directory)
         guard unreadableInTail == nil else {

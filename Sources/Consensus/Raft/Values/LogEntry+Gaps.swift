@@ -44,11 +44,17 @@ extension [LogEntry] {
     private func filled(from run: ArraySlice<LogEntry>) -> [LogEntry] {
         var filled: [LogEntry] = []
         var rest = self[...]
+        // Only an unclean election begins a term without an empty entry. Its entries end with a configuration of one voter.
+        func isUncleanElection(_ term: Term) -> Bool {
+            guard let last = rest.first(where: { $0.kind != .normal }), last.kind == .configuration, last.term == term else { return false }
+            return Configuration(decoding: last.payload)?.members.count == 1
+        }
         for entry in run {
             while let next = rest.first, next.index < entry.index { filled.append(rest.removeFirst()) }
             guard let next = rest.first else { break }
             if next.position == entry.position { continue }
             guard next.index != entry.index, filled.last?.term ?? .zero <= entry.term, entry.term <= next.term else { break }
+            if next.index.previous == entry.index, !next.follows(entry.position), !isUncleanElection(next.term) { break }
             filled.append(entry)
         }
         return filled + rest

@@ -73,12 +73,18 @@ extension Replica {
     fileprivate func continuation(with salvaged: [[LogEntry]]) -> (replaced: LogIndex?, added: ArraySlice<LogEntry>) {
         guard salvaged.contains(where: { !$0.isEmpty }), let base = appliedMark?.position else { return (nil, []) }
         let own = stride(from: base.index.rawValue, to: last.rawValue, by: 1).compactMap { entry(at: LogIndex($0 + 1)) }
-        let log = machine.bridgeGaps(in: own.completed(with: salvaged, after: base), after: base.index)
+        let intact = own.completed(with: salvaged, after: base)
+        let log = machine.bridgeGaps(in: intact, after: base.index)
         let kept = zip(own, log).prefix { $0 == $1 }.count
         let replaced = own.dropFirst(kept).first?.index
         guard replaced.map({ $0 > raft.commit }) ?? true else {
             core.environment.log(.error, "Raft group \(group): the salvaged entries contradict committed ones, and are not used")
             return (nil, [])
+        }
+        let unused = Set(intact.filter { $0.kind == .normal }.map(\.index)).subtracting(log.map(\.index)).count
+        if unused > 0 {
+            core.environment.log(
+                .warning, "Raft group \(group): \(unused) intact entries are not safe to replay, and stay in the damaged files in `forgotten/`")
         }
         return (replaced, log[kept...])
     }

@@ -7,8 +7,9 @@ extension MetadataImage {
     /// Prepares the entries that follow this image for replay although some between them are lost. See
     /// ``StateMachine/bridgeGaps(in:after:)``.
     ///
-    /// A command whose target is missing changes nothing. Only two others would make the wrong records appear under a name.
+    /// A command whose target is missing changes nothing. Only a few others would make the wrong records appear under a name.
     package func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] {
+        let entries = Self.withoutReplacedCreations(entries)
         var bridged = entries.prefix(consecutiveAfter: applied)
         let afterGap = entries[bridged.count...]
         var image = self
@@ -36,6 +37,28 @@ extension MetadataImage {
             image.replay(command)
         }
         return bridged
+    }
+
+    /// A command was never committed if a later leader gave its Raft groups to other partitions. Nor was the rest of its term.
+    private static func withoutReplacedCreations(_ entries: [LogEntry]) -> [LogEntry] {
+        var creators: [RaftGroupID: LogPosition] = [:]
+        var firstReplaced: [Term: LogIndex] = [:]
+        for entry in entries {
+            for partition in command(in: entry).map(newPartitions) ?? [] {
+                guard let earlier = creators.updateValue(entry.position, forKey: partition.group), earlier.term < entry.term else { continue }
+                firstReplaced[earlier.term] = min(earlier.index, firstReplaced[earlier.term] ?? earlier.index)
+            }
+        }
+        return entries.filter { entry in firstReplaced[entry.term].map { entry.index < $0 } ?? true }
+    }
+
+    private static func newPartitions(of command: MetadataCommand) -> [PartitionRecord] {
+        switch command {
+        case .createTopic(let topic): topic.partitions
+        case .addPartitions(_, let partitions): partitions
+        case .mirror(.replacePartition(_, _, let partition)): [partition]
+        default: []
+        }
     }
 
     private func skipsGroups(before partitions: [PartitionRecord]) -> Bool { partitions.allSatisfy { $0.group > nextGroup } }

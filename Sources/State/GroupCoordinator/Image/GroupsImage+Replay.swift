@@ -53,9 +53,6 @@ extension GroupsImage {
             transactional.noteLatest(producer, for: partitions, of: record.group)
         case .transactionEnded(let transaction, let commits, let time):
             featureLevel = max(featureLevel, FeatureLevel.transactions)
-            // Offsets of an earlier transaction are pending only if its marker is lost, which may have been an abort.
-            let open = transactional.open(of: transaction.producerID) ?? transaction.number
-            let commits = commits && open >= transaction.number
             for (group, offsets) in transactional.end(transaction, commits: commits, at: time) where commits {
                 groups[group, default: GroupImage(createdAt: time)].offsets.merge(offsets)
             }

@@ -33,8 +33,11 @@ struct PartitionGapBridge {
         /// See ``ProducerState/transactionNumber``.
         var number: UInt64
         var epoch: Int16
-        /// The last gap since the transaction began, and the producer's epoch before it.
-        var gap: (number: Int, epoch: Int16)?
+        var lastSequence: Int32?
+        /// The gaps since the producer's last batch.
+        var recentGaps: [Int] = []
+        /// The last gaps between two of its batches that may have held a marker, and the producer's epoch before them.
+        var earlierGaps: (numbers: [Int], epoch: Int16)?
         /// Its latest batches may belong to a transaction whose beginning is lost.
         var isInDoubt = false
         /// It has records of an earlier transaction, for whose marker no offset was left.
@@ -93,12 +96,13 @@ struct PartitionGapBridge {
     private init(_ producers: ProducerTable) {
         for (id, state) in producers.byID {
             outcomes[id] = state.outcomes
-            if state.transactionStart != nil { open[id] = OpenTransaction(number: state.transactionNumber, epoch: state.epoch) }
+            guard state.transactionStart != nil else { continue }
+            open[id] = OpenTransaction(number: state.transactionNumber, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence)
         }
     }
 
     private mutating func noteGap(_ offsets: Range<Int64>, before next: RecordBatchHeader) {
-        for (id, transaction) in open { open[id]?.gap = (gaps.count, transaction.epoch) }
+        for id in Array(open.keys) { open[id]?.recentGaps.append(gaps.count) }
         gaps.append(Gap(place: kept.count, next: next, offsets: offsets))
     }
 
@@ -118,8 +122,15 @@ struct PartitionGapBridge {
         let id = header.producerID
         if let earlier = open[id], number != nil || earlier.epoch != header.producerEpoch { abortAtGap(id) }
         var transaction = open[id] ?? OpenTransaction(number: number ?? 0, epoch: header.producerEpoch)
+        // No batch of the producer is lost, so none has opened another transaction. Without a number, any batch may open one.
+        let continues =
+            transaction.number > 0 && number == nil && transaction.epoch == header.producerEpoch
+            && transaction.lastSequence.map(ProducerState.following) == header.baseSequence
+        if !continues, !transaction.recentGaps.isEmpty { transaction.earlierGaps = (transaction.recentGaps, transaction.epoch) }
+        if transaction.earlierGaps != nil || transaction.number == 0 && !gaps.isEmpty { transaction.isInDoubt = true }
+        transaction.recentGaps = []
         transaction.epoch = header.producerEpoch
-        if transaction.gap != nil || transaction.number == 0 && !gaps.isEmpty { transaction.isInDoubt = true }
+        transaction.lastSequence = header.lastSequence
         open[id] = transaction
     }
 
@@ -135,15 +146,17 @@ struct PartitionGapBridge {
         return open.removeValue(forKey: id)?.mustAbort == true && commits
     }
 
-    /// Aborts the producer's records before the last gap, if its transaction was open there.
+    /// Aborts the producer's records before the last gaps that may have held its marker. Any of those gaps will do.
     private mutating func abortAtGap(_ id: Int64) {
-        guard let transaction = open[id], let gap = transaction.gap else { return }
-        guard let offset = gaps[gap.number].offsets.popFirst() else {
+        guard let transaction = open[id],
+            let (places, epoch) = transaction.recentGaps.isEmpty ? transaction.earlierGaps : (transaction.recentGaps, transaction.epoch)
+        else { return }
+        guard let gap = places.first(where: { !gaps[$0].offsets.isEmpty }), let offset = gaps[gap].offsets.popFirst() else {
             open[id]?.mustAbort = true
             return
         }
-        let end = TransactionEnd(producerID: id, producerEpoch: gap.epoch, commits: false, serial: transaction.number, coordinatorEpoch: 0)
-        gaps[gap.number].markers.append(Self.entry(of: end, at: offset, like: gaps[gap.number].next))
+        let end = TransactionEnd(producerID: id, producerEpoch: epoch, commits: false, serial: transaction.number, coordinatorEpoch: 0)
+        gaps[gap].markers.append(Self.entry(of: end, at: offset, like: gaps[gap].next))
         outcomes[id] = max(outcomes[id, default: 0], transaction.number)
         open[id] = nil
     }

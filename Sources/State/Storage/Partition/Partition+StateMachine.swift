@@ -126,13 +126,17 @@ extension Partition: StateMachine {
 
     package func bridgeGaps(in entries: [LogEntry], after applied: LogIndex) -> [LogEntry] {
         let consecutive = entries.prefix(consecutiveAfter: applied)
-        // A mirror copies the lost records again, and the later ones with them. Only a command can have promoted it since.
-        let hasCommand = entries[consecutive.count...].contains {
-            if case .feature = PartitionEntry(decoding: $0.payload, sections: state.sections) { true } else { false }
+        func hasSource(after entry: LogEntry) -> Bool? {
+            guard entry.kind == .normal, case .feature(let feature) = PartitionEntry(decoding: entry.payload, sections: state.sections)
+            else { return nil }
+            return feature.command.hasSource
         }
-        if state.rules.hasSource, !hasCommand { return consecutive }
+        let atGap = consecutive.compactMap(hasSource).last ?? state.rules.hasSource
+        let later = entries[consecutive.count...].compactMap(hasSource)
+        // A mirror copies the lost records again, and the later ones with them, unless it has been promoted since.
+        if atGap, !later.contains(false) { return consecutive }
         return PartitionGapBridge.bridge(
-            entries, after: applied, producers: state.image.producers, logEnd: state.log.endOffset, mayAppend: !state.rules.hasSource)
+            entries, after: applied, producers: state.image.producers, logEnd: state.log.endOffset, mayAppend: !(later.last ?? atGap))
     }
 
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }

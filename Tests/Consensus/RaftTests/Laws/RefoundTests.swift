@@ -63,12 +63,14 @@ import Testing
 
 /// What an unclean election makes of the entries that damaged journals have left.
 @Suite struct SalvagedEntriesTests {
-    /// `5.2` is entry 5 of term 2, and `5.2e` is the empty entry with which that term began.
+    /// `5.2` is entry 5 of term 2, and `5.2e` is the empty entry with which that term began. `5.2c` makes one member the only voter.
     private func log(_ text: String) -> [LogEntry] {
         text.split(separator: " ").map { word in
             let numbers = word.split { !$0.isNumber }.compactMap { UInt64($0) }
-            return LogEntry(
-                index: LogIndex(numbers[0]), term: Term(numbers[1]), kind: word.last == "e" ? .empty : .normal, payload: .init())
+            let kind: LogEntry.Kind = word.last == "e" ? .empty : word.last == "c" ? .configuration : .normal
+            var entry = LogEntry(index: LogIndex(numbers[0]), term: Term(numbers[1]), kind: kind, payload: .init())
+            if kind == .configuration { Configuration(voters: [VoterID(node: NodeID(1), directory: 1)]).encode(into: &entry.payload) }
+            return entry
         }
     }
 
@@ -79,6 +81,11 @@ import Testing
         ("3.1 4.1 5.1 6.1", ["4.2e 5.2"], "3.1 4.2e 5.2"),
         ("3.1 4.2e", ["4.1 5.1 6.1"], "3.1 4.2e"),
         ("3.1", ["5.1 6.1 7.1", "4.2e 6.2"], "3.1 4.2e 6.2"),
+        // Term 2 began at 4 or before, so 4.1 was never committed. Only an unclean election begins a term with other entries.
+        ("3.1 4.1", ["5.2"], "3.1 5.2"),
+        ("3.1", ["4.1", "5.2 6.2"], "3.1 5.2 6.2"),
+        ("3.1 4.1", ["5.2e 6.2"], "3.1 4.1 5.2e 6.2"),
+        ("3.1 4.1", ["5.9 6.9c 7.10e"], "3.1 4.1 5.9 6.9c 7.10e"),
         // Figure 8 of the Raft paper: term 3 has committed an entry of term 1 in the place of one of term 2.
         ("3.1 4.3e", ["3.2e 4.2 5.2"], "3.1 4.3e"),
         ("3.2e", ["3.1 4.3e"], "3.1 4.3e"),

@@ -26,6 +26,8 @@ struct MirrorCommand: FeatureCommand {
         return frame
     }
 
+    var hasSource: Bool? { progress.isCopying || progress.phase == .cutOff }
+
     func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
         if progress.isCopying, !partition.section(MirrorSection.self).isActive { begin(partition.log) }
         if progress.phase == .cutOff { partition.updateSections { $0.lowerOffsets(to: progress.promotionOffset) } }

@@ -64,6 +64,8 @@ extension FeatureSection {
 package protocol FeatureCommand: PartitionCommand {
     /// - Returns: false if the disk is full. The state must then be unchanged, and the entry is offered again later.
     func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool
+    /// Whether the partition's next batches are those of a source; nil if the command has no say in that.
+    var hasSource: Bool? { get }
 }
 
 /// A command of any feature.
@@ -74,5 +76,7 @@ struct FeatureEntry: Equatable {
 }
 
 extension FeatureCommand {
+    package var hasSource: Bool? { nil }
+
     fileprivate func equals(_ other: any FeatureCommand) -> Bool { self == other as? Self }
 }

@@ -1,8 +1,11 @@
+import Coordination
 import Environment
+import GroupCoordinator
 import KafkaMessages
 import KafkaProtocol
 import NIOCore
 import Node
+import PeerCalls
 import Raft
 import Replication
 import SimulatedDisk
@@ -167,6 +170,96 @@ import Testing
         try expect(["committed"], in: cluster)
         let partition = try #require(cluster.leader?.partition(SmallCluster.partition))
         #expect(partition.lastStableOffset == partition.highWatermark)
+    }
+
+    @Test func aDecidedCommitOutlastsTheLostEntryOfAnotherTransactionalID() throws {
+        let cluster = try start(nodes: 1)
+        let shards = try #require(cluster.fixture.members[1]?.node.gateway.metadata.current.transactionShards)
+        let name = "the intact id"
+        let other = try #require((0..<1000).map { "the damaged id \($0)" }.first { shards.group(for: $0) == shards.group(for: name) })
+        func initialize(_ id: String) throws -> Int64 {
+            let request = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = (id, 60_000) }
+            let response: InitProducerIdResponse = try cluster.fixture.send(request, version: 2)
+            try #require(response.errorCode == .none)
+            return response.producerId
+        }
+        let producer = try initialize(name)
+        var join = AddPartitionsToTxnRequest.with { ($0.v3AndBelowTransactionalId, $0.v3AndBelowProducerId) = (name, producer) }
+        join.v3AndBelowTopics = [.with { ($0.name, $0.partitions) = ("t", [0]) }]
+        let _: AddPartitionsToTxnResponse = try cluster.fixture.send(join, version: 3)
+        try cluster.write("committed", by: producer)
+        _ = try initialize(other)
+        let end = EndTxnRequest.with { ($0.transactionalId, $0.producerId, $0.committed) = (name, producer, true) }
+        let response: EndTxnResponse = try cluster.fixture.send(end, version: 3)
+        try #require(response.errorCode == .none)
+        try kill(cluster)
+        // Without the commit marker and the record that it is written, only the decision is left.
+        for bytes in [Array(other.utf8), [8, 0, 0, 0, 1, 12], Array(name.utf8)] { try damage(bytes, on: 1, of: cluster) }
+        try recover(cluster)
+        try expect(["committed"], in: cluster)
+        let partition = try #require(cluster.leader?.partition(SmallCluster.partition))
+        #expect(partition.lastStableOffset == partition.highWatermark)
+    }
+
+    /// An earlier release replays the same entries, so the log itself must have the abort.
+    @Test(arguments: [1, 2] as [UInt64]) func pendingOffsetsCommitOnlyWithTheirOwnTransaction(committed: UInt64) throws {
+        let cluster = try start(nodes: 1)
+        let time = WallTime(milliseconds: 5)
+        func end(_ number: UInt64, commits: Bool) -> GroupRecord {
+            GroupRecord(group: "", .transactionEnded(GroupTransaction(producerID: 1, number: number), commits: commits, at: time))
+        }
+        let offsets = GroupRecord(group: "g", .transactionalOffsets([], in: GroupTransaction(producerID: 1, number: 1), at: time))
+        let entries = [offsets, end(committed, commits: true)].enumerated().map { (place: Int, record: GroupRecord) -> LogEntry in
+            let payload = CoordinatorEntry.payload(of: record, featureLevel: .transactions)
+            return LogEntry(index: LogIndex(UInt64(1 + 3 * place)), term: Term(1), kind: .normal, payload: payload)
+        }
+        let machine = try #require(cluster.replica(of: SmallCluster.groupShard, on: 1)).machine
+        let bridged = try machine.bridgeGaps(in: entries, after: .zero).flatMap { try CoordinatorEntry.read($0.payload, as: GroupRecord.self) }
+        #expect(bridged == [offsets] + (committed == 1 ? [] : [end(1, commits: false)]) + [end(committed, commits: true)])
+    }
+
+    @Test(arguments: [FileFault.missing, .flippedBit, .badBlock, .unreadable]) func theSalvagedEntriesAreDamagedToo(fault: FileFault) throws {
+        let cluster = try start(nodes: 3)
+        let values = (1...3).map { "value \($0)" }
+        for value in values { try cluster.write(value) }
+        try kill(cluster)
+        for id in cluster.ids { try damage(values[0].utf8, on: id, of: cluster) }
+        try cluster.startAll()
+        try kill(cluster)
+        let path = "journal.damaged/salvaged"
+        let position = try cluster.disk(of: 1).position(of: values[1], in: path)
+        switch fault {
+        case .missing: try cluster.disk(of: 1).remove(path)
+        case .flippedBit: try cluster.disk(of: 1).damage(path, at: position, xor: 1)
+        case .badBlock: try cluster.disk(of: 1).failReads(of: position..<position + 1, in: path)
+        case .unreadable, .unwritable:
+            try cluster.disk(of: 1).faults.inaccessible = [path]
+            try cluster.startAll()
+            try #require(cluster.refusals[1]?.contains("remove the cause") == true, "\(cluster.messages)")
+            try cluster.disk(of: 1).faults = .none
+        }
+        try recover(cluster)
+        try expect(Array(values[1...]), in: cluster)
+    }
+
+    /// To such a node, the call is one of an unknown kind.
+    @Test func peersOfAnEarlierReleaseDoNotHoldUpTheElection() throws {
+        let cluster = try start(nodes: 3)
+        for value in ["the damaged one", "the later one"] { try cluster.write(value) }
+        try kill(cluster)
+        for id in cluster.ids { try damage("the damaged one".utf8, on: id, of: cluster) }
+        var calls = 0
+        cluster.fixture.inspect = { frame in
+            frame.notes = frame.notes.map { note in
+                guard case .request(let number, var bytes) = note, bytes.readableBytesView.first == SalvagedEntriesCall.kind else { return note }
+                calls += 1
+                bytes.setInteger(UInt8.max, at: bytes.readerIndex)
+                return .request(number: number, bytes)
+            }
+        }
+        try recover(cluster)
+        #expect(calls > 0)
+        try expect(["the later one"], in: cluster)
     }
 
     @Test(arguments: [1, 3] as [Int32]) func aLostMetadataEntryCostsOnlyItsOwnTopicWhoseFilesAreKept(nodes: Int32) throws {
