@@ -97,7 +97,10 @@ struct JournalRecovery {
     /// - Returns: the first batch to write. It drops the entries that no longer continue their groups' logs.
     mutating func salvage(durable: UInt64) throws(JournalError) -> JournalBatch {
         // Segment numbers are used again, so a spare's old bytes could pass their checksums. The salvaged entries may need their space.
-        do { for number in spares { try disk.remove(directory + "/" + SegmentName.spare(number)) } } catch { throw JournalError(error) }
+        do {
+            for number in spares { try disk.remove(directory + "/" + SegmentName.spare(number)) }
+            if !spares.isEmpty { try disk.syncDirectory(directory) }
+        } catch { throw JournalError(error) }
         try DamagedJournal(of: directory, on: disk).add(intactEntriesAfterDamage(durable: durable))
         do { try cutAtDamage() } catch { throw JournalError(error) }
         unused = []
