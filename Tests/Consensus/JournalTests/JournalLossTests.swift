@@ -99,7 +99,7 @@ import Testing
         let disk = SimulatedDisk(seed: 1)
         try open(disk, appending: 3)
         disk.damage(Self.first, at: 100, xor: 0x10)
-        try disk.replace("journal/" + SegmentName.spare(0), with: Array(repeating: 1, count: 1 << 16))
+        try disk.replace("journal/" + SegmentName.spare(9), with: Array(repeating: 1, count: 1 << 16))
         disk.fill(leaving: 0)
         #expect(try open(disk).end == "lost" && salvaged(disk) == [2, 3])
     }
