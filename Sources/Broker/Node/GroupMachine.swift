@@ -28,7 +28,8 @@ final class GroupMachine: StateMachine {
         var bridged: [LogEntry] = []
         for entry in entries {
             for record in Self.records(in: entry) {
-                if case .transactionEnded(let next, true, let time) = record.change, let open = image.transactional.open(of: next.producerID),
+                if case .transactionEnded(let next, true, let time) = record.change,
+                    let open = image.transactional.open(of: next.producerID),
                     open < next.number
                 {
                     var abort = record

@@ -84,7 +84,8 @@ extension Replica {
         let unused = Set(intact.filter { $0.kind == .normal }.map(\.index)).subtracting(log.map(\.index)).count
         if unused > 0 {
             core.environment.log(
-                .warning, "Raft group \(group): \(unused) intact entries are not safe to replay, and stay in the damaged files in `forgotten/`")
+                .warning,
+                "Raft group \(group): \(unused) intact entries are not safe to replay, and stay in the damaged files in `forgotten/`")
         }
         return (replaced, log[kept...])
     }

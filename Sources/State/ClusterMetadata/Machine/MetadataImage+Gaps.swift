@@ -45,7 +45,9 @@ extension MetadataImage {
         var firstReplaced: [Term: LogIndex] = [:]
         for entry in entries {
             for partition in command(in: entry).map(newPartitions) ?? [] {
-                guard let earlier = creators.updateValue(entry.position, forKey: partition.group), earlier.term < entry.term else { continue }
+                guard let earlier = creators.updateValue(entry.position, forKey: partition.group), earlier.term < entry.term else {
+                    continue
+                }
                 firstReplaced[earlier.term] = min(earlier.index, firstReplaced[earlier.term] ?? earlier.index)
             }
         }

@@ -214,11 +214,14 @@ import Testing
             return LogEntry(index: LogIndex(UInt64(1 + 3 * place)), term: Term(1), kind: .normal, payload: payload)
         }
         let machine = try #require(cluster.replica(of: SmallCluster.groupShard, on: 1)).machine
-        let bridged = try machine.bridgeGaps(in: entries, after: .zero).flatMap { try CoordinatorEntry.read($0.payload, as: GroupRecord.self) }
+        let bridged = try machine.bridgeGaps(in: entries, after: .zero).flatMap {
+            try CoordinatorEntry.read($0.payload, as: GroupRecord.self)
+        }
         #expect(bridged == [offsets] + (committed == 1 ? [] : [end(1, commits: false)]) + [end(committed, commits: true)])
     }
 
-    @Test(arguments: [FileFault.missing, .flippedBit, .badBlock, .unreadable]) func theSalvagedEntriesAreDamagedToo(fault: FileFault) throws {
+    @Test(arguments: [FileFault.missing, .flippedBit, .badBlock, .unreadable]) func theSalvagedEntriesAreDamagedToo(fault: FileFault) throws
+    {
         let cluster = try start(nodes: 3)
         let values = (1...3).map { "value \($0)" }
         for value in values { try cluster.write(value) }
@@ -251,7 +254,9 @@ import Testing
         var calls = 0
         cluster.fixture.inspect = { frame in
             frame.notes = frame.notes.map { note in
-                guard case .request(let number, var bytes) = note, bytes.readableBytesView.first == SalvagedEntriesCall.kind else { return note }
+                guard case .request(let number, var bytes) = note, bytes.readableBytesView.first == SalvagedEntriesCall.kind else {
+                    return note
+                }
                 calls += 1
                 bytes.setInteger(UInt8.max, at: bytes.readerIndex)
                 return .request(number: number, bytes)
