@@ -26,7 +26,11 @@ package struct HealingRoom: Sendable {
             assumed[index].fate = .dead
             assumed[index].isUp = false
             return ReplicaPlanner(assumed).plan(topics, scope: .departures).obstacles.contains {
-                if case .noSpace = $0.cause { $0.node == nodes[index].id } else { false }
+                // The cause names only the best node. If that one is cordoned, the others are full or cordoned too.
+                switch $0.cause {
+                case .noSpace, .cordoned: $0.node == nodes[index].id
+                default: false
+                }
             }
         }.map { nodes[$0].id }
     }

@@ -86,7 +86,9 @@ struct Repairs {
                 guard choice.shares.isMember[node] else { continue }
                 // Its own slot comes first, which also restores the preferred leader.
                 let slot = ([ownSlot] + slots).first { slot in
-                    !home.contains(assignment.nodeOfSlot[slot]) && assignment.keepsRacksApart(slot, movingTo: node)
+                    // A node that is newer than the partition may be a trial, so its rack does not count.
+                    let isNew = placed.isOlder(than: topology.nodes[assignment.nodeOfSlot[slot]])
+                    return !home.contains(assignment.nodeOfSlot[slot]) && (isNew || assignment.keepsRacksApart(slot, movingTo: node))
                         && assignment.fits(slot, on: node, assignment.relieves(slot, movingTo: node) ? .necessary : .optional)
                 }
                 guard let slot else { continue }

@@ -43,16 +43,18 @@ package struct VoterPlanner: Sendable {
         return options.first { tolerance(of: $0).covers(present) && tolerance(of: $0) != present } ?? next
     }
 
-    /// Gives nodes that are back the votes of those that have replaced them, unless the cluster would then survive less.
-    /// - Parameter home: the voters before healing.
-    package func voters(after current: [NodeID], returningTo home: [NodeID]) -> [NodeID] {
+    /// Gives nodes that are back the votes of those that have replaced them.
+    /// - Parameters:
+    ///   - home: the voters before healing.
+    ///   - keepsRacks: whether a replacement keeps its vote if the cluster would otherwise survive less.
+    package func voters(after current: [NodeID], returningTo home: [NodeID], keepsRacks: Bool) -> [NodeID] {
         var next = current
         for node in nodes where node.isUp && node.acceptsReplicas && home.contains(node.id) && !current.contains(node.id) {
             let standIns = nodes.filter { next.contains($0.id) && !home.contains($0.id) }
             let options = (standIns.filter { !$0.isUp } + standIns.filter(\.isUp)).map { standIn in
                 next.map { $0 == standIn.id ? node.id : $0 }
             }
-            next = options.first { tolerance(of: $0).covers(tolerance(of: next)) } ?? next
+            next = options.first { tolerance(of: $0).covers(tolerance(of: next)) } ?? (keepsRacks ? nil : options.first) ?? next
         }
         return next
     }

@@ -84,6 +84,9 @@ def test_started_nodes_get_votes_and_replicas_only_on_request(new_cluster: NewCl
     (described,) = admin.describe_configs([ConfigResource("broker", "1")]).values()
     assert described.result(DEADLINE)["auto.balance.mode"].value == "heal"
 
+    run_cluster(cluster, "drain", "5")
+    assert "advice" not in report(first)
+    run_cluster(cluster, "activate", "5")
     run_cluster(cluster, "balance")
     assert voters(first) == [1, 2, 3, 4, 5] and counts(cluster, "t")[3] == 3 and "advice" not in report(first)
 
@@ -133,11 +136,17 @@ def test_a_listener_that_fails_only_on_a_new_node_keeps_it_from_leading(new_clus
     fourth.start()
     admin = AdminClient({"bootstrap.servers": first.address, "log_level": 0})
     admin.create_topics([NewTopic("t", 1, replica_assignment=[[4, 1, 2]])])["t"].result(DEADLINE)
+    # One failed attempt, as with a stale DNS name, does not count. The third comes 6 s later.
+    assert fourth.says("ignore this if they are meant for other networks")
+    time.sleep(2.5)
+    assert not problem(first, "listener_missing")
     assert fourth.says("cannot reach this node on LOGIN")
+    assert "cannot be reached on LOGIN" in until("the verdict names it", lambda: problem(first, "listener_missing"), pause=0.5)["text"]
     until("another node leads", lambda: cluster.partitions("t")[0]["leader"] in (1, 2), pause=0.5)
     assert "advertised address" in run_cluster(cluster, "add-node", "4", "--timeout", "3", status=1).stderr
     change(first, "cluster", "configure", "--node", "4", f"advertised.listeners={listeners}{fourth.login_port}")
     until("node 4 leads", lambda: cluster.partitions("t")[0]["leader"] == 4, pause=0.5)
+    assert not problem(first, "listener_missing")
 
 
 def test_a_node_with_a_wrong_address_leads_only_after_that_is_corrected(new_cluster: NewCluster) -> None:

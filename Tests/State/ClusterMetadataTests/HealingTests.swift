@@ -156,6 +156,53 @@ struct HealingTests {
 
     private var reasons: Set<String> { Set(image.topics["t"]?.partitions.map { image.reason(forMoving: $0, conditions) } ?? []) }
 
+    private mutating func reportInSync(_ id: Int32) {
+        for group in image.moves.keys { conditions.inSync[group] = [NodeID(id)] }
+    }
+
+    @Test mutating func healingGoesOnWhereTheReturnedNodeIsNotInSync() throws {
+        form("abca")
+        conditions.outages[NodeID(3)] = .dead
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        // Its disk is empty, or it crashes before it has caught up.
+        for outage in [nil, NodeConditions.Outage.down, nil] {
+            conditions.outages[NodeID(3)] = outage
+            #expect(plan().moves.isEmpty && plan().running.count == 6)
+        }
+        conditions.inSync = [try #require(image.partition("t", 2)).group: [NodeID(3)]]
+        #expect(plan().moves.map(\.partition) == [2])
+    }
+
+    /// Node 4 was merely started, in a third rack, and healing has begun to replace node 2 with it.
+    private mutating func healOntoANewRack() {
+        form("aabc")
+        conditions.outages[NodeID(2)] = .dead
+        let voters = settleVoters()
+        apply(MoveQueue.begin(plan().moves, in: image).commands)
+        #expect(voters == [1, 3, 4] && replicas(on: 4) == 6)
+    }
+
+    @Test(arguments: [true, false]) mutating func aStartedNodeInANewRackKeepsNothingOfAReturnedNode(haveMovesEnded: Bool) {
+        healOntoANewRack()
+        if haveMovesEnded { carryOutPlan() }
+        conditions.outages = [:]
+        reportInSync(2)
+        #expect(plan(.balance).moves.allSatisfy { $0.to.contains(NodeID(4)) } && rules(.balance).voters.contains(NodeID(4)))
+        carryOutPlan()
+        let voters = settleVoters()
+        #expect(voters == [1, 2, 3] && replicas(on: 4) == 0 && plan().isEmpty && image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func aRequestedRunLetsTheNodeInTheNewRackKeepWhatItHas() {
+        healOntoANewRack()
+        carryOutPlan()
+        apply(BalanceRun.start(in: image, includesManual: false).commands)
+        apply(BalanceRun.finish(in: image, plannedFor: image).commands)
+        conditions.outages = [:]
+        let voters = settleVoters()
+        #expect(voters == [1, 3, 4] && plan().isEmpty && !image.placement.isBalanceRequested)
+    }
+
     @Test(arguments: [BalanceMode.heal, .off]) mutating func healingIsCancelledWhenTheNodeReturns(mode: BalanceMode) {
         form("abca")
         let before = image.topics["t"]?.partitions
@@ -164,6 +211,7 @@ struct HealingTests {
         #expect(replicas(on: 3) == 0 && plan().moves.isEmpty && reasons == ["node 3 is dead"])
         // Another node's failure does not delay that.
         conditions.outages = [NodeID(2): .down]
+        reportInSync(3)
         #expect(rules(mode).mayNeedMoves && plan(mode).moves.map(\.explanation) == Array(repeating: "node 3 has returned", count: 6))
         apply(MoveQueue.begin(plan(mode).moves, in: image).commands)
         #expect(image.topics["t"]?.partitions == before && reasons == ["its move was cancelled"])
@@ -179,6 +227,7 @@ struct HealingTests {
         apply(MoveQueue.begin(plan().moves, in: image).commands)
         let standIn = try #require(image.partition("t", 0)).replicas[1].rawValue
         conditions.outages[NodeID(4)] = nil
+        reportInSync(4)
         apply(MoveQueue.begin(plan().moves, in: image).commands)
         #expect(image.partition("t", 0)?.replicas.map(\.rawValue) == [1, standIn, 3, 4, 5] && standIn > 5 && plan().moves.isEmpty)
     }
@@ -193,7 +242,8 @@ struct HealingTests {
         heal(3)
         register(6, rack: "d")
         apply(MoveQueue.begin(plan(.balance).moves, in: image).commands)
-        #expect(replicas(on: 6) == 1 && plan().moves.isEmpty && reasons == ["spreads its replicas over the racks"])
+        reportInSync(1)
+        #expect(replicas(on: 6) == 1 && plan(.balance).moves.isEmpty && reasons == ["spreads its replicas over the racks"])
     }
 
     @Test mutating func aStartedNodeGetsVotesAndReplicasOnlyOnRequest() {
@@ -236,6 +286,42 @@ struct HealingTests {
         conditions.outages = [:]
         counts.append(settleVoters().count)
         #expect(counts == [5, 5, 3, 5] && image.placement.homes.isEmpty)
+    }
+
+    @Test mutating func nodesThatStartLaterFillTheGapsOfFiveVoters() {
+        form("abcde")
+        var voters = [settleVoters(.balance)]
+        for node: Int32 in [4, 5] { conditions.outages[NodeID(node)] = .dead }
+        voters.append(settleVoters())
+        for (id, rack) in zip(Int32(6)..., ["d", "e"]) {
+            register(id, rack: rack)
+            voters.append(settleVoters())
+        }
+        conditions.outages = [:]
+        voters.append(settleVoters())
+        #expect(voters == [[1, 2, 3, 4, 5], [1, 2, 3], [1, 2, 3], [1, 2, 3, 6, 7], [1, 2, 3, 4, 5]])
+    }
+
+    @Test mutating func aCordonedNodeDoesNotHideThatTheOtherDisksAreTooFull() {
+        form("abcde")
+        for node in image.nodes.keys { conditions.disks[node] = DiskSpace(volumeBytes: 1000, storedBytes: 750, roomBytes: 250) }
+        conditions.cordoned = [NodeID(4)]
+        let sizes = Dictionary(uniqueKeysWithValues: image.topics.values.flatMap(\.partitions).map { ($0.group, Int64(1 << 30)) })
+        #expect(rules().irreplaceableNodes(sizes: sizes).map(\.rawValue) == [1, 2, 3])
+    }
+
+    @Test mutating func aFailingListenerCountsIfItWorksOnTheNodeThatBootstrappedAlone() {
+        form("a")
+        apply(image.featureLevelRaise(isFirstStart: true))
+        image.replay(.placeShards(ShardPlacement(count: 4, replicas: [NodeID(1)])))
+        apply(rules().upkeep())
+        for id: Int32 in 2...3 { register(id, rack: "a") }
+        let voters = settleVoters()
+        for id: Int32 in 1...3 {
+            conditions.addresses[NodeID(id)] = .reached
+            conditions.listeners[NodeID(id)] = ["INSIDE": true, "OUTSIDE": id == 1]
+        }
+        #expect(voters == [1, 2, 3] && conditions.wronglyAdvertised(in: image) == [NodeID(2), NodeID(3)])
     }
 
     @Test(arguments: [("abcd", 51, 53), ("abca", 34, 36)] as [(String, Int64, Int64)])

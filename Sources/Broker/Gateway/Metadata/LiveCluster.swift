@@ -145,7 +145,22 @@ package final class LiveCluster: Sendable {
             let isDead = time > .zero && time >= peerTable.timing.metadata.healDelay
             conditions.outages[node] = isDead ? .dead : time >= PeerTiming.restartMax ? .absent : .down
         }
+        conditions.inSync = inSyncVoters(in: image)
         return conditions
+    }
+
+    /// Of the partitions that healing moves. A leader that has not reported the move yet proves nothing.
+    private func inSyncVoters(in image: MetadataImage) -> [RaftGroupID: [NodeID]] {
+        let groups = image.moves.keys.filter { image.placement.homes[$0] != nil }
+        guard !groups.isEmpty else { return [:] }
+        let sync = sync
+        var inSync: [RaftGroupID: [NodeID]] = [:]
+        for case (let group, let leader?) in zip(groups, leaders(of: groups)) {
+            guard let members = sync.members(of: group, ledBy: leader.node) else { continue }
+            let lacking = sync.lacking(group, ledBy: leader.node)
+            inSync[group] = members.voters.filter { !lacking.contains($0) }
+        }
+        return inSync
     }
 
     package func isLost(_ node: NodeID) -> Bool { peerTable.isLost(node) }

@@ -37,6 +37,7 @@ final class Balancer: CoreService {
         var circumstances: Circumstances
         /// Nil once some of its moves have been proposed.
         var metadataVersion: UInt64?
+        var inSync: [RaftGroupID: [NodeID]]
         var at: Instant
         var obstacle: String?
     }
@@ -103,6 +104,8 @@ final class Balancer: CoreService {
             last = nil
         }
         if queue.hasWaitingMoves { return startMoves(rules, controller) }
+        // A replica that has caught up ends the reason for its move, without a change of the metadata.
+        if last?.inSync != rules.conditions.inSync { last?.metadataVersion = nil }
         guard rules.mayNeedMoves else {
             last = nil
             return
@@ -121,7 +124,8 @@ final class Balancer: CoreService {
         nextPlan = begin + (now - begin) * Self.planningShare
         guard let controller = context.gateway.controller, controller.isLeading else { return }
         last = LastPlan(
-            circumstances: Circumstances(rules), metadataVersion: rules.image.version, at: now, obstacle: plan.obstacles.first?.text)
+            circumstances: Circumstances(rules), metadataVersion: rules.image.version, inSync: rules.conditions.inSync, at: now,
+            obstacle: plan.obstacles.first?.text)
         queue = MoveQueue(plan, after: queue)
         if let first = plan.moves.first {
             context.environment.log(

@@ -12,6 +12,7 @@ final class ConditionWatch: CoreService {
     /// The replicas are summed up less often on a node with more of them than this.
     private static let partitionsPerInterval = 5000
     private static let problemKey = "filling disk"
+    private static let listenerProblemKey = "unreachable listener"
 
     private let context: CoreContext
     private var next = Instant.origin
@@ -49,7 +50,10 @@ final class ConditionWatch: CoreService {
     }
 
     private func rankAddresses(in image: MetadataImage) {
-        let nodes = context.liveCluster.conditionTable.current.wronglyAdvertised(in: image)
+        let known = context.liveCluster.conditionTable.current
+        let nodes = known.wronglyAdvertised(in: image)
+        let failing = nodes.contains(context.nodeID) ? (known.listeners[context.nodeID] ?? [:]).filter { !$0.value }.keys.sorted() : []
+        context.problems.set(Self.listenerProblemKey, failing.isEmpty ? nil : Self.problem(unreachable: failing))
         guard nodes != wronglyAdvertised else { return }
         wronglyAdvertised = nodes
         // Clients may reach an address that the other nodes cannot, so a sick disk ranks worse.
@@ -78,6 +82,13 @@ final class ConditionWatch: CoreService {
             context.environment.log(.warning, "cannot read the size of the disk: \(error)")
             return nil
         }
+    }
+
+    private static func problem(unreachable listeners: [String]) -> NodeProblem {
+        NodeProblem(
+            .listenerMissing,
+            "it gets no leaderships, because unlike the other nodes it cannot be reached on \(listeners.joined(separator: ", "))",
+            remedy: "correct its `advertised`, or open that address (docs/operate/addresses.md)")
     }
 
     private static func problem(_ disk: DiskSpace) -> NodeProblem {

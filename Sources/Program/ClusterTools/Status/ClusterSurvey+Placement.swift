@@ -20,8 +20,9 @@ extension ClusterSurvey {
 
     /// Nil unless a balancing run would choose voters that survive more. A started node gets no vote by itself.
     func voterAdvice(_ facts: HealthFacts, _ verdict: HealthVerdict) -> String? {
-        // Balancing waits for a node that is down or lacks a rack.
-        guard !facts.metadataVoters.isEmpty, verdict.hasOnlyWarnings, !verdict.problems.contains(where: { $0.kind == .rackMissing })
+        // Balancing waits for a node that is down, drained or unreachable, or lacks a rack.
+        let obstacles: [HealthProblem.Kind] = [.nodeDrained, .listenerMissing, .rackMissing]
+        guard !facts.metadataVoters.isEmpty, verdict.hasOnlyWarnings, !verdict.problems.contains(where: { obstacles.contains($0.kind) })
         else { return nil }
         let cordoned = accounts.first?.cordonedNodes ?? []
         let nodes = facts.nodes.map { known in

@@ -79,44 +79,60 @@ struct AddressCheck {
         let usesDNS = addresses.contains { $0.endpoint.host != "localhost" && !HostResolver.isLiteral($0.endpoint.host) }
         let settled = began + max(Self.dnsCacheTime, node.configuration.leaderReturnDelay)
         let earliestError = usesDNS ? settled : began
-        if await !checkAtStart(earliestError: earliestError) { await awaitContact() }
-        await recheckListeners(earliestError: earliestError, settled: settled)
+        var contact = await checkAtStart(earliestError: earliestError)
+        if contact == nil { contact = await awaitContact() }
+        if let contact { await recheckListeners(contact.listeners, earliestError: earliestError, settled: settled) }
     }
 
-    private func awaitContact() async {
+    /// Nil if the task is cancelled.
+    private func awaitContact() async -> AddressVerdict? {
         while true {
-            do { try await Task.sleep(for: Self.pause * Self.looks) } catch { return }
+            do { try await Task.sleep(for: Self.pause * Self.looks) } catch { return nil }
             // If no node is reachable from the others, the addresses are meant for another network.
             let states = conditions.current.addresses
             guard let peer = node.nodes.living.filter({ states[$0] == .reached }).randomElement() else { continue }
             guard let verdict = await verdict(of: peer), verdict.isReached else { continue }
-            conditions.note(.reached, listeners: verdict.listeners, of: node.configuration.id)
-            return node.environment.log(.info, "node \(peer) now reaches this node at its advertised address")
+            publish(verdict.listeners, isConfirmed: false)
+            node.environment.log(.info, "node \(peer) now reaches this node at its advertised address")
+            return verdict
         }
+    }
+
+    /// A failure that is not confirmed costs the node no leadership. If it would count against the node, balancing waits for the result.
+    /// - Returns: whether a confirmed failure counts against the node.
+    @discardableResult
+    private func publish(_ listeners: [String: Bool], isConfirmed: Bool) -> Bool {
+        let own = node.configuration.id
+        var assumed = conditions.current
+        assumed.addresses[own] = .reached
+        assumed.listeners[own] = listeners
+        let counts = assumed.wronglyAdvertised(in: node.gateway.metadata.current).contains(own)
+        conditions.note(counts && !isConfirmed ? .unchecked : .reached, listeners: listeners.filter { $0.value || isConfirmed }, of: own)
+        return counts && isConfirmed
     }
 
     /// Repeats the check while some listeners fail, because they count against the node if they work on the others.
     /// - Parameter settled: from then on, a listener that works on no node is taken to be meant for another network.
-    private func recheckListeners(earliestError: ContinuousClock.Instant, settled: ContinuousClock.Instant) async {
-        let own = node.configuration.id
-        var failures = 0
-        while let results = conditions.current.listeners[own], results.values.contains(false) {
+    private func recheckListeners(_ first: [String: Bool], earliestError: ContinuousClock.Instant, settled: ContinuousClock.Instant) async {
+        var results = first
+        var attempts = 1
+        var hasLogged = false
+        while results.values.contains(false) {
             let isEarly = ContinuousClock.now < settled
             do { try await Task.sleep(for: isEarly ? Self.pause : Self.pause * Self.looks) } catch { return }
             let known = conditions.current
             let failed = results.filter { !$0.value }.keys.sorted()
             let peers = node.nodes.living.filter { peer in isEarly || failed.contains { known.listeners[peer]?[$0] == true } }
             guard let peer = peers.randomElement(), let verdict = await verdict(of: peer) else { continue }
-            conditions.note(.reached, listeners: results.merging(verdict.listeners) { $0 || $1 }, of: own)
-            guard ContinuousClock.now >= earliestError,
-                conditions.current.wronglyAdvertised(in: node.gateway.metadata.current).contains(own)
-            else { continue }
-            failures += 1
-            guard failures == Self.looks else { continue }
+            results.merge(verdict.listeners) { $0 || $1 }
+            attempts += 1
+            let counts = publish(results, isConfirmed: attempts >= Self.looks && ContinuousClock.now >= earliestError)
+            guard counts, !hasLogged else { continue }
+            hasLogged = true
             node.environment.log(
                 .error,
                 "node \(peer) cannot reach this node on \(failed.joined(separator: ", ")), although the other nodes are reached there, so "
-                    + "they lead in its place; correct advertised, or open that address (docs/operate/addresses.md) [advertised_wrongly]")
+                    + "they lead in its place; correct advertised, or open that address (docs/operate/addresses.md) [listener_missing]")
         }
     }
 
@@ -133,14 +149,14 @@ struct AddressCheck {
         return await ask(peer, toTry: current).flatMap { AddressVerdict(current, $0, by: peer) }
     }
 
-    /// - Returns: whether the node was found reachable.
-    private func checkAtStart(earliestError: ContinuousClock.Instant) async -> Bool {
+    /// - Returns: nil unless the node was found reachable.
+    private func checkAtStart(earliestError: ContinuousClock.Instant) async -> AddressVerdict? {
         conditions.note(isCheckingAddress: true)
         defer { conditions.note(isCheckingAddress: false) }
         var failure: AddressVerdict?
         var look = 0
         while look < Self.looks || ContinuousClock.now < earliestError {
-            do { try await Task.sleep(for: Self.pause) } catch { return false }
+            do { try await Task.sleep(for: Self.pause) } catch { return nil }
             let living = node.nodes.living
             guard !living.isEmpty else { continue }
             let peer = living[look % living.count]
@@ -148,14 +164,14 @@ struct AddressCheck {
             guard let verdict = await verdict(of: peer) else { continue }
             if verdict.isReached {
                 if let note = verdict.note { node.environment.log(.info, note) }
-                conditions.note(.reached, listeners: verdict.listeners, of: node.configuration.id)
-                return true
+                publish(verdict.listeners, isConfirmed: false)
+                return verdict
             }
             failure = verdict
             if look >= Self.looks { conditions.note(.unreachable, of: node.configuration.id) }
         }
         if let note = failure?.note { node.environment.log(.error, note) }
-        return false
+        return nil
     }
 
     /// Nil if the peer does not respond in time, for example because it runs an older release.

@@ -36,8 +36,10 @@ struct HealingComparison {
     fileprivate let deaths: [Int]
     /// For how long the moves run before the absentee returns, or the nodes of a trial run.
     fileprivate let duration: Int64
-    /// The node that fails briefly, and how long after the incident's last step.
-    fileprivate let secondFailure: (node: Int, delay: Int64)?
+    /// The node that fails briefly, and when, in thousandths of a period.
+    fileprivate let secondFailure: (node: Int, moment: Int64)?
+    /// Whether that period is the absence or the trial, or else the seconds after it.
+    fileprivate let failsEarly: Bool
 
     init(seed: UInt64, nodes: Int?) {
         var random = SeededRandom(seed: seed)
@@ -51,8 +53,9 @@ struct HealingComparison {
         deaths = Array((0..<count).shuffled(using: &random).prefix(seed % 2 == 0 ? 2 : Int.random(in: 0...1, using: &random)))
         isBalanced = random.chance(0.5)
         duration = Int64.random(in: 0...8 * GrowingCluster.second, using: &random)
-        let failure = (Int.random(in: 0..<count, using: &random), Int64.random(in: 0...6 * GrowingCluster.second, using: &random))
+        let failure = (Int.random(in: 0..<count, using: &random), Int64.random(in: 0...1000, using: &random))
         secondFailure = random.chance(0.5) ? failure : nil
+        failsEarly = random.chance(0.5) && incident != .coldStart
     }
 
     func run(_ trace: Trace) throws(Simulation.Failed) -> GrowthSimulation.Outcome {
@@ -165,11 +168,14 @@ private final class HealingRun {
             node.configure { $0.rack = rack }
         }
         try cluster.join(upTo: schedule.nodes)
-        try watch(for: 4 * GrowingCluster.second + schedule.duration)
+        let trialTime = 4 * GrowingCluster.second + schedule.duration
+        // All nodes of the trial stop anyway.
+        if schedule.failsEarly { scheduleSecondFailure(among: GrowingCluster.founders, within: trialTime) }
+        try watch(for: trialTime)
         for node in world.nodes.dropFirst(GrowingCluster.founders) { stop(node) }
         let planner = VoterPlanner(cluster.image.nodesInOrder.map { PlacementNode($0.id, rack: $0.rack) })
         if planner.improvement(over: cluster.image.shards?.replicas ?? []) != nil { cluster.situations.insert(.trialEnded) }
-        scheduleSecondFailure()
+        if !schedule.failsEarly { scheduleSecondFailure() }
     }
 
     private func startCold(_ laggard: SimulatedNode) throws(SimulationFailure) {
@@ -188,6 +194,9 @@ private final class HealingRun {
         let id = node.configuration.id
         let before = cluster.partitions
         if schedule.incident == .drained { try set(.drained, of: id) }
+        if schedule.failsEarly, schedule.secondFailure?.node != schedule.absentee {
+            scheduleSecondFailure(within: pastHealingDelay + schedule.duration)
+        }
         try stopPastHealingDelay(node)
         switch schedule.incident {
         case .returnsLate:
@@ -203,7 +212,7 @@ private final class HealingRun {
         default: try watch(for: schedule.duration)
         }
         start(node)
-        scheduleSecondFailure()
+        if !schedule.failsEarly { scheduleSecondFailure() }
         try watch(seconds: 3) {
             let moves = cluster.image.moves
             if cluster.partitions.contains(where: { moves[$0.group] == $0.replicas }) { cluster.situations.insert(.healingCancelled) }
@@ -212,9 +221,9 @@ private final class HealingRun {
         try set(.active, of: id)
     }
 
-    private func scheduleSecondFailure() {
-        guard let failure = schedule.secondFailure, case let node = world.nodes[failure.node], node.alive != nil else { return }
-        let time = world.queue.now + failure.delay
+    private func scheduleSecondFailure(among count: Int = .max, within period: Int64 = 6 * GrowingCluster.second) {
+        guard let failure = schedule.secondFailure, case let node = world.nodes[failure.node % count], node.alive != nil else { return }
+        let time = world.queue.now + period * failure.moment / 1000
         pending = [(time, { [unowned self] in stop(node) }), (time + Self.briefFailure, { [unowned self] in start(node) })]
         cluster.situations.insert(.secondFailure)
     }
@@ -255,8 +264,10 @@ private final class HealingRun {
 
     private func stopPastHealingDelay(_ node: SimulatedNode) throws(SimulationFailure) {
         stop(node)
-        try watch(seconds: world.profile.limits.metadata.healDelay.components.seconds + 3)
+        try watch(for: pastHealingDelay)
     }
+
+    private var pastHealingDelay: Int64 { (world.profile.limits.metadata.healDelay.components.seconds + 3) * GrowingCluster.second }
 
     /// - Returns: the number of partitions that have accepted all the batches.
     @discardableResult

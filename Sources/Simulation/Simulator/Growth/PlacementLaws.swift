@@ -17,29 +17,31 @@ struct PlacementLaws {
     mutating func noteReturn(of node: NodeID) { lostAt[node] = nil }
 
     /// No move lowers what a Raft group survives, and none takes a running node out of a manual placement, unless an operator has removed a
-    /// node.
+    /// node. A return to the nodes that healing has replaced may give up a rack that only the replacement provided.
     mutating func check(_ image: MetadataImage, at now: Int64) throws(SimulationFailure) -> Set<GrowthSimulation.Situation> {
         defer { before = image }
         let lost = Set(lostAt.filter { now - $0.value >= Self.noticeTime }.keys)
         var situations: Set<GrowthSimulation.Situation> = []
-        func judge(_ name: String, from old: [NodeID], to new: [NodeID], isManual: Bool) throws(SimulationFailure) {
+        func judge(_ name: String, _ group: RaftGroupID, from old: [NodeID], to new: [NodeID], isManual: Bool) throws(SimulationFailure) {
             guard Set(old) != Set(new), !old.contains(where: { image.state(of: $0) == .leaving }) else { return }
             let was = Self.survival(of: old, without: lost, image)
             let becomes = Self.survival(of: new, without: lost, image)
-            guard !isManual || lost.union(new).isSuperset(of: old), becomes.nodes >= was.nodes, becomes.rack || !was.rack else {
+            let keepsRack = becomes.rack || !was.rack || before.placement.homes[group].map { Set($0) } == Set(new)
+            guard !isManual || lost.union(new).isSuperset(of: old), becomes.nodes >= was.nodes, keepsRack else {
                 throw SimulationFailure(.safety, "\(name) moves from \(old) to \(new): it survived \(was), and now survives \(becomes)")
             }
             if becomes.rack, !was.rack, lost.isEmpty { situations.insert(.rackRepaired) }
             situations.insert(new.count > old.count ? .votersAdded : .replicaMoved)
         }
         if let old = before.shards, let new = image.shards {
-            try judge("the metadata", from: old.replicas, to: new.replicas, isManual: false)
+            try judge("the metadata", .metadata, from: old.replicas, to: new.replicas, isManual: false)
         }
         for name in before.topicNamesInOrder {
             for (old, new) in zip(before.topics[name]?.partitions ?? [], image.topics[name]?.partitions ?? []) {
                 // A cancelled move has never taken effect.
                 guard before.moves[old.group] != new.replicas else { continue }
-                try judge("group \(old.group)", from: old.replicas, to: new.replicas, isManual: name == GrowingCluster.manualTopic)
+                let isManual = name == GrowingCluster.manualTopic
+                try judge("group \(old.group)", old.group, from: old.replicas, to: new.replicas, isManual: isManual)
             }
         }
         return situations

@@ -35,6 +35,11 @@ package enum BalanceRun {
     /// Ends the run after a plan has found nothing to do, unless the metadata has changed in a way that may give it more.
     package static func finish(in image: MetadataImage, plannedFor planned: MetadataImage) -> MetadataDecision<Void> {
         let isSame = image.nodes == planned.nodes && image.placement.manual.count == planned.placement.manual.count
-        return MetadataDecision(image.placement.isBalanceRequested && isSame ? [.placement(.requestBalance(false))] : [], ())
+        guard image.placement.isBalanceRequested, isSame else { return MetadataDecision([], ()) }
+        // The operator has asked for these racks, so a node that healing has replaced must not undo them when it returns.
+        let groups = image.topics.values.flatMap(\.partitions) + [PartitionRecord(group: .metadata, replicas: image.shards?.replicas ?? [])]
+        let kept = groups.filter { image.repairsRacks($0.replicas, replacing: image.placement.homes[$0.group] ?? []) }.map(\.group).sorted()
+        let forgetting = MetadataCommand.placement(.setHomes(kept.map { PartitionRecord(group: $0, replicas: []) }))
+        return MetadataDecision((kept.isEmpty ? [] : [forgetting]) + [.placement(.requestBalance(false))], ())
     }
 }

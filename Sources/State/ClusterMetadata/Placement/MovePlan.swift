@@ -48,7 +48,7 @@ package struct MovePlan: Sendable {
                 topic: topic.name, topicID: topic.id, partition: Int32(index), group: group, from: from, to: to,
                 bytes: sizes.map { $0[group] ?? 0 }, reason: reason)
         }
-        let placed = topics.map { image.placedPartitions(of: $0, sizes: sizes) }
+        let placed = topics.map { rules.placedPartitions(of: $0, sizes: sizes) }
         for topic in topics {
             for (index, partition) in topic.partitions.enumerated() {
                 guard let former = image.formerReplicas(ofAutomaticMove: partition) else { continue }
@@ -86,34 +86,43 @@ package struct MovePlan: Sendable {
 }
 
 extension PlacementRules {
-    /// The target of a healing move without the copies that replace nodes which are back; nil if it has none.
+    /// The target of a healing move without the copies that replace nodes which are in sync again; nil if it has none.
+    /// A node that is merely up may be empty, or crash again.
     fileprivate func targetKeepingReturnedNodes(of move: PlannedReassignment) -> [NodeID]? {
-        guard let home = image.placement.homes[move.group] else { return nil }
+        guard let home = image.placement.homes[move.group], let inSync = conditions.inSync[move.group] else { return nil }
         var target = move.to
-        for (ownSlot, id) in move.from.enumerated() where !move.to.contains(id) {
+        for (ownSlot, id) in move.from.enumerated() where !move.to.contains(id) && inSync.contains(id) {
             guard nodes.contains(where: { $0.id == id && $0.isUp && $0.fate == .stays }) else { continue }
             let standIns = target.indices.filter { !move.from.contains(target[$0]) && !home.contains(target[$0]) }
             if let slot = standIns.contains(ownSlot) ? ownSlot : standIns.first { target[slot] = id }
         }
-        // A move that repairs the racks has a reason of its own.
-        guard target != move.to, image.survivesRack(target) || !image.survivesRack(move.to) else { return nil }
+        // A move that repairs the racks has a reason of its own, unless it uses a node that was merely started.
+        let usesNewNode = nodes.contains { move.to.contains($0.id) && !target.contains($0.id) && move.group < $0.firstGroup }
+        guard target != move.to, !image.repairsRacks(move.to, replacing: target) || usesNewNode && !balances else { return nil }
         return Set(target) == Set(move.from) ? move.from : target
     }
 
     /// The nodes whose replicas would not fit on the other disks. It takes time in proportion to the partitions and the nodes.
     package func irreplaceableNodes(sizes: [RaftGroupID: Int64]) -> [NodeID] {
         let topics = image.topics.values.sorted { $0.name < $1.name }
-        return HealingRoom(nodes).irreplaceableNodes(topics.map { image.placedPartitions(of: $0, sizes: sizes) })
+        return HealingRoom(nodes).irreplaceableNodes(topics.map { placedPartitions(of: $0, sizes: sizes) })
+    }
+
+    fileprivate func placedPartitions(of topic: TopicRecord, sizes: [RaftGroupID: Int64]?) -> [PlacedPartition] {
+        topic.partitions.map { partition in
+            let group = partition.group
+            // Balancing would only repair the racks again.
+            let home = image.placement.homes[group].flatMap { balances && image.repairsRacks(partition.replicas, replacing: $0) ? nil : $0 }
+            return PlacedPartition(
+                partition.replicas, former: image.moves[group], bytes: sizes?[group] ?? 0, manual: image.placement.manual[group],
+                home: home, group: group)
+        }
     }
 }
 
 extension MetadataImage {
-    fileprivate func placedPartitions(of topic: TopicRecord, sizes: [RaftGroupID: Int64]?) -> [PlacedPartition] {
-        topic.partitions.map {
-            PlacedPartition(
-                $0.replicas, former: moves[$0.group], bytes: sizes?[$0.group] ?? 0, manual: placement.manual[$0.group],
-                home: placement.homes[$0.group], group: $0.group)
-        }
+    func repairsRacks(_ replicas: [NodeID], replacing others: [NodeID]) -> Bool {
+        replicas.count == others.count && survivesRack(replicas) && !survivesRack(others)
     }
 
     func survivesRack(_ replicas: [NodeID]) -> Bool {

@@ -26,17 +26,22 @@ package struct NodeConditions: Sendable {
     package var disks: [NodeID: DiskSpace] = [:]
     /// The nodes that report `cordoned.log.dirs`, which may be in their configuration files.
     package var cordoned: Set<NodeID> = []
+    /// For the partitions that healing moves: the voters that their leaders report as in sync.
+    package var inSync: [RaftGroupID: [NodeID]] = [:]
 
     package init(down: Set<NodeID> = []) {
         for node in down { outages[node] = .down }
     }
 
-    /// The result of the address check. A listener that fails counts against a node if it works on most of the other voters.
+    /// The result of the address check. A listener that fails counts against a node if it works on most of the other voters, or on
+    /// all other founders: the nodes that a single one gains vote at once.
     func addressState(of node: NodeID, in image: MetadataImage) -> AddressState {
         guard addresses[node] == .reached else { return addresses[node] ?? .unchecked }
         let voters = (image.shards?.replicas ?? []).filter { $0 != node }
-        let lacksListener = (listeners[node] ?? [:]).contains { name, works in
-            !works && voters.count { listeners[$0]?[name] == true } > voters.count / 2
+        let founders = (image.transactionShards?.founders ?? []).map(\.node).filter { $0 != node }
+        let lacksListener = (listeners[node] ?? [:]).contains { name, isWorking in
+            func works(on other: NodeID) -> Bool { listeners[other]?[name] == true }
+            return !isWorking && (voters.count(where: works) > voters.count / 2 || !founders.isEmpty && founders.allSatisfy(works))
         }
         return lacksListener ? .unreachable : .reached
     }

@@ -24,6 +24,8 @@ package struct PlacementRules: Sendable {
     /// Why nodes that have long been down are not replaced.
     package private(set) var healingPause: String?
     private let heals: Bool
+    /// Whether an operator has asked for balancing, even if it is paused.
+    let balances: Bool
 
     /// - Parameter mode: a requested run counts as `balance`.
     package init(_ image: MetadataImage, _ conditions: NodeConditions, mode: BalanceMode) {
@@ -32,6 +34,7 @@ package struct PlacementRules: Sendable {
         nodes = conditions.nodes(of: image)
         let mode = image.placement.isBalanceRequested ? .balance : mode
         heals = mode != .off
+        balances = mode == .balance
         guard heals else { return }
         let longDown = nodes.indices.filter { nodes[$0].fate == .stays && conditions.outages[nodes[$0].id] == .dead }
         let reasons = longDown.map { upgrade ?? reasonToAwait(nodes[$0]) }
@@ -147,10 +150,17 @@ extension PlacementRules {
         let needed = planner.voters(after: current, improves: false, mayShrink: mayShrink)
         guard heals, needed == current else { return needed }
         let home = voterHome ?? current
-        let restored = planner.voters(after: current, returningTo: home)
+        let restored = planner.voters(after: current, returningTo: home, keepsRacks: balances || current.count < home.count)
         guard scope >= .racks, restored == current else { return restored }
-        let candidates = scope == .balance ? nodes : nodes.filter { current.contains($0.id) || home.contains($0.id) }
+        let admitted = current + home + (current.count < home.count ? healed(home, by: planner) : [])
+        let candidates = scope == .balance ? nodes : nodes.filter { admitted.contains($0.id) }
         return VoterPlanner(candidates).voters(after: current, improves: true, mayShrink: mayShrink)
+    }
+
+    /// These voters with other nodes in place of the dead ones; empty unless all can be replaced.
+    private func healed(_ voters: [NodeID], by planner: VoterPlanner) -> [NodeID] {
+        let next = planner.voters(after: voters.filter { image.nodes[$0] != nil }, improves: false) { _ in false }
+        return nodes.count { $0.isUp && next.contains($0.id) } == voters.count ? next : []
     }
 
     /// The voters before healing.
