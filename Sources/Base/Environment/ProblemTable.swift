@@ -92,9 +92,9 @@ extension NodeProblem.Kind {
     /// A node serves clients without enforcing ACLs, while other nodes enforce them. Remedy: Finish enabling ACLs. Alert:
     /// MartletWeakerNode.
     package static let aclsNotEnforced = Self("acls_not_enforced", .degraded, mayStop: .anyNode)
-    /// A node lacks one of the cluster's listeners, so it gets no leaderships. Clients of that listener see its replicas as offline, so
-    /// commands that use it also report `under_replicated`. Remedy: Add the listener, or finish removing it from all nodes. Alert:
-    /// MartletSecuritySettings.
+    /// A node lacks one of the cluster's listeners, or is unreachable on it, so it gets no leaderships. Clients of a missing listener see
+    /// its replicas as offline, so commands that use it also report `under_replicated`. Remedy: Add the listener, correct `advertised`, or
+    /// finish removing it from all nodes. Alert: MartletSecuritySettings.
     package static let listenerMissing = Self("listener_missing", .warning, mayStop: .anyNode)
     /// The nodes differ in their super users, listeners or authentication settings. Or `security.downgrade.enable` is set, or a SASL
     /// listener inherits `ssl.client.auth=required`. Remedy: Correct the settings, or finish the rolling restart.

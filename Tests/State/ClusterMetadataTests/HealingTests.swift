@@ -169,6 +169,8 @@ struct HealingTests {
             conditions.outages[NodeID(3)] = outage
             #expect(plan().moves.isEmpty && plan().running.count == 6)
         }
+        reportInSync(1)
+        #expect(reasons == ["node 3 was dead, and is not in sync yet"])
         conditions.inSync = [try #require(image.partition("t", 2)).group: [NodeID(3)]]
         #expect(plan().moves.map(\.partition) == [2])
     }

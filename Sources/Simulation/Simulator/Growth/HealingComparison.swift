@@ -213,11 +213,7 @@ private final class HealingRun {
         }
         start(node)
         if !schedule.failsEarly { scheduleSecondFailure() }
-        try watch(seconds: 3) {
-            let moves = cluster.image.moves
-            if cluster.partitions.contains(where: { moves[$0.group] == $0.replicas }) { cluster.situations.insert(.healingCancelled) }
-            return false
-        }
+        try watch(seconds: 3)
         try set(.active, of: id)
     }
 
@@ -297,6 +293,8 @@ private final class HealingRun {
             try world.run(until: min(end, world.queue.now + step))
             try stopLaw.check(cluster)
             try healingLaw?.check(cluster)
+            let moves = cluster.image.moves
+            if cluster.partitions.contains(where: { moves[$0.group] == $0.replicas }) { cluster.situations.insert(.healingCancelled) }
             if let next = pending.first, next.at <= world.queue.now { pending.removeFirst().step() }
         }
         try world.compareReplicas()

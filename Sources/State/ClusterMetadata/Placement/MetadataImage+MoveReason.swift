@@ -14,6 +14,9 @@ extension MetadataImage {
         if let home = placement.homes[partition.group] {
             if let node = added.first(where: home.contains) { return MoveReason.returnedNode(node).explanation }
             if let node = removed.first(where: { conditions.outages[$0] != nil }) { return MoveReason.deadNode(node).explanation }
+            if let node = removed.first(where: { home.contains($0) && conditions.inSync[partition.group]?.contains($0) == false }) {
+                return "node \(node) was dead, and is not in sync yet"
+            }
         }
         guard formerReplicas(ofAutomaticMove: partition) != nil else { return "an operator has reassigned it" }
         if survivesRack(partition.replicas), !survivesRack(former) { return "spreads its replicas over the racks" }
