@@ -1,6 +1,7 @@
 import Environment
 import RecordLog
 import Replication
+import Storage
 
 /// The limits that a node's cores share. None is divided by the number of cores: a busy core can use what the others leave.
 struct NodeShares: Sendable {
@@ -11,8 +12,7 @@ struct NodeShares: Sendable {
     let scrubbing = ScrubPace()
     /// The open partitions, which divide the memory for the newest records.
     let partitions = NodeTotal()
-    /// The producers that count towards ``MemoryLimits/producers``.
-    let extraProducers = NodeTotal()
+    let extraProducers = ExtraProducers()
     let entries: SharedLimit
     let files: SegmentFileLimits
     let manifestReserve: ManifestReserve

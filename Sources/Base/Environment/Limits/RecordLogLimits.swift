@@ -8,11 +8,14 @@ public struct RecordLogLimits: Sendable {
     /// Maximum decompressed size of a batch during a search by timestamp. At the limit the search returns the batch's first offset.
     /// Setting: tuning.
     public var searchBytesMax = 256 << 20
-    /// Idempotent producers whose last batches a partition remembers in order to detect duplicates, if `limits.memory.bytes-max` leaves
-    /// room. At the limit it forgets the eighth of them that wrote least recently, and reports that. Setting: operational.
-    public var producersMax = 1_000_000
+    /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. Unless this is set, those beyond
+    /// 10,000 need free memory. At the limit it forgets the eighth of them that wrote least recently, and reports that.
+    /// Setting: operational.
+    public var producersMax = 50_000 {
+        didSet { producersAssured = producersMax }
+    }
     /// The producers that a partition may remember however little memory is left.
-    public var producersAssured: Int { min(producersMax, 10_000) }
+    public private(set) var producersAssured = 10_000
     /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
     /// index next to each segment. Setting: tuning.
     public var abortedPerSegment = 10_000

@@ -17,7 +17,8 @@ package final class ManifestReserve: Sendable {
     private let isComplete = Atomic<Bool>(false)
 
     package init(_ limits: JournalLimits) {
-        fileBytes = Int(min(256 << 10, limits.freeBytesReserve / 256))
+        // Together, the files hold the manifest of a partition with as many short-lived producers as the default limit allows.
+        fileBytes = Int(min(1 << 20, limits.freeBytesReserve / 64))
         freeBytesMin = limits.freeBytesReserve / 4
     }
 

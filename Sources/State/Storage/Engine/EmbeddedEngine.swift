@@ -15,8 +15,8 @@ package final class EmbeddedEngine: StorageEngine {
     private var logArchive: (any LogArchive)?
     private let observer: PartitionObserver
 
-    /// - Parameter extraProducers: shared by the node's engines. See ``MemoryLimits/producers``.
-    package init(extraProducers: NodeTotal) { observer = PartitionObserver(extraProducers: NodeTotal.Part(of: extraProducers)) }
+    /// - Parameter extraProducers: shared by the node's engines.
+    package init(extraProducers: ExtraProducers) { observer = PartitionObserver(extraProducers) }
 
     package func register(_ logArchive: any LogArchive) {
         invariant(self.logArchive == nil && partitions.isEmpty, "the archive must register once, before the first partition opens")
@@ -162,8 +162,12 @@ final class PartitionObserver {
     var followerBytes = 0 {
         didSet { followerBytesChanged(followerBytes - oldValue) }
     }
-    /// The producers that replicas remember beyond those that are assured.
-    var extraProducers: NodeTotal.Part
+    /// This core's parts of ``ExtraProducers``.
+    var ledProducers: NodeTotal.Part
+    var followedProducers: NodeTotal.Part
 
-    init(extraProducers: NodeTotal.Part) { self.extraProducers = extraProducers }
+    init(_ producers: ExtraProducers) {
+        ledProducers = NodeTotal.Part(of: producers.led)
+        followedProducers = NodeTotal.Part(of: producers.followed)
+    }
 }

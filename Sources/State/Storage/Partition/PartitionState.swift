@@ -37,7 +37,7 @@ package final class PartitionState {
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
-    private var countedProducers = 0
+    private var countedProducers = (led: 0, followed: 0)
     /// Unowned, because the replica owns the partition.
     package internal(set) unowned var replica: Replica!
     private lazy var finishedSearch = FinishedSearch()
@@ -140,16 +140,21 @@ package final class PartitionState {
         countProducers()
     }
 
-    /// Updates this replica's part of ``PartitionObserver/extraProducers``.
+    /// Updates this replica's part of ``ExtraProducers``.
     func countProducers() {
         let extra = isRemoved ? 0 : max(0, image.producers.count - limits.recordLog.producersAssured)
-        guard extra != countedProducers, let observer else { return }
-        observer.extraProducers.set(observer.extraProducers.own + extra - countedProducers)
-        countedProducers = extra
+        let counted = isLeading ? (led: extra, followed: 0) : (led: 0, followed: extra)
+        guard counted != countedProducers, let observer else { return }
+        observer.ledProducers.set(observer.ledProducers.own + counted.led - countedProducers.led)
+        observer.followedProducers.set(observer.followedProducers.own + counted.followed - countedProducers.followed)
+        countedProducers = counted
     }
 
-    /// The part of ``PartitionObserver/extraProducers`` that the node's other replicas have.
-    var extraProducersOfOthers: Int { (observer?.extraProducers.total ?? 0) - countedProducers }
+    /// The part of ``ExtraProducers`` that the node's other replicas have.
+    var extraProducersOfOthers: (led: Int, followed: Int) {
+        guard let observer else { return (0, 0) }
+        return (observer.ledProducers.total - countedProducers.led, observer.followedProducers.total - countedProducers.followed)
+    }
 
     /// Reports the size of a follower's sections. On a leader, the features count them with their other state.
     /// - Parameter change: since the last call, if it is known. That saves a pass over the sections.

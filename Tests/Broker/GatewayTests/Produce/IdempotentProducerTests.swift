@@ -6,7 +6,10 @@ import KafkaRecords
 import NIOCore
 import NodeFixtures
 import SimulatedDisk
+import Storage
 import Testing
+
+@testable import Node
 
 /// What a partition knows of idempotent producers, and for how long.
 @Suite struct IdempotentProducerTests {
@@ -171,6 +174,46 @@ import Testing
             pass(10, fixture)
         }
         #expect(try known(fixture) == 1 && problems(fixture) == [])
+    }
+
+    @Test func producersOfEarlierLeadersExpireByTheirTimestamps() throws {
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits())
+        let now = fixture.environment.clock.wallTime.milliseconds
+        try write(0..<5, to: fixture)
+        #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: now) == stored(at: 5))
+        try write(6..<10_010, to: fixture)
+        try fixture.restart()
+        fixture.advance(by: .seconds(60))
+        #expect(try known(fixture) == 10_010, "they may still retry")
+        for _ in 0..<15 { fixture.advance(by: .seconds(60)) }
+        #expect(try known(fixture) == 10_005)
+        #expect(try produce(fixture, producer: 5, sequence: 0, timestamp: now) == stored(at: 5))
+    }
+
+    private func capacity(_ fixture: NodeFixture) -> Int? {
+        pass(20, fixture)
+        return fixture.node.problems.limits.all.first { $0.limit.name == "partition_producers" }?.max
+    }
+
+    @Test func followersTakeAtMostHalfOfTheMemoryForProducers() throws {
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.memory.bytesMax = 8 * 320 * 1600 })
+        #expect(capacity(fixture) == 11_400)
+        var followed = NodeTotal.Part(of: fixture.node.shares.extraProducers.followed)
+        followed.set(5000)
+        #expect(capacity(fixture) == 10_700)
+    }
+
+    @Test func aLimitOnProducersThatIsSetHoldsWithoutFreeMemory() throws {
+        let limits = Self.limits { ($0.memory.bytesMax, $0.recordLog.producersMax) = (8 * 320 * 1600, 50_000) }
+        #expect(capacity(try NodeFixture(partitions: 1, limits: limits)) == 50_000)
+    }
+
+    @Test func theReserveHoldsTheManifestOfAPartitionWithTheMostProducers() throws {
+        let fixture = try NodeFixture(partitions: 1, limits: Self.limits())
+        pass(20, fixture)
+        let sizes = try (1...4).map { try Int(fixture.environment.disk.open("reserve/\($0)", .create).size()) }
+        // A producer with one batch takes 79 bytes.
+        #expect(sizes.reduce(0, +) > Limits().recordLog.producersMax * 79)
     }
 
     @Test func evictionKeepsAnActiveProducerWhoseRecordsHaveOldTimestamps() throws {

@@ -16,8 +16,13 @@ package final class PartitionProducers {
         fileprivate var evictedBelow: Int64 = 0
         /// When this leader last logged that it evicts producers.
         fileprivate var evictionLoggedAt: Instant?
+        /// When to look for expired producers among those of earlier leaders.
+        fileprivate var nextInheritedExpiry: Instant
 
-        init(end: Int64, at now: Instant) { ages = LogAges(end: end, at: now) }
+        init(end: Int64, at now: Instant) {
+            ages = LogAges(end: end, at: now)
+            nextInheritedExpiry = now + PartitionProducers.inheritedExpiryInterval
+        }
     }
 
     /// What to do with a valid batch.
@@ -29,12 +34,13 @@ package final class PartitionProducers {
 
     private static let limit = StoredLimit(
         "partition_producers", counts: "producers", effect: "forgets producers and may write their retries twice",
-        remedy: "reuse producers, lower `producer.id.expiration.ms`, or raise `limits.memory.bytes-max` and "
-            + "`limits.record-log.producers-max`")
+        remedy: "reuse producers, lower `producer.id.expiration.ms`, or set a higher `limits.record-log.producers-max`")
     /// The estimated memory of one producer.
     private static let producerBytes = 320
     /// How long an eviction stays in the health verdict, and how often evictions are logged.
     private static let evictionReported: Duration = .seconds(600)
+    /// Also the time that a new leader leaves all producers for their retries, whatever their timestamps are.
+    private static let inheritedExpiryInterval: Duration = .seconds(900)
 
     private let partition: PartitionState
     private var batchesOfFormerLeaders = BatchesOfFormerLeaders()
@@ -239,9 +245,15 @@ package final class PartitionProducers {
         if partition.image.producers.count > partition.limits.recordLog.producersAssured,
             partition.replica.featureLevel >= FeatureLevel.evictionByOffset
         {
-            // This needs no pass over the producers, which each round would repeat.
-            if silentBelow > leadership.producers.evictedBelow, leadership.commands.areSettled {
-                partition.proposeQuietly(ProducerCommand.evictProducers(below: silentBelow))
+            guard leadership.commands.areSettled else { return }
+            // This avoids a pass over the producers in each round.
+            var expiredBelow = silentBelow
+            if silentBelow < leadership.inheritedEnd, now >= leadership.producers.nextInheritedExpiry {
+                leadership.producers.nextInheritedExpiry = now + Self.inheritedExpiryInterval
+                expiredBelow = max(silentBelow, endOfInherited(olderThan: expiration, leadership))
+            }
+            if expiredBelow > leadership.producers.evictedBelow {
+                partition.proposeQuietly(ProducerCommand.evictProducers(below: expiredBelow))
             }
             return evictIfFull(leadership)
         }
@@ -264,11 +276,26 @@ package final class PartitionProducers {
         evictIfFull(leadership)
     }
 
+    /// The offset below which all producers wrote under earlier leaders and have timestamps of that age; 0 if there are none. This leader's
+    /// clock cannot tell their age, so it trusts the timestamps, as Kafka does. It spares the newest ``RecordLogLimits/producersAssured``.
+    private func endOfInherited(olderThan age: Duration, _ leadership: PartitionLeadership) -> Int64 {
+        guard let wall = partition.environment.clock.confirmedWallTime else { return 0 }
+        let states = partition.image.producers.states
+        let horizon = wall.milliseconds - age.nanosecondsSaturating / 1_000_000
+        let firstRecent = states.lazy.filter { $0.lastTimestamp >= horizon }.map(\.newestOffset).min() ?? .max
+        let end = min(firstRecent, leadership.inheritedEnd)
+        let expired = states.filter { $0.newestOffset < end && $0.transactionStart == nil }.map(\.newestOffset).sorted()
+        return expired.prefix(states.count - partition.limits.recordLog.producersAssured).last.map { $0 + 1 } ?? 0
+    }
+
     /// How many producers the partition may remember now. It leaves an eighth of the memory that the other replicas do not use, so the
-    /// partition with the most producers is the first to be full.
+    /// partition with the most producers is the first to be full. Followers count for at most half of the memory, because this node
+    /// cannot make them forget.
     private var capacity: Int {
         let limits = partition.limits.recordLog
-        let spare = max(0, partition.limits.memory.producers / Self.producerBytes - partition.extraProducersOfOthers)
+        let budget = partition.limits.memory.producers / Self.producerBytes
+        let others = partition.extraProducersOfOthers
+        let spare = max(0, budget - others.led - min(others.followed, budget / 2))
         return min(limits.producersMax, limits.producersAssured + spare - spare / 8)
     }
 
