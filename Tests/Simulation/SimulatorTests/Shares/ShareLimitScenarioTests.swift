@@ -96,6 +96,19 @@ import Testing
         #expect(page.contains("group=") && !page.contains("abandoned-"), "the group that fetches keeps its series")
     }
 
+    @Test func aNewLeaderStartsManyGroupsInSlicesAndServesEachAtOnce() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createQueue(records: 1)
+        let leaders = try #require(cluster.core(1)?.gateway.shareLeaders)
+        for number in 1000..<1600 { _ = try cluster.share(.initialize(epoch: 1, startOffset: 0), of: "abandoned-\(number)") }
+        let count = leaders.reports.count
+        leaders.roleChanged(of: cluster.partition)
+        #expect(leaders.reports.count == 500)
+        #expect(leaders[Name("abandoned-1599"), cluster.partition] != nil)
+        try cluster.run(until: "all groups have started") { leaders.reports.count == count }
+        #expect(try ScriptedWorker(cluster).fetch() == [0])
+    }
+
     @Test func aSingleAddressReportsTheSessionLimitOfTheLeader() throws {
         let cluster = try ScriptedCluster(nodes: 3) { ($0.hasSingleAddress, $0.limits.shares.groupSessionsMax) = (true, 1) }
         try cluster.createQueue(records: 2)

@@ -24,6 +24,8 @@ package final class ShareLeaders: CorePart {
     private(set) var pauses = MemberPauses()
 
     private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
+    /// The groups that a new leader of the partition has yet to start.
+    private var unstarted: [RaftGroupID: ArraySlice<Name>] = [:]
     /// How often fetches have asked a partition.
     package private(set) var claimCount = 0
 
@@ -42,10 +44,7 @@ package final class ShareLeaders: CorePart {
         self.liveCluster = liveCluster
         self.peerClient = peerClient
         engine.embedded?.observeFollowerBytes { [budget] in budget.addFollowerBytes($0) }
-        engine.embedded?.observeRoles(for: DeliverySection.slot) { [weak self] partition in
-            self?.stopLeaders(of: partition) { _ in true }
-            self?.reconcile(partition)
-        }
+        engine.embedded?.observeRoles(for: DeliverySection.slot) { [weak self] in self?.roleChanged(of: $0) }
     }
 
     package static func part(of core: GatewayCore) -> ShareLeaders { core.shareLeaders }
@@ -53,7 +52,11 @@ package final class ShareLeaders: CorePart {
     package var operations: ShareStateServer { ShareStateServer(host: self) }
     package var deadLetterSearch: DeadLetterSearch { DeadLetterSearch(host: self) }
 
-    subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? { byPartition[partition]?[group] }
+    /// A group that is asked for does not wait for its turn in a takeover.
+    subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? {
+        if unstarted[partition] != nil { startLeader(of: group, in: partition) }
+        return byPartition[partition]?[group]
+    }
 
     /// Why ``subscript(_:_:)`` has returned nil.
     /// - Parameter code: for a group without state. Kafka's code depends on the API.
@@ -61,29 +64,48 @@ package final class ShareLeaders: CorePart {
         engine.shares(of: partition) == nil ? .notLeader : ShareFailure(code, ShareFailure.noStateMessage)
     }
 
-    /// Starts and stops leaders, so that there is one for each committed state. Call it when a state was created, replaced or deleted.
-    func reconcile(_ partition: RaftGroupID) {
+    /// Makes the group's leader match its committed state. Call it when the state was created, replaced or deleted.
+    func reconcile(_ group: Name, in partition: RaftGroupID) {
         guard let shares = engine.shares(of: partition) else { return }
-        stopLeaders(of: partition) { $0.epoch != shares.table[$0.group]?.epoch }
-        for group in shares.table.groups where self[group, partition] == nil {
-            guard let state = shares.table[group] else { continue }
-            let leader = SharePartitionLeader(group, state, in: shares, id: partition, host: self)
-            byPartition[partition, default: [:]][group] = leader
-            leader.schedule()
-        }
+        if byPartition[partition]?[group]?.epoch != shares.table[group]?.epoch { restartLeader(of: group, in: partition) }
     }
 
     /// For a change of the state that the leader's dispatcher has not planned.
     func restartLeader(of group: Name, in partition: RaftGroupID) {
-        stopLeaders(of: partition) { $0.group == group }
-        reconcile(partition)
+        let leader = byPartition[partition]?.removeValue(forKey: group)
+        if byPartition[partition]?.isEmpty ?? false { byPartition[partition] = nil }
+        leader?.stop()
+        startLeader(of: group, in: partition)
     }
 
-    private func stopLeaders(of partition: RaftGroupID, where isOver: (SharePartitionLeader) -> Bool) {
-        let over = (byPartition[partition] ?? [:]).values.filter(isOver).sorted { $0.group < $1.group }
-        for leader in over { byPartition[partition]?[leader.group] = nil }
-        if byPartition[partition]?.isEmpty ?? false { byPartition[partition] = nil }
-        for leader in over { leader.stop() }
+    /// Does nothing if the group has a leader, or no state.
+    private func startLeader(of group: Name, in partition: RaftGroupID) {
+        guard byPartition[partition]?[group] == nil, let shares = engine.shares(of: partition), let state = shares.table[group] else {
+            return
+        }
+        let leader = SharePartitionLeader(group, state, in: shares, id: partition, host: self)
+        byPartition[partition, default: [:]][group] = leader
+        leader.schedule()
+    }
+
+    /// Stops the partition's leaders. If this node leads it now, new ones start over several turns.
+    func roleChanged(of partition: RaftGroupID) {
+        stopLeaders(of: partition)
+        unstarted[partition] = engine.shares(of: partition).map { ArraySlice($0.table.groups) }
+        continueTakeover(of: partition)
+    }
+
+    private func continueTakeover(of partition: RaftGroupID) {
+        guard let groups = unstarted.removeValue(forKey: partition) else { return }
+        for group in groups.prefix(NameCursor.stepsPerTurn) { startLeader(of: group, in: partition) }
+        guard groups.count > NameCursor.stepsPerTurn else { return }
+        unstarted[partition] = groups.dropFirst(NameCursor.stepsPerTurn)
+        _ = runtime.setTimer(at: runtime.now + .milliseconds(1)) { [weak self] in self?.continueTakeover(of: partition) }
+    }
+
+    private func stopLeaders(of partition: RaftGroupID) {
+        unstarted[partition] = nil
+        for leader in (byPartition.removeValue(forKey: partition) ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.stop() }
     }
 
     // MARK: - Requests of members
@@ -160,7 +182,8 @@ package final class ShareLeaders: CorePart {
 
     /// Has the partition's groups report the unfinished records that its log has lost. Call it regularly.
     package func noticeDeletedRecords(in partition: RaftGroupID) {
-        for leader in (byPartition[partition] ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.noticeDeletedRecords() }
+        let affected = (byPartition[partition] ?? [:]).values.filter(\.hasDeletedRecords)
+        for leader in affected.sorted(by: { $0.group < $1.group }) { leader.schedule() }
     }
 
     private static let groupsLimit = StoredLimit(

@@ -390,7 +390,9 @@ final class SharePartitionLeader {
     // MARK: - Reports
 
     /// An idle group has no other event when its log's start moves.
-    func noticeDeletedRecords() { if state.hasStarted, max(state.startOffset, state.floor) < partition.offsets.lowerBound { schedule() } }
+    func noticeDeletedRecords() { if hasDeletedRecords { schedule() } }
+
+    var hasDeletedRecords: Bool { state.hasStarted && max(state.startOffset, state.floor) < partition.offsets.lowerBound }
 
     /// The result lacks the oldest timestamp, which `oldest` looks up.
     func describe(from offset: Int64, rangesMax: Int, maySearch: Bool) -> (result: ShareStateResult, oldest: RecordTimeLookup) {

@@ -114,7 +114,7 @@ package struct ShareStateServer {
         do throws(StorageError) {
             try shares.propose(DeliveryCommand(group: group, epoch: epoch, action: action)) { isCommitted in
                 guard isCommitted else { return done(.failure(.notLeaderOrFollower)) }
-                host.reconcile(request.partition)
+                host.reconcile(group, in: request.partition)
                 let isFenced = host[group, request.partition]?.epoch ?? epoch > epoch
                 done(isFenced ? .failure(.fencedStateEpoch) : .success(ShareStateResult()))
             }
