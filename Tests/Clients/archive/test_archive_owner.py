@@ -17,6 +17,7 @@ from harness.node import Node
 from harness.records import Record
 from harness.restore import commit, committed
 from harness.waiting import until
+from harness.wire import Wire
 
 pytestmark = pytest.mark.sleeps(seconds=150)
 
@@ -237,6 +238,24 @@ def test_only_changed_offsets_of_archived_topics_are_written(store: FaultyStore,
     for offset in (1, 1, 1, 2):
         commit(offset)
     assert written == ["/records/test/groups/tiered.json"] * 2
+
+
+def test_a_flush_waits_for_a_group_behind_many_that_need_no_file(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    node = archiving_node(new_node, store.endpoint, {**SLOW, "limits.groups.shards": "1"})
+    client = Confluent(node.address)
+    client.create_topic("plain", 1)
+    client.create_topic("later", 1)
+    with Wire(node.host, node.port) as wire:
+        until("the coordinator is ready", lambda: wire.commit("reader", "later", {0: 0}) == [0])
+        assert not any(wire.commit(f"idle-{number}", "plain", {0: 0})[0] for number in range(1200))
+    # The new coordinator has seen none of these commits.
+    node.stop()
+    node.start()
+    with Wire(node.host, node.port) as wire:
+        until("the coordinator is ready again", lambda: wire.commit("idle-0", "plain", {0: 0}) == [0])
+    node.martlet("topics", "alter", "later", "--config", "remote.storage.enable=true")
+    node.martlet("archive", "flush")
+    assert list(objects(store.endpoint, "test/groups/")) == ["test/groups/reader.json"]
 
 
 def test_one_partition_uploads_as_many_objects_at_a_time_as_allowed(store: FaultyStore, new_node: Callable[..., Node]) -> None:

@@ -38,12 +38,10 @@ struct OffsetFileTests {
 
     @Test func waitsUntilItIsTakenAndOnlyOnce() {
         var groups = UncopiedGroups()
-        var image = GroupsImage()
-        for group in ["a", "b", "c", "f"] { image.replay(.commit(group, "t", at: WallTime(milliseconds: 1))) }
         for group in ["d", "b", "e", "d"] { groups.note(group) }
-        #expect(groups.take(atMost: 4, of: image) == ["d", "b", "e", "a"])
-        groups.note("a")
-        #expect(groups.take(atMost: 9, of: image) == ["a", "c", "f"])
-        #expect(groups.take(atMost: 9, of: image).isEmpty)
+        #expect(groups.take() == ["d", "b", "e"])
+        groups.note("b")
+        #expect(groups.take() == ["b"])
+        #expect(groups.take().isEmpty)
     }
 }

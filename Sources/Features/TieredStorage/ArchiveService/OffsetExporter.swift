@@ -32,6 +32,8 @@ final class OffsetExporter: CoreService {
         var copies: [String: Copy]
         /// Whether the index may lack a file.
         var isIndexOutdated = false
+        /// The groups that have yet to be examined, as they were when that became necessary. One that is deleted since may have a file.
+        var unexamined: AnyIterator<(name: String, offsets: OffsetTable)>?
     }
 
     private struct Export: Sendable {
@@ -127,10 +129,8 @@ final class OffsetExporter: CoreService {
             let known = shards[shard.group].flatMap { $0.term == shard.replica.term ? $0 : nil }
             var state = known ?? Shard(term: shard.replica.term, copies: [:])
             if known == nil || hasNewTopic {
-                for (name, group) in shard.image.groups.inOrder where !group.offsets.isEmpty && !wanted.isEmpty {
-                    let file = OffsetFile(group: name, offsets: group.offsets).name
-                    if state.copies[file] == nil { state.copies[file] = .unknown }
-                    shard.logic.offsets.copyAgain(name)
+                if !wanted.isEmpty {
+                    state.unexamined = AnyIterator(shard.image.groups.lazy.map { ($0.name, $0.value.offsets) }.makeIterator())
                 }
                 nextRound = .origin
             }
@@ -143,15 +143,31 @@ final class OffsetExporter: CoreService {
         let pause = context.limits.archive.delayMax / 10
         nextRound = now + min(max(pause, Self.interval), Self.roundIntervalMax)
         for shard in context.gateway.coordinators.all where shard.isLeading {
-            round += shard.logic.offsets.takeUncopied(atMost: .max, shard.image).map { (shard.group, $0.group) }
+            round += shard.logic.offsets.takeUncopied(shard.image).map { (shard.group, $0) }
         }
         writeNext()
+    }
+
+    /// Adds some unexamined groups to the round.
+    private func extendRound() {
+        guard let id = shards.filter({ $0.value.unexamined != nil }).keys.min() else { return }
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard let (name, offsets) = shards[id]?.unexamined?.next() else {
+                shards[id]?.unexamined = nil
+                return
+            }
+            guard !offsets.isEmpty else { continue }
+            let file = OffsetFile(group: name, offsets: offsets).name
+            if shards[id]?.copies[file] == nil { shards[id]?.copies[file] = .unknown }
+            round.append((id, name))
+        }
     }
 
     /// The next groups of the round that may need a request, with their current offsets.
     private func takeExports() -> [Export] {
         var exports: [Export] = []
-        while exports.count < Self.filesMax, let (id, group) = round.popFirst() {
+        for _ in 0..<NameCursor.stepsPerTurn {
+            guard exports.count < Self.filesMax, let (id, group) = round.popFirst() else { break }
             guard let shard = context.gateway.coordinators[id], shard.isLeading, let term = shards[id]?.term else { continue }
             let offsets = shard.image.groups[group]?.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog) ?? OffsetTable()
             let isWanted = offsets.topics.contains { examined.contains($0.name) }
@@ -170,8 +186,10 @@ final class OffsetExporter: CoreService {
     }
 
     private func writeNext() {
+        if round.isEmpty { extendRound() }
         let exports = takeExports()
-        guard !exports.isEmpty else { return updateIndexes() }
+        // A job without exports only lets the round continue in a later turn.
+        guard !exports.isEmpty || !round.isEmpty || shards.values.contains(where: { $0.unexamined != nil }) else { return updateIndexes() }
         let store = archive
         isWriting = true
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { [ownerEpoch] environment in

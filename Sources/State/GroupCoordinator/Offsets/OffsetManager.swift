@@ -56,15 +56,14 @@ package final class OffsetManager {
 
     // MARK: - Export to tiered storage
 
-    /// Takes the next groups whose offsets have to be copied.
+    /// Takes the groups whose offsets have changed under this leader, and have to be copied.
     /// - Parameter committed: the shard's committed image. A group with uncommitted changes stays listed, to be copied again.
-    package func takeUncopied(atMost count: Int, _ committed: GroupsImage) -> [OffsetFile] {
-        let groups = state.uncopied?.take(atMost: count, of: state.image) ?? []
-        return groups.map { group in
-            let offsets = committed.groups[group]?.offsets ?? OffsetTable()
-            if offsets != offsetTable(of: group) { state.uncopied?.note(group) }
-            return OffsetFile(group: group, offsets: offsets)
+    package func takeUncopied(_ committed: GroupsImage) -> [String] {
+        let groups = state.uncopied?.take() ?? []
+        for group in groups where committed.groups[group]?.offsets ?? OffsetTable() != offsetTable(of: group) {
+            state.uncopied?.note(group)
         }
+        return groups
     }
 
     /// Lists a group again after its copy has failed.
