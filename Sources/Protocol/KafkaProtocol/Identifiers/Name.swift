@@ -20,7 +20,7 @@ public struct Name: Hashable, Sendable {
 
 extension Name: Comparable {
     /// Orders by UTF-8 bytes, which is the same as by code points.
-    public static func < (one: Name, other: Name) -> Bool { one.text.utf8.lexicographicallyPrecedes(other.text.utf8) }
+    public static func < (one: Name, other: Name) -> Bool { one.text.compareBytes(with: other.text) < 0 }
 }
 
 extension String {

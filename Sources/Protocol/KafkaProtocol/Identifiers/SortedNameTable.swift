@@ -176,7 +176,7 @@ extension SortedNameTable: Sendable where Value: Sendable {}
 extension SortedNameTable.Chunk: Sendable where Value: Sendable {}
 
 extension String {
-    /// Orders as ``Name`` does.
+    /// Orders by UTF-8 bytes.
     /// - Returns: a negative number if this string comes first, and 0 if the bytes are equal.
     @usableFromInline
     func compareBytes(with other: String) -> Int {
