@@ -18,7 +18,7 @@ public final class CoordinatorBudget: Sendable {
     public convenience init(recordBytesMax: Int) { self.init(bytesMax: max(Self.bytesMin, recordBytesMax)) }
 
     package func usage(as limit: StoredLimit) -> LimitUsage {
-        let (own, total) = state.withLock { ($0.largest.bytes, $0.total) }
+        let (own, total) = state.withLock { ($0.largest, $0.total) }
         return limit.usage(largestUser: own, total: total, of: bytesMax, in: "the node")
     }
 

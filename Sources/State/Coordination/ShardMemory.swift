@@ -47,7 +47,7 @@ public final class ShardMemory<Size: Footprint> {
     public subscript(_ name: String) -> Size? { entries[name]?.size }
 
     package func usage(as limit: StoredLimit) -> LimitUsage {
-        limit.usage(largestUser: counted.largest.bytes, total: bytes, of: bytesMax, in: "a coordinator shard")
+        limit.usage(largestUser: counted.largest, total: bytes, of: bytesMax, in: "a coordinator shard")
     }
 
     /// Whether `growth` more bytes may be kept under the name. A request that adds nothing is always admitted.

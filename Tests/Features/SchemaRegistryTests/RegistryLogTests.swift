@@ -98,6 +98,13 @@ import Testing
         #expect(decoded.contains { if case .failure = $0 { true } else { false } })
     }
 
+    @Test func aContextCountsTowardsItsLimitAlsoAfterItsSchemasAreDeleted() throws {
+        let body = #"{"schema":"\"int\""}"#
+        for context in ["a", "b"] { #expect(try registry.call("POST /subjects/:.\(context):s/versions", body).code == 200) }
+        for isPermanent in [false, true] { #expect(try registry.call("DELETE /subjects/:.a:s?permanent=\(isPermanent)").code == 200) }
+        #expect(registry.image.contextUsage == (2, 1000))
+    }
+
     @Test func aPieceWithAnUndecodableRecordChangesNothing() throws {
         let record = RegistryRecord.mode(.defaults, .readOnly)
         let good: (key: ByteBuffer?, value: ByteBuffer?) = (ByteBuffer(string: record.key), record.value.map { ByteBuffer(string: $0) })

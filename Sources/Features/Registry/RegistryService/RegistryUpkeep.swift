@@ -144,8 +144,14 @@ final class RegistryUpkeep {
         var usage = Self.sizeLimit.usage(bytes, of: limit, in: "the schema registry")
         // A large schema is rejected before the last byte is used.
         usage.isReached = bytes > limit - limit / 20
-        context.problems.limits.set("schema registry", [usage])
+        let contexts = gate.image.contextUsage
+        context.problems.limits.set(
+            "schema registry", [usage, Self.contextLimit.usage(contexts.used, of: contexts.max, in: "the schema registry")])
     }
+
+    private static let contextLimit = StoredLimit(
+        "schema_contexts", counts: "contexts", effect: "rejects schemas in new contexts",
+        remedy: "register schemas in the existing contexts, because a context counts for ever")
 
     private static let sizeLimit = StoredLimit(
         "schemas", counts: "bytes", effect: "rejects new schemas that do not fit",

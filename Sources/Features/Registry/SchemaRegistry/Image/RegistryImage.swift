@@ -35,6 +35,8 @@ package struct RegistryImage: Sendable {
     package init() {}
 
     package var schemaCount: Int { schemas.count }
+    /// The contexts that have ever had a schema, and their limit.
+    package var contextUsage: (used: Int, max: Int) { (lastIDs.count, SchemaRegistration.contextsMax) }
     var contexts: [String] { Set(lastIDs.keys).union([Subject.defaultContext]).sorted() }
 
     func versions(of subject: Subject, withDeleted: Bool = false) -> [SubjectVersion] {

@@ -8,7 +8,7 @@ struct SchemaRegistration {
     /// The next id is ahead of the clock. See ``LeaderMarker``.
     struct TooEarly: Error {}
 
-    private static let contextsMax = 1000
+    static let contextsMax = 1000
 
     private let operation: RegistryOperation
     private let subject: Subject
