@@ -33,7 +33,8 @@ final class HealingForecast {
         next = begin + max(Self.interval, (context.environment.clock.now - begin) * Self.share)
         let problem = NodeProblem(
             .noRoomToHeal,
-            "the loss of node \(nodes.map { "\($0)" }.joined(separator: " or ")) could not be healed: the other disks would be over 70% full"
+            "the loss of node \(nodes.map { "\($0)" }.joined(separator: " or ")) could not be healed: "
+                + "the other disks would be over 70% full"
                 + (context.liveCluster.conditionTable.current.cordoned.isEmpty ? "" : ", or are cordoned"),
             remedy: "add a node, enlarge the disks or shorten the topics' retention (docs/operate/sizing.md)")
         context.problems.set(Self.problemKey, isWanted && !nodes.isEmpty ? problem : nil)

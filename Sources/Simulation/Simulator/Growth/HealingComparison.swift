@@ -55,7 +55,7 @@ struct HealingComparison {
         duration = Int64.random(in: 0...8 * GrowingCluster.second, using: &random)
         let failure = (Int.random(in: 0..<count, using: &random), Int64.random(in: 0...1000, using: &random))
         secondFailure = random.chance(0.5) ? failure : nil
-        failsEarly = random.chance(0.5) && incident != .coldStart
+        failsEarly = random.chance(0.5) && incident != .coldStart && failure.0 != absentee
     }
 
     func run(_ trace: Trace) throws(Simulation.Failed) -> GrowthSimulation.Outcome {
@@ -194,9 +194,7 @@ private final class HealingRun {
         let id = node.configuration.id
         let before = cluster.partitions
         if schedule.incident == .drained { try set(.drained, of: id) }
-        if schedule.failsEarly, schedule.secondFailure?.node != schedule.absentee {
-            scheduleSecondFailure(within: pastHealingDelay + schedule.duration)
-        }
+        if schedule.failsEarly { scheduleSecondFailure(within: pastHealingDelay + schedule.duration) }
         try stopPastHealingDelay(node)
         switch schedule.incident {
         case .returnsLate:
