@@ -22,8 +22,8 @@ public import NIOCore
 // - A leader only appends to its log. A follower truncates only uncommitted entries, and only at the request of its term's leader.
 // - No entry has a later term than the member that holds it, and the commit index never decreases.
 //
-// A message that contradicts these rules trips no `invariant`. It sets `violation`, and the host then decides: it stops the node rather than
-// serve records that may be wrong, or it quarantines a member that has only lost entries.
+// A message that contradicts these rules trips no `invariant`. It sets `violation`, and the host then decides: it stops the node
+// rather than serve records that may be wrong, or it quarantines a member that has only lost entries.
 
 // MARK: - 1. Proposing
 

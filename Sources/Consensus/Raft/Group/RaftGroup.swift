@@ -322,16 +322,6 @@ extension [RaftMessage] {
     }
 }
 
-extension RaftMessage {
-    /// Used only by a patch in Tests/mutant-patches.txt.
-    fileprivate var isElection: Bool {
-        switch kind {
-        case .vote, .voteResponse: true
-        default: false
-        }
-    }
-}
-
 // MARK: - Parts of the state
 
 /// The journal writes that are not yet known to be durable, oldest first.

@@ -12,8 +12,8 @@ import NIOCore
 //
 // 1. A member joins, changes its metadata, leaves or expires. The group enters `preparing`, and heartbeat responses tell the others to
 //    rejoin. Each JoinGroup request is *parked*: it stays on its member, without a response.
-// 2. The join phase ends when all members have rejoined, or at the rebalance timeout, which removes the dynamic members that have not. It also
-//    waits for clients that were just given a member id, and for the initial delay of a group that was empty.
+// 2. The join phase ends when all members have rejoined, or at the rebalance timeout, which removes the dynamic members that have not.
+//    It also waits for clients that were just given a member id, and for the initial delay of a group that was empty.
 //    The coordinator logs the new generation and responds to the parked requests. The group enters `completing`.
 // 3. The group leader sends the assignment in its SyncGroup request. The coordinator logs it, and gives each member its part. The group
 //    is `stable`.
