@@ -35,7 +35,9 @@ class Revocation(Scenario):
         tls = {"source": "secret", "existingSecret": "given", "crlSecret": "lists"}
         release.apply(tls=tls, config={"ssl.client.auth": "requested", "leader-return-delay-ms": 4000}, resources={"requests": {"cpu": "300m"}})
         release.start_client_pod(self.options.client_image)
-        self.check(self.revoke)
+        self.config["ssl.ca.pem"] = given["ca.crt"]
+        with self.load() as clients:
+            self.check(self.revoke, clients)
 
     def certs(self, *words: str) -> None:
         run(str(ROOT / "scripts/certs"), str(self.scratch / "own"), *words)
