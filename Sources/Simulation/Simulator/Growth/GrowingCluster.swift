@@ -181,7 +181,7 @@ final class GrowingCluster {
     /// Starts a node that ``stopForGood(_:)`` has stopped.
     func bringBack(_ node: SimulatedNode) {
         node.staysDown = false
-        laws.noteReturn(of: node.configuration.id)
+        laws.noteReturn(of: node.configuration.id, at: world.queue.now)
         world.start(node.index)
     }
 

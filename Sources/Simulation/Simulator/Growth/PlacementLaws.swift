@@ -5,22 +5,28 @@ import Environment
 struct PlacementLaws {
     /// The controller may need this long to notice that a node has stopped.
     private static let noticeTime: Int64 = 2_000_000_000
+    /// And this long to hear that it has started again. A move that it decides meanwhile is cancelled, which `HealingLaw` checks.
+    private static let returnTime: Int64 = 100_000_000
 
     private let capacities: [NodeID: Int64]
     private var before = MetadataImage()
     private var lostAt: [NodeID: Int64] = [:]
+    private var returnedAt: [NodeID: Int64] = [:]
 
     init(capacities: [NodeID: Int64]) { self.capacities = capacities }
 
     mutating func noteLoss(of node: NodeID, at now: Int64) { lostAt[node] = now }
 
-    mutating func noteReturn(of node: NodeID) { lostAt[node] = nil }
+    mutating func noteReturn(of node: NodeID, at now: Int64) {
+        if let since = lostAt.removeValue(forKey: node), now - since >= Self.noticeTime { returnedAt[node] = now }
+    }
 
     /// No move lowers what a Raft group survives, and none takes a running node out of a manual placement, unless an operator has removed a
     /// node. A return to the nodes that healing has replaced may give up a rack that only the replacement provided.
     mutating func check(_ image: MetadataImage, at now: Int64) throws(SimulationFailure) -> Set<GrowthSimulation.Situation> {
         defer { before = image }
         let lost = Set(lostAt.filter { now - $0.value >= Self.noticeTime }.keys)
+            .union(returnedAt.filter { now - $0.value < Self.returnTime }.keys)
         var situations: Set<GrowthSimulation.Situation> = []
         func judge(_ name: String, _ group: RaftGroupID, from old: [NodeID], to new: [NodeID], isManual: Bool) throws(SimulationFailure) {
             guard Set(old) != Set(new), !old.contains(where: { image.state(of: $0) == .leaving }) else { return }
