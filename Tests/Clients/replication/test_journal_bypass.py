@@ -105,7 +105,8 @@ def test_a_single_node_needs_consent_to_serve_a_partition_without_a_damaged_reco
     node = new_node()
     fill(node, replicas=1)
     node.kill()
-    assert "of partitions/" in subprocess.check_output([binary(), "dump", "journal", node.directory / "data"], text=True)
+    for path in ("data", "data/journal"):
+        assert "of partitions/" in subprocess.check_output([binary(), "dump", "journal", node.directory / path], text=True)
     damage(node, VALUES[3])
     before = segment(node).read_bytes()
     node.start()

@@ -10,7 +10,7 @@ struct DumpContinuity {
     }
 
     private(set) var isDamaged = false
-    private var lastSequence: UInt64?
+    private var lastFlush: (sequence: UInt64, file: String, end: Int64)?
     /// Invalid bytes that only the next flush can classify as damaged or unused.
     private var doubtful: JournalDump.Line?
 
@@ -22,9 +22,9 @@ struct DumpContinuity {
             shown += settle(as: .damage)
             doubtful = line
             return shown
-        case .flush(let sequence, _, _, _):
-            shown += settle(as: lastSequence.map { $0 &+ 1 == sequence } ?? false ? .end : .damage)
-            lastSequence = sequence
+        case .flush(let sequence, let bytes, _, _):
+            shown += settle(as: isGapUnused(before: sequence) ? .end : .damage)
+            lastFlush = (sequence, line.file, line.position &+ bytes)
         default: shown += settle(as: .damage)
         }
         return shown + [Shown(line: line, isEnd: false)]
@@ -32,6 +32,12 @@ struct DumpContinuity {
 
     /// Returns the remaining lines at the end of the input.
     mutating func finish() -> [Shown] { settle(as: .end) }
+
+    /// Invalid bytes within a flush are damage if it has a successor, which is written only after it was synced.
+    private func isGapUnused(before sequence: UInt64) -> Bool {
+        guard let doubtful, let lastFlush, lastFlush.sequence &+ 1 == sequence else { return false }
+        return doubtful.file != lastFlush.file || doubtful.position >= lastFlush.end
+    }
 
     private enum Verdict { case end, damage }
 

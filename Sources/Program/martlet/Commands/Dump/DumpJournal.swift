@@ -43,7 +43,7 @@ struct DumpJournal: AsyncParsableCommand {
     func run() async throws {
         let disk = try ReadOnlyDisk(directory: path)
         var continuity = DumpContinuity()
-        try JournalDump.read(disk: disk, directory: try disk.exists("journal") ? "journal" : "") { item in
+        try JournalDump.read(disk: disk, directory: try disk.exists("journal") ? "journal" : ".") { item in
             for line in continuity.take(item) { try show(line) }
             return true
         }
