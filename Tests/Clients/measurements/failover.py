@@ -81,7 +81,8 @@ def administer(cluster: Cluster, command: str, node: Node) -> None:
 def commits(cluster: Cluster, library: str, kills: int, how: str) -> list[float]:
     """The longest time in which one of three members commits no offset, each time that their coordinator ends and returns."""
     longest = []
-    with Group(cluster, library, partitions=3, commit="count", every=0.01) as group:
+    # librdkafka notices a frozen coordinator only through a node that it fetches from, so each member needs partitions on several.
+    with Group(cluster, library, partitions=12 if how == "SIGSTOP" else 3, commit="count", every=0.01) as group:
         members = group.working(3)
         for member in members:
             member.wait("ack")
