@@ -217,7 +217,7 @@ def test_the_manual_sets_up_three_machines_that_have_only_the_deb(packages: Path
 
     def run_on(number: int, commands: str) -> str:
         shell = ["timeout", str(2 * DEADLINE), "bash", "-ec", f"{STAND_INS}\ncd /root\n{commands}"]
-        return run(*links.command(number), *inside(machines[number], "HOME=/root", "DEBIAN_FRONTEND=noninteractive"), *shell)
+        return run(*links.command(number), *inside(machines[number], "HOME=/root", "DEBIAN_FRONTEND=noninteractive", "OPENSSL_CONF=/dev/null"), *shell)
 
     def for_machine(number: int, text: str) -> str:
         return re.sub(r"(node-|node\.id: |advertised: broker)1", rf"\g<1>{number}", text)
