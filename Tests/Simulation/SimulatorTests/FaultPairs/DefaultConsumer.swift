@@ -102,8 +102,9 @@ final class DefaultConsumer: SimulatedClient {
 
     private func requestMetadata(_ link: ClientLink, _ world: SimulatedWorld) {
         isMetadataStale = false
+        // librdkafka forces a refresh after each failed fetch, even if an earlier one still waits for an unresponsive node.
+        end(.metadata, world)
         link.ask(MetadataRequest.with { $0.topics = [.with { $0.name = topic.name }] }, 12...12, world) { [unowned self] response, world in
-            end(.metadata, world)
             guard let response else { return isMetadataStale = true }
             listed = Set(response.brokers.map { NodeID($0.nodeId).linkIndex })
             for node in brokerLinks.indices where !listed.contains(node) { brokerLinks[node].hangUp(world) }
