@@ -1,7 +1,8 @@
 // The only file that compares a client's software name or client id (`scripts/check`).
 //
 // Applications rename their library, and proxies hide its name. So a client without traits gets the behaviour that is safe for every
-// library, and a recognized name only selects a speed-up.
+// library, and a recognized name only selects a speed-up. There are two exceptions: `toleratesShortIntervals` also decides how a partial
+// acknowledgement counts, and a Sarama member in a mixed group needs its default client id for the longer wait after a failover.
 
 /// What a client library is known to tolerate.
 package struct ClientTraits: OptionSet, Sendable {
