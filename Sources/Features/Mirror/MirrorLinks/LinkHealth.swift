@@ -14,6 +14,8 @@ final class LinkHealth {
     private let watch: JobWatch
     /// For what never ends by itself.
     private let blockers: JobWatch
+    /// For groups that wait for their members to leave the source.
+    private let moves: JobWatch
     private var isStopped = false
 
     init(
@@ -28,6 +30,7 @@ final class LinkHealth {
         self.problems = problems
         watch = source.context.node.environment.watch(.mirror, patience: source.context.limits.stallMax)
         blockers = source.context.node.environment.watch(.mirror, patience: .zero)
+        moves = source.context.node.environment.watch(.mirror, patience: source.context.limits.groupWaitMax)
     }
 
     func round(done: @escaping (Duration) -> Void) {
@@ -42,8 +45,9 @@ final class LinkHealth {
     func stop() {
         isStopped = true
         for kind in [NodeProblem.Kind.mirrorGroupStuck, .mirrorSourceWritten] { set(kind, []) }
-        for subject in [sourceSubject, copySubject] { watch.noteSuccess(of: subject) }
+        for subject in [sourceSubject, copySubject, groupsSubject] { watch.noteSuccess(of: subject) }
         blockers.noteSuccess(of: copySubject)
+        moves.noteSuccess(of: groupsSubject)
     }
 
     private func publish(_ reports: [PartitionProgress]) {
@@ -63,12 +67,19 @@ final class LinkHealth {
         let failures = blocking.isEmpty ? (ofPartitions + groups.failures).sorted { $0.since < $1.since } : []
         report(.mirrorStalled, failures.map(\.finding), of: copySubject, since: failures.first?.since, to: watch)
         let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
-        set(.mirrorGroupStuck, groups.stuck.compactMap(words.finding(about:)))
+        let waiting = groups.waiting
+        for (hasFailed, watch) in [(true, watch), (false, moves)] {
+            let held = waiting.filter { $0.status.hasFailed == hasFailed }
+            let findings = held.compactMap { words.finding(about: $0.status) }
+            report(.mirrorGroupStuck, findings, of: groupsSubject, since: held.first?.since, to: watch)
+        }
+        set(.mirrorGroupStuck, groups.onBothSides.compactMap(words.finding(about:)))
         set(.mirrorSourceWritten, findings.lateWrites)
     }
 
     private var sourceSubject: JobSubject { .named("the source of mirror \(source.name)") }
     private var copySubject: JobSubject { .named("mirror \(source.name)") }
+    private var groupsSubject: JobSubject { .named("the groups of mirror \(source.name)") }
 
     private func report(_ kind: NodeProblem.Kind, _ findings: [MirrorFinding], of subject: JobSubject, since: Instant?, to watch: JobWatch)
     {

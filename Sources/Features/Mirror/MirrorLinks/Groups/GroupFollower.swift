@@ -70,13 +70,20 @@ final class GroupFollower {
 
     var inexactQueues: [String] { known.inOrder.filter { $0.value.outcome?.isQueueInexact == true }.map(\.name) }
 
-    var stuck: [LinkGroupStatus] {
+    /// The groups whose members this node holds back until their move is done, the longest wait first.
+    var waiting: [(status: LinkGroupStatus, since: Instant)] {
+        let groups = known.inOrder.compactMap { _, entry -> (status: LinkGroupStatus, since: Instant)? in
+            guard let status = status(entry), status.state == .waiting, let held = entry.held else { return nil }
+            return (status, held.lowerBound)
+        }
+        return groups.sorted { $0.since < $1.since }
+    }
+
+    /// A single round may still see the members that have just left the source.
+    var onBothSides: [LinkGroupStatus] {
         known.inOrder.compactMap { _, entry in
-            guard let status = status(entry) else { return nil }
-            if status.state == .onBothSides { return context.now - entry.since >= context.limits.offsetInterval * 2 ? status : nil }
-            guard status.state == .waiting, let held = entry.held else { return nil }
-            return context.now - held.lowerBound >= (status.hasFailed ? context.limits.stallMax : context.limits.groupWaitMax)
-                ? status : nil
+            guard let status = status(entry), status.state == .onBothSides else { return nil }
+            return context.now - entry.since >= context.limits.offsetInterval * 2 ? status : nil
         }
     }
 
