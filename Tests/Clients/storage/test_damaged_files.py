@@ -20,6 +20,7 @@ from harness.mounts import on_loop_device
 from harness.node import Node, binary
 from harness.preload import preload
 from harness.records import Record
+from harness.released import V0_7
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
 
@@ -126,30 +127,63 @@ def test_a_single_node_keeps_the_journal_after_a_bad_block_with_consent(new_node
     assert kept.read_bytes() == before
 
 
-@pytest.mark.parametrize("replicas", [1, 3])
-def test_a_recovery_keeps_the_records_after_the_damage_in_every_journal(new_cluster: Callable[..., Cluster], replicas: int) -> None:
-    cluster = new_cluster()
+def damage_journals(cluster: Cluster, replicas: int) -> list[Node]:
+    """Writes six records, and kills their nodes. Each loses the fifth and a different earlier one. Returns those nodes."""
     with Wire(cluster.host, cluster.port) as wire:
         assert wire.create_topic("t", replicas=replicas) == 0
     until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
-    values = VALUES[:6]
     holders = cluster.nodes if replicas == 3 else [cluster.leader("t", 0)]
     journals = [next(data(node).glob("journal/*.journal")) for node in holders]
-    for value in values:
+    for value in VALUES[:6]:
         write(cluster.address, [value])
         until("all replicas have the record", lambda: all(value in path.read_bytes() for path in journals))  # noqa: B023
     for node in holders:
         node.kill()
     for number, path in enumerate(journals):
-        for value in (values[number], values[4]):
+        for value in (VALUES[number], VALUES[4]):
             flip(path, path.read_bytes().index(value))
+    return holders
+
+
+@pytest.mark.parametrize("replicas", [1, 3])
+def test_a_recovery_keeps_the_records_after_the_damage_in_every_journal(new_cluster: Callable[..., Cluster], replicas: int) -> None:
+    cluster = new_cluster()
+    holders = damage_journals(cluster, replicas)
     for node in holders:
         node.launch()
     assert holders[0].says("martlet cluster recover --execute")
     assert "recovered" in holders[0].martlet("cluster", "recover", "--execute", bootstrap=cluster.address)
     wait_for_healthy_status(holders[0])
     write(cluster.address, [b"late"])
-    expect(cluster.address, [*values[0 if replicas == 3 else 1 : 4], values[5], b"late"])
+    expect(cluster.address, [*VALUES[0 if replicas == 3 else 1 : 4], VALUES[5], b"late"])
+
+
+def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    cluster = new_cluster(start=False)
+    _, second, old = cluster.nodes
+    old.program = V0_7.unpack_program(tmp_path)
+    cluster.start()
+    damage_journals(cluster, 3)
+
+    def failure(*words: str) -> str:
+        return second.martlet("cluster", *words, bootstrap=cluster.address, status=1)
+
+    for node in cluster.nodes[:2]:
+        node.launch()
+    assert "Start all nodes" in failure("recover", "--execute")
+    old.launch()
+    assert second.says("martlet cluster recover --execute") and old.says("martlet cluster recover --execute")
+    assert "martlet cluster recover --execute" in failure("status").splitlines()[-1]
+    assert f"{old.address} runs an older release" in failure("recover")
+    assert "Restart all nodes with this release first" in failure("recover", "--execute")
+    old.kill()
+    old.program = None
+    old.launch()
+    until("the upgraded node responds", lambda: "has the most complete copy" in old.martlet("cluster", "recover", status=None))
+    assert "recovered" in second.martlet("cluster", "recover", "--execute", bootstrap=cluster.address)
+    wait_for_healthy_status(second)
+    write(cluster.address, [b"late"])
+    expect(cluster.address, [*VALUES[:4], VALUES[5], b"late"])
 
 
 @pytest.mark.parametrize("name", ["lock", "replay.crashes"])

@@ -1,6 +1,4 @@
 import DisplayText
-import Environment
-import struct Gateway.LostMajority
 import KafkaClient
 
 // A cluster that waits for `martlet cluster recover`. Its nodes refuse clients and nothing has a leader, so other findings would only
@@ -10,12 +8,7 @@ extension Diagnosis {
     /// - Returns: whether the metadata has lost its majority.
     mutating func judgeLostMajority(_ facts: DoctorFacts) -> Bool {
         guard let lost = facts.lostMajority else { return false }
-        let survivor = lost.survivor.map { "; node \($0) has the most complete copy" } ?? ""
-        add(
-            .lostMajority, node: lost.survivor, address: lost.address,
-            "the cluster has lost the majority of its metadata, because \(LostMajority.describe(emptied: lost.emptied.map { NodeID($0) }))"
-                + survivor,
-            LostMajority.advice + ". Data that only the lost disks had is then gone")
+        add(.lostMajority, node: lost.survivor, address: lost.address, lost.text, lost.advice)
         return true
     }
 
@@ -34,20 +27,12 @@ extension Examination {
     /// Asks the given addresses that accept connections, unless the cluster has a controller.
     package func lostMajority(_ facts: DoctorFacts) async -> RecoveryProbe? {
         guard facts.view?.controller == nil else { return nil }
-        var options = options
-        // A node that waits for the recovery responds at once, and one that hangs has already been waited for.
-        options.connectTimeout = min(options.connectTimeout, .seconds(2))
-        options.requestTimeout = min(options.requestTimeout, .seconds(2))
-        for server in facts.bootstrapServers {
+        let reachable = facts.bootstrapServers.filter { server in
             switch server.visit {
-            case .failed, .speaksTLS, .speaksPlaintext, .loginRejected, .loginRequired: continue
-            case .answered, .mute:
-                // The visit's own finding reports a failure of this address.
-                do throws(KafkaClientError) { if let lost = try await RecoveryProbe.ask(server.address, options) { return lost } } catch {
-                    continue
-                }
+            case .failed, .speaksTLS, .speaksPlaintext, .loginRejected, .loginRequired: false
+            case .answered, .mute: true
             }
         }
-        return nil
+        return await RecoveryProbe.find(among: reachable.map(\.address), options)
     }
 }

@@ -1,3 +1,5 @@
+import Environment
+import struct Gateway.LostMajority
 package import KafkaClient
 package import KafkaMessages
 import KafkaProtocol
@@ -19,6 +21,26 @@ package struct RecoveryProbe: Equatable, Sendable {
         guard !emptied.isEmpty else { return nil }
         survivor = response.nodes.first?.nodeId
         address = response.nodes.first?.listeners.first.map { BrokerAddress(host: $0.host, port: Int($0.port)) }
+    }
+
+    package var text: String {
+        let copy = survivor.map { "; node \($0) has the most complete copy" } ?? ""
+        return "the cluster has lost the majority of its metadata, because \(LostMajority.describe(emptied: emptied.map { NodeID($0) }))"
+            + copy
+    }
+
+    package var advice: String { LostMajority.advice + ". Data that only the lost disks had is then gone" }
+
+    /// The first report among these nodes, for a caller that reports by itself why an address has failed.
+    package static func find(among addresses: [BrokerAddress], _ options: ClientOptions) async -> RecoveryProbe? {
+        var options = options
+        // A node that waits for the recovery responds at once, and one that hangs has already been waited for.
+        options.connectTimeout = min(options.connectTimeout, .seconds(2))
+        options.requestTimeout = min(options.requestTimeout, .seconds(2))
+        for address in addresses {
+            do throws(KafkaClientError) { if let lost = try await ask(address, options) { return lost } } catch { continue }
+        }
+        return nil
     }
 
     /// - Returns: nil if the node reports no lost majority.

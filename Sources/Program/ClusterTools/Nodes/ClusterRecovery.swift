@@ -27,17 +27,17 @@ package struct ClusterRecovery {
         election = RecoveryElection(client, acceptsLoss: acceptsLoss)
     }
 
-    /// Recovers the metadata and the coordinators.
     /// - Returns: false if the metadata is not recovered, so that nothing else can be.
-    package mutating func recoverCoordination() async throws(KafkaClientError) -> Bool {
-        for name in ReplicatedState.electionNames {
-            outcomes += try await election.run([name: []])
-            guard name == ReplicatedState.settings.electionName else { continue }
-            guard outcomes.allSatisfy(\.isRecovered) else { return false }
-            // A node that was waiting for the recovery serves this request only once it has replayed the metadata.
-            _ = try await client.moves()
-        }
+    package mutating func recoverMetadata() async throws(KafkaClientError) -> Bool {
+        for name in ReplicatedState.electionNames.prefix(1) { outcomes += try await election.run([name: []]) }
+        guard outcomes.allSatisfy(\.isRecovered) else { return false }
+        // A node that was waiting for the recovery serves this request only once it has replayed the metadata.
+        _ = try await client.moves()
         return true
+    }
+
+    package mutating func recoverCoordinators() async throws(KafkaClientError) {
+        for name in ReplicatedState.electionNames.dropFirst() { outcomes += try await election.run([name: []]) }
     }
 
     /// Recovers these partitions and any other selected one that needs it. Then repairs the state that refers to them or to the

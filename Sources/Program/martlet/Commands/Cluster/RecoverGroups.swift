@@ -45,7 +45,8 @@ struct RecoverGroups: AsyncParsableCommand {
 
     @OptionGroup var mode: ExecutionFlags
 
-    @Flag(help: "Restart empty the partitions and coordinators that have no replica left.") var acceptLoss = false
+    @Flag(help: "Restart empty the partitions and coordinators that have no replica left, and recover during an upgrade.")
+    var acceptLoss = false
 
     @Option(name: .shortAndLong, help: "table or json.") var output: OutputFormat = .table
 
@@ -87,11 +88,13 @@ struct RecoverGroups: AsyncParsableCommand {
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
             guard !mode.execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
             Console.note("the coordinators and partitions on those disks are affected too")
+            try await checkReleases(at: target.addresses, options)
             places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
         } else {
             let client = KafkaClient(bootstrap: target.addresses, options: options)
             do {
-                places = mode.execute ? try await recover(client) : try await leaderless(client)
+                places = mode.execute ? try await recover(client, from: target) : try await leaderless(client)
+                if !mode.execute, !places.isEmpty { try await checkReleases(of: client) }
             } catch {
                 await client.close()
                 throw error
@@ -204,10 +207,27 @@ struct RecoverGroups: AsyncParsableCommand {
         partitions.filter { $1.leader < 0 || $1.inSync.count <= $1.replicas.count / 2 }.keys.sorted()
     }
 
-    private func recover(_ client: KafkaClient) async throws -> [Place] {
+    private func checkReleases(of client: KafkaClient) async throws {
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
+        try await checkReleases(at: view.brokers.map(\.address), client.options)
+    }
+
+    /// - Throws: if the recovery would run during an upgrade, without consent.
+    private func checkReleases(at addresses: [BrokerAddress], _ options: ClientOptions) async throws {
+        let releases = await RecoveryReleases.ask(addresses, options)
+        guard let warning = releases.warning else { return }
+        if mode.execute, releases.isMixed, !acceptLoss { throw CommandRefusal("\(warning), or add --accept-loss") }
+        Console.note(warning)
+    }
+
+    private func recover(_ client: KafkaClient, from target: RecoveryTarget) async throws -> [Place] {
         var recovery = ClusterRecovery(client, acceptsLoss: acceptLoss)
-        let hasMetadata = topic.isEmpty ? try await recovery.recoverCoordination() : true
+        // Until the metadata is recovered, only the address of the node that would continue it is known.
+        if target.lost != nil { try await checkReleases(at: target.addresses, client.options) }
+        let hasMetadata = topic.isEmpty ? try await recovery.recoverMetadata() : true
         if hasMetadata {
+            try await checkReleases(of: client)
+            if topic.isEmpty { try await recovery.recoverCoordinators() }
             let partitions = try await selection(client)
             let now = Int64(Date().timeIntervalSince1970 * 1000)
             try await recovery.recover(Self.orphans(among: partitions), leaderEpochs: partitions.mapValues(\.leaderEpoch), atMs: now)

@@ -151,6 +151,9 @@ struct ConnectionOptions<File: PropertiesFlag>: ParsableArguments {
             return value
         } catch {
             await client.close()
+            if case .closed? = error as? KafkaClientError, let lost = await RecoveryProbe.find(among: target.addresses, options) {
+                throw KafkaClientError.invalid("\(lost.text). \(lost.advice)")
+            }
             throw (error as? KafkaClientError).map(target.explained) ?? error
         }
     }
