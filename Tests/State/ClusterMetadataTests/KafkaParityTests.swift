@@ -38,6 +38,28 @@ struct KafkaParityTests {
         #expect(described(name) == "123")
     }
 
+    /// A new setting without a default fails this until it is listed here, or `EffectiveConfigs` computes its value.
+    @Test mutating func onlySettingsThatAreOffAreDescribedAsNull() {
+        let endpoints = [
+            Endpoint(listener: "PLAINTEXT", host: "one", port: 9092), Endpoint(listener: "SSL", host: "::1", port: 9094),
+            Endpoint(listener: Endpoint.peers, host: "one", port: 9093),
+        ]
+        image.replay(.registerNode(NodeRecord(id: node, directory: 1, rack: nil, endpoints: endpoints)))
+        let configs = EffectiveConfigs(image, node: node, staticConfigs: ["log.dirs": "/data"]).describeNode()
+        let values = Dictionary(uniqueKeysWithValues: configs.map { ($0.definition.name, $0.value) })
+        #expect(values["advertised.listeners"] == "PLAINTEXT://one:9092,SSL://[::1]:9094" && values["log.dir"] == "/data")
+        let unset = configs.filter { $0.value == nil && $0.definition.effect == .honoured }.map(\.definition.name)
+        let off = [
+            "broker.rack", "delegation.token.secret.key", "replica.selector.class", "sasl.oauthbearer.expected.audience",
+            "sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.jwks.endpoint.token.file", "sasl.oauthbearer.jwks.endpoint.url",
+            "single.address.listeners", "ssl.cipher.suites", "ssl.key.password", "ssl.keystore.location", "ssl.keystore.password",
+            "ssl.truststore.location", "ssl.truststore.password",
+        ]
+        // As in Kafka, the same setting in hours has the value.
+        let finerUnits = ["log.retention.minutes", "log.retention.ms", "log.roll.ms"]
+        #expect(unset == (off + finerUnits).sorted())
+    }
+
     @Test func theBrokerIDIsTheNodeID() { #expect(described("broker.id") == "1") }
 
     @Test func theMinimumSessionTimeoutMayBeZero() {

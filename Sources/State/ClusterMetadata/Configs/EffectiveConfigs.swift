@@ -40,12 +40,21 @@ package struct EffectiveConfigs {
         var effective = numbers.mapValues { String($0) }
         let settings = BrokerSettings(of: node, in: image, staticConfigs: staticConfigs)
         effective[BrokerConfigs.autoBalanceMode.name] = BalanceMode(settings, in: image).rawValue
+        effective[BrokerConfigs.logDir.name] = staticConfigs[BrokerConfigs.logDirs.name]
+        effective[BrokerConfigs.advertisedListeners.name] = staticConfigs[BrokerConfigs.advertisedListeners.name] ?? advertisedListeners
         return image.describe(brokerConfigsOf: node, staticConfigs: staticConfigs).map { config in
             guard let value = effective[config.definition.name], config.source != .node, config.source != .clusterDefault else {
                 return config
             }
             return Self.replacing(config, with: value)
         }
+    }
+
+    /// The client addresses with which the node has registered.
+    private var advertisedListeners: String? {
+        let endpoints = (image.nodes[node]?.endpoints ?? []).filter { $0.listener != Endpoint.peers }
+        let addresses = endpoints.map { "\($0.listener)://\($0.host.contains(":") ? "[\($0.host)]" : $0.host):\($0.port)" }
+        return addresses.isEmpty ? nil : addresses.joined(separator: ",")
     }
 
     private static func majority(of replicas: Int) -> Int { replicas / 2 + 1 }
