@@ -164,6 +164,12 @@ public enum Mutant: String, CaseIterable, Sendable {
     case deletedFilesKept
     /// The health verdict treats drained and leaving nodes as active.
     case healthIgnoresNodeState
+    /// A node that has started counts as in sync until a leader reports the opposite.
+    case unprovenCountsAsInSync
+    /// A node that was merely started becomes a voter.
+    case startedNodeVotes
+    /// Healing goes on after the node has returned.
+    case healingNotCancelled
     /// A replica that returns after a reassignment keeps records that the other replicas have compacted away.
     case returningReplicaKeepsRecords
     /// A node keeps a replica that was reassigned while the node was down.

@@ -13,6 +13,33 @@ struct GrowthTests {
                 Issue.record("\(error.failure)\nmartlet simulate --growth --seeds \(seed) --trace")
             }
         }
+        // The next test reaches these.
+        reached.formUnion([.failureDuringIncident, .failureDuringMove, .failureAfterIncident])
         #expect(reached == Set(GrowthSimulation.Situation.allCases))
+    }
+
+    @Test(
+        .slow,
+        arguments: [
+            (.returnsDuringMove, true, .failureDuringIncident), (.returnsDuringMove, true, .failureDuringMove),
+            (.returnsDuringMove, false, .failureAfterIncident), (.trial, true, .failureDuringIncident),
+            (.coldStart, false, .failureDuringIncident),
+        ] as [(HealingComparison.Incident, Bool, GrowthSimulation.Situation)])
+    func healingIsNoWorseWhenASecondNodeFails(incident: HealingComparison.Incident, early: Bool, situation: GrowthSimulation.Situation) {
+        let seeds = (UInt64(0)...).lazy.filter { $0 % 20 >= HealingComparison.firstSeed }.filter { seed in
+            let schedule = HealingComparison(seed: seed, nodes: nil)
+            guard schedule.incident == incident, schedule.failsEarly == early, let failure = schedule.secondFailure else { return false }
+            // The moves begin late in the absence.
+            return situation != .failureDuringMove || failure.moment > 850
+        }
+        let isReached = seeds.prefix(5).contains { seed in
+            do {
+                return try GrowthSimulation(seed: seed).run().situations.contains(situation)
+            } catch {
+                Issue.record("\(error)\nmartlet simulate --growth --seeds \(seed) --trace")
+                return true
+            }
+        }
+        #expect(isReached)
     }
 }

@@ -18,7 +18,9 @@ package struct GrowthSimulation: Sendable {
     package enum Situation: CaseIterable, Sendable {
         case replicaMoved, rackRepaired, votersAdded, controllerLostDuringRun, nodeHealed, nodeDecommissioned, rackLost
         case shareReturned, diskReplacedWhileHealing, drainedNodeAwaited, healingLeftRoom, healingSavedPartitions
-        case healingCancelled, trialEnded, laggardStartedCold, secondFailure
+        case healingCancelled, trialEnded, laggardStartedCold
+        /// When the second failure of a ``HealingComparison`` has struck.
+        case failureDuringIncident, failureDuringMove, failureAfterIncident
     }
 
     /// The result of a successful run.

@@ -12,7 +12,7 @@ import Storage
 ///
 /// After an incident, during which another node may fail briefly, the data grows. Then up to two nodes die in succession.
 struct HealingComparison {
-    fileprivate enum Incident: CaseIterable {
+    enum Incident: CaseIterable {
         /// A node is away for longer than the healing delay.
         case losesDisk, drained, returnsLate, returnsDuringMove
         /// Nodes are started, and stopped again.
@@ -26,7 +26,7 @@ struct HealingComparison {
 
     private let seed: UInt64
     fileprivate let nodes: Int
-    fileprivate let incident: Incident
+    let incident: Incident
     /// Whether the disks are two thirds full.
     fileprivate let isCrowded: Bool
     /// Whether an operator balances the cluster at first, which gives five nodes a vote.
@@ -37,9 +37,9 @@ struct HealingComparison {
     /// For how long the moves run before the absentee returns, or the nodes of a trial run.
     fileprivate let duration: Int64
     /// The node that fails briefly, and when, in thousandths of a period.
-    fileprivate let secondFailure: (node: Int, moment: Int64)?
+    let secondFailure: (node: Int, moment: Int64)?
     /// Whether that period is the absence or the trial, or else the seconds after it.
-    fileprivate let failsEarly: Bool
+    let failsEarly: Bool
 
     init(seed: UInt64, nodes: Int?) {
         var random = SeededRandom(seed: seed)
@@ -113,6 +113,8 @@ private final class HealingRun {
     private var healingLaw: HealingLaw?
     /// What is left of the second failure, in order of time.
     private var pending: [(at: Int64, step: () -> Void)] = []
+    /// Whether the absentee is away, the nodes of the trial run, or the cold start is under way.
+    private var isDuringIncident = false
 
     init(_ cluster: GrowingCluster, _ schedule: HealingComparison) {
         self.cluster = cluster
@@ -171,7 +173,9 @@ private final class HealingRun {
         let trialTime = 4 * GrowingCluster.second + schedule.duration
         // All nodes of the trial stop anyway.
         if schedule.failsEarly { scheduleSecondFailure(among: GrowingCluster.founders, within: trialTime) }
+        isDuringIncident = true
         try watch(for: trialTime)
+        isDuringIncident = false
         for node in world.nodes.dropFirst(GrowingCluster.founders) { stop(node) }
         let planner = VoterPlanner(cluster.image.nodesInOrder.map { PlacementNode($0.id, rack: $0.rack) })
         if planner.improvement(over: cluster.image.shards?.replicas ?? []) != nil { cluster.situations.insert(.trialEnded) }
@@ -186,8 +190,10 @@ private final class HealingRun {
         for node in world.nodes { start(node) }
         cluster.situations.insert(.laggardStartedCold)
         scheduleSecondFailure()
+        isDuringIncident = true
         // The leaders report the laggard within a second of their election.
         try watch(for: 4 * GrowingCluster.second, step: GrowingCluster.second / 20)
+        isDuringIncident = false
     }
 
     private func sendAway(_ node: SimulatedNode) throws(SimulationFailure) {
@@ -195,6 +201,7 @@ private final class HealingRun {
         let before = cluster.partitions
         if schedule.incident == .drained { try set(.drained, of: id) }
         if schedule.failsEarly { scheduleSecondFailure(within: pastHealingDelay + schedule.duration) }
+        isDuringIncident = true
         try stopPastHealingDelay(node)
         switch schedule.incident {
         case .returnsLate:
@@ -209,6 +216,7 @@ private final class HealingRun {
             cluster.situations.insert(.drainedNodeAwaited)
         default: try watch(for: schedule.duration)
         }
+        isDuringIncident = false
         start(node)
         if !schedule.failsEarly { scheduleSecondFailure() }
         try watch(seconds: 3)
@@ -218,8 +226,13 @@ private final class HealingRun {
     private func scheduleSecondFailure(among count: Int = .max, within period: Int64 = 6 * GrowingCluster.second) {
         guard let failure = schedule.secondFailure, case let node = world.nodes[failure.node % count], node.alive != nil else { return }
         let time = world.queue.now + period * failure.moment / 1000
-        pending = [(time, { [unowned self] in stop(node) }), (time + Self.briefFailure, { [unowned self] in start(node) })]
-        cluster.situations.insert(.secondFailure)
+        pending = [(time, { [unowned self] in strike(node) }), (time + Self.briefFailure, { [unowned self] in start(node) })]
+    }
+
+    private func strike(_ node: SimulatedNode) {
+        cluster.situations.insert(isDuringIncident ? .failureDuringIncident : .failureAfterIncident)
+        if !cluster.image.moves.isEmpty { cluster.situations.insert(.failureDuringMove) }
+        stop(node)
     }
 
     /// Waits until the incident has left no trace.
