@@ -197,6 +197,7 @@ extension PackedReader {
         group.protocolName = try optionalText()
         group.leader = try optionalText()
         let members = try count(elementBytes: 8)
+        guard phase != .empty || members == 0 else { throw EntryCodingError(description: "an empty group with \(members) members") }
         group.members.reserveCapacity(members)
         var previous: String?
         for _ in 0..<members {

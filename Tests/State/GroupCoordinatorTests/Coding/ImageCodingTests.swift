@@ -46,6 +46,20 @@ struct ImageCodingTests {
         #expect(!forgetting { $0.classic.generation = 0 })
     }
 
+    /// The coordinator asserts that there is no such group, so no stored byte may bring one about.
+    @Test func anEmptyGroupWithMembersIsRejected() throws {
+        var make = RandomRecords(seed: 1)
+        let records = make.records(120)
+        let images = records.indices.lazy.map { GroupsImage(replaying: Array(records[...$0])) }
+        func groupWithMembers(in image: GroupsImage) -> String? {
+            image.groups.names.first { image.groups[$0]?.classic.members.isEmpty == false }
+        }
+        var image = try #require(images.first { groupWithMembers(in: $0) != nil })
+        let name = try #require(groupWithMembers(in: image))
+        image.groups[name]?.classic.phase = .empty
+        #expect(throws: EntryCodingError.self) { try GroupsImage(encoded: image.encoded) }
+    }
+
     @Test func equalImagesGiveEqualBytesHoweverTheyCameAbout() {
         let now = WallTime(milliseconds: 1000)
         let partitions = ["a", "b", "c"].flatMap { topic in (0..<5).map { GroupPartition(topic: topic, partition: $0) } }
