@@ -1,0 +1,17 @@
+"""The soak's verdict on growth."""
+
+from measurements.soak import GROWTH_MAX, Sample, still_growing
+
+
+def samples(figure: str, values: list[float]) -> list[Sample]:
+    return [dict.fromkeys(GROWTH_MAX, 100.0) | {figure: value} for value in values]
+
+
+def test_each_figure_that_keeps_growing_fails_the_soak() -> None:
+    for figure in GROWTH_MAX:
+        assert still_growing(samples(figure, [100 + 10 * minute for minute in range(40)])) == {figure: (290, 400)}
+
+
+def test_a_cache_that_fills_and_a_sawtooth_are_no_growth() -> None:
+    assert not still_growing(samples("memoryBytes", [min(minute, 10) * 100 for minute in range(40)]))
+    assert not still_growing(samples("diskBytes", [100 + 50 * (minute % 7) for minute in range(40)]))
