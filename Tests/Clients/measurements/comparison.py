@@ -152,8 +152,9 @@ def compare_costs(kafka: pathlib.Path | None, rounds: int) -> None:
     print_row("Rounds of warm-up", *map(str, warm_ups))
 
 
-def print_pause(name: str, cluster: Cluster, kills: int) -> None:
+def print_pauses(name: str, cluster: Cluster, kills: int) -> None:
     print_row(f"{name}: pause in commits after a kill, s", cell(failover.commits(cluster, "confluent", kills, "SIGKILL")))
+    print_row(f"{name}: pause in Java's commits after a freeze, s", cell(failover.commits(cluster, "java", kills, "SIGSTOP")))
 
 
 def compare_failovers(kafka: pathlib.Path | None, kills: int) -> None:
@@ -161,18 +162,18 @@ def compare_failovers(kafka: pathlib.Path | None, kills: int) -> None:
         cluster = Cluster(pathlib.Path(directory))
         try:
             cluster.start()
-            print_pause("Martlet", cluster, kills)
+            print_pauses("Martlet", cluster, kills)
         finally:
             cluster.end()
     if kafka:
         with running_kafka(kafka, 3) as cluster:
-            print_pause("Kafka", cluster, kills)
+            print_pauses("Kafka", cluster, kills)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("kafka", nargs="?", type=pathlib.Path, help="an unpacked release of Apache Kafka; without it, only Martlet is measured")
-    parser.add_argument("--rounds", type=int, default=5, help="the number of measured runs of each load, and of kills")
+    parser.add_argument("--rounds", type=int, default=5, help="the number of measured runs of each load, and of kills and freezes")
     options = parser.parse_args()
     compare_costs(options.kafka, options.rounds)
     compare_failovers(options.kafka, options.rounds)
