@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import random
+import statistics
 import sys
 import tempfile
 import time
@@ -56,7 +57,7 @@ GROWTH_MAX = {
     "archiveBytes": 1.1,
     "idleCpuMsPerSecond": 1.25,
 }
-"""By what factor the smallest sample of the last quarter may exceed the largest of the second."""
+"""By what factor the median of the last quarter may exceed that of the second."""
 MINUTES_TO_JUDGE_GROWTH = 40
 MINUTES_BETWEEN_RESTARTS = 3
 MINUTES_BETWEEN_IDLE_SAMPLES = 5
@@ -65,10 +66,10 @@ MINUTES_BETWEEN_IDLE_SAMPLES = 5
 def still_growing(samples: list[Sample]) -> dict[str, tuple[float, float]]:
     """The figures that exceed `GROWTH_MAX`, each with its early and its late value."""
     quarter = len(samples) // 4
+    parts = samples[quarter : 2 * quarter], samples[-quarter:]
     found = {}
     for figure, factor in GROWTH_MAX.items():
-        early = max(sample[figure] for sample in samples[quarter : 2 * quarter] if figure in sample)
-        late = min(sample[figure] for sample in samples[-quarter:] if figure in sample)
+        early, late = (statistics.median(sample[figure] for sample in part if figure in sample) for part in parts)
         if late > early * factor:
             found[figure] = (early, late)
     return found

@@ -88,9 +88,17 @@ class Applications:
         for topic in "ledger", "jobs", "tiered":
             if self.acknowledged[topic] != self.sent[topic]:
                 self.fault(f"not all records of {topic} were acknowledged")
+        self.check_error_rates()
         self.is_reading = False
         for thread in self.readers:
             thread.join(PATIENCE)
+
+    def check_error_rates(self) -> None:
+        """A kill may fail a call, but most calls must succeed, or their checks have not run."""
+        for success, prefix in ("commits", "commit of "), ("guests", "guest: "), ("transactions committed", "copier: "):
+            errors = sum(count for name, count in self.counts.items() if name.startswith(prefix))
+            if self.counts[success] <= 10 * errors:
+                self.fault(f"only {self.counts[success]} {success}, with {errors} errors")
 
     def lagging(self) -> list[str]:
         sources = {"classic": "ledger", "modern": "ledger", "latecomer": "tiered"}
