@@ -136,4 +136,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let memberAddresses = FeatureLevel(18)
     /// A fixed voter of each transaction shard lists it for Java, whoever leads it.
     public static let shardHomes = FeatureLevel(18)
+    /// An unclean election keeps the intact entries after a journal's damage. It depends on the elected node, not on the cluster's level.
+    public static let salvagedEntries = FeatureLevel(19)
 }

@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Callable
 
 import pytest
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from adapters.confluent import Confluent
 from harness.batches import batch
@@ -163,6 +164,7 @@ def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cl
     _, second, old = cluster.nodes
     old.program = V0_7.unpack_program(tmp_path)
     cluster.start()
+    assert "everything has a leader" in second.martlet("cluster", "recover", "--execute")
     damage_journals(cluster, 3)
 
     def failure(*words: str) -> str:
@@ -174,7 +176,7 @@ def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cl
     old.launch()
     assert second.says("martlet cluster recover --execute") and old.says("martlet cluster recover --execute")
     assert "martlet cluster recover --execute" in failure("status").splitlines()[-1]
-    assert f"{old.address} runs an older release" in failure("recover")
+    assert f"{old.address} runs 0.7.0" in failure("recover")
     assert "Restart all nodes with this release first" in failure("recover", "--execute")
     old.kill()
     old.program = None
@@ -184,6 +186,26 @@ def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cl
     wait_for_healthy_status(second)
     write(cluster.address, [b"late"])
     expect(cluster.address, [*VALUES[:4], VALUES[5], b"late"])
+
+
+def test_a_partition_is_recovered_on_an_older_node_only_with_consent(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:
+    cluster = new_cluster(start=False)
+    first, _, old = cluster.nodes
+    old.program = V0_7.unpack_program(tmp_path)
+    cluster.start()
+    admin = AdminClient({"bootstrap.servers": cluster.address, "log_level": 0})
+    admin.create_topics([NewTopic("t", 1, replica_assignment=[[3]])])["t"].result(DEADLINE)
+    until("the nodes witness each other", lambda: all((data(node) / "history/checkpoint").exists() for node in cluster.nodes))
+    for value in VALUES[:3]:
+        write(cluster.address, [value])
+    [journal] = data(old).glob("journal/*.journal")
+    old.kill()
+    flip(journal, journal.read_bytes().index(VALUES[1]))
+    old.start()
+    until("the partition needs a recovery", lambda: "t-0" in first.martlet("cluster", "recover", status=None))
+    assert f"{old.address} runs 0.7.0" in first.martlet("cluster", "recover", "--execute", status=1)
+    assert "t-0: recovered" in first.martlet("cluster", "recover", "--execute", "--accept-loss")
+    expect(cluster.address, VALUES[:1])
 
 
 @pytest.mark.parametrize("name", ["lock", "replay.crashes"])

@@ -5,19 +5,19 @@ import KafkaMessages
 import KafkaProtocol
 import NIOPosix
 
-/// Which nodes run an older release than `cluster recover` does. An unclean election on such a node may lose what a newer one keeps:
-/// release 0.7.0 ends a log at the first damaged entry of its own journal.
+/// Which nodes run release 0.7.0 or an older one. An unclean election on such a node ends a log at the first damaged entry of its own
+/// journal, and ignores the intact entries that newer nodes have saved.
 package struct RecoveryReleases: Equatable {
     private var older: [BrokerAddress] = []
     private var hasCurrent = false
 
     /// - Parameter levels: the highest feature level that each node supports.
     init(_ levels: [(address: BrokerAddress, level: FeatureLevel)]) {
-        older = levels.filter { $0.level < FeatureLevel.known.upperBound }.map(\.address)
+        older = levels.filter { $0.level < .salvagedEntries }.map(\.address)
         hasCurrent = older.count < levels.count
     }
 
-    /// Leaves out the nodes that do not respond. The election waits for those by itself.
+    /// Leaves out the addresses that do not respond.
     package static func ask(_ addresses: [BrokerAddress], _ options: ClientOptions) async -> RecoveryReleases {
         var options = options
         options.connectTimeout = min(options.connectTimeout, .seconds(2))
@@ -47,7 +47,7 @@ package struct RecoveryReleases: Equatable {
     package var warning: String? {
         guard !older.isEmpty else { return nil }
         let nodes = older.count == 1 ? "the node at \(older[0]) runs" : "the nodes at \(older.abridged) run"
-        return "\(nodes) an older release, whose recovery may lose intact records, such as those after the damage in a journal. "
+        return "\(nodes) 0.7.0 or an older release, whose recovery loses the intact records after any damage in a journal. "
             + "Restart all nodes with this release first"
     }
 }
