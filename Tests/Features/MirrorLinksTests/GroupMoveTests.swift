@@ -39,6 +39,20 @@ import Testing
         #expect((copied.committedOffset, copied.committedLeaderEpoch, copied.metadata) == (7, -1, "note"))
     }
 
+    @Test func aLongWaitForMembersOnTheSourceIsAnOverdueJob() throws {
+        _ = try pair.join(on: source)
+        let start = mirror.environment.clock.now
+        try pair.run {
+            try #require(pair.join(on: mirror).errorCode == .coordinatorLoadInProgress)
+            return !mirror.problems.isEmpty
+        }
+        #expect(mirror.problems == [.mirrorGroupStuck] && mirror.environment.clock.now - start >= .seconds(25))
+        #expect(mirror.environment.jobs.overdue.map(\.job) == [.mirror])
+        try pair.leave(on: source)
+        #expect(try pair.join(on: mirror).errorCode == .none)
+        try pair.run { mirror.problems.isEmpty }
+    }
+
     @Test func aClassicGroupWaitsForItsMembersOnTheSource() throws {
         var subscription = ByteBuffer(integer: Int16(0))
         subscription.writeImmutableBuffer(

@@ -67,6 +67,7 @@ final class LinkedPair {
         limits.groups.shards = 2
         (limits.links.topicInterval, limits.links.offsetInterval, limits.links.accessInterval) = (.seconds(1), .seconds(1), .seconds(1))
         (limits.links.groupQuiet, limits.links.stallMax) = (.seconds(3), .seconds(3))
+        limits.links.groupWaitMax = .seconds(25)
         (source, mirror) = try (NodeFixture(partitions: 1, limits: limits), NodeFixture(partitions: 1, limits: limits, seed: 1))
         for (node, host) in [(source, "source"), (mirror, "mirror")] {
             node.reconfigure = { [wires] in

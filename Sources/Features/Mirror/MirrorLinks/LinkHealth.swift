@@ -67,14 +67,19 @@ final class LinkHealth {
         let failures = blocking.isEmpty ? (ofPartitions + groups.failures).sorted { $0.since < $1.since } : []
         report(.mirrorStalled, failures.map(\.finding), of: copySubject, since: failures.first?.since, to: watch)
         let words = LinkFindings(link: source.name, settings: source.link?.settings ?? LinkSettings(), inexactQueues: groups.inexactQueues)
+        reportWaitingGroups(words)
+        set(.mirrorGroupStuck, groups.onBothSides.compactMap(words.finding(about:)))
+        set(.mirrorSourceWritten, findings.lateWrites)
+    }
+
+    /// A move that fails is overdue sooner than one that waits for members. Only one of the two is reported at a time.
+    private func reportWaitingGroups(_ words: LinkFindings) {
         let waiting = groups.waiting
-        for (hasFailed, watch) in [(true, watch), (false, moves)] {
-            let held = waiting.filter { $0.status.hasFailed == hasFailed }
+        let failed = waiting.filter(\.status.hasFailed)
+        for (held, watch) in [(failed, watch), (failed.isEmpty ? waiting : [], moves)] {
             let findings = held.compactMap { words.finding(about: $0.status) }
             report(.mirrorGroupStuck, findings, of: groupsSubject, since: held.first?.since, to: watch)
         }
-        set(.mirrorGroupStuck, groups.onBothSides.compactMap(words.finding(about:)))
-        set(.mirrorSourceWritten, findings.lateWrites)
     }
 
     private var sourceSubject: JobSubject { .named("the source of mirror \(source.name)") }
