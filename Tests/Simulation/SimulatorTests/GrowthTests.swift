@@ -18,6 +18,11 @@ struct GrowthTests {
         #expect(reached == Set(GrowthSimulation.Situation.allCases))
     }
 
+    /// Only a law can fail this, so it shows that the laws catch the mutants. The seeds have a return, a trial and a cold start.
+    @Test(.slow, arguments: [16, 17, 18] as [UInt64]) func healingObeysItsLaws(seed: UInt64) throws {
+        _ = try GrowthSimulation(seed: seed).run()
+    }
+
     @Test(
         .slow,
         arguments: [

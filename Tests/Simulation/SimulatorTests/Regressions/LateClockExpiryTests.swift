@@ -73,6 +73,35 @@ import Testing
         }
     }
 
+    /// A leader measures a producer's silence with its monotonic clock, so the correction does not age it at all.
+    @Test func aProducerID() throws {
+        let cluster = try ScriptedCluster(nodes: 1)
+        try cluster.createPartition(on: [1])
+        try cluster.run(for: .seconds(3))
+        let node = cluster.world.nodes[0]
+        node.clock.setWall(by: -30 * 86_400_000_000_000)
+        try cluster.run(for: .seconds(3))
+        var options = RecordBatchBuilder.Options()
+        (options.producerID, options.producerEpoch, options.baseSequence) = (7, 0, 0)
+        var builder = RecordBatchBuilder(options)
+        let stamp = node.wallTime.milliseconds
+        try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: stamp)
+        let batch = AppendBatch(
+            bytes: builder.finish(), recordCount: 1, maxTimestamp: stamp, producerID: 7, producerEpoch: 0, baseSequence: 0)
+        let offset = try cluster.append(batch, on: 1).get()
+        node.clock.setWall(by: 30 * 86_400_000_000_000)
+        for _ in 0..<2 {
+            // The cleanup runs every few minutes.
+            for _ in 0..<2 {
+                node.clock.jump(by: 3_700_000_000_000)
+                node.wakeCores()
+                try cluster.run(for: .seconds(3))
+            }
+            #expect(try cluster.append(batch, on: 1).get() == offset, "a retry is recognized")
+            try cluster.restart()
+        }
+    }
+
     @Test func aTombstone() throws {
         let cluster = try ScriptedCluster(nodes: 1)
         let configs = ["cleanup.policy": "compact", "delete.retention.ms": Self.week, "min.cleanable.dirty.ratio": "0"]
