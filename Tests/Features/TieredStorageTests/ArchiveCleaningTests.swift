@@ -61,13 +61,14 @@ struct ArchiveCleaningTests {
         private func send(_ batches: ByteBuffer) throws {
             let object = try ArchiveObject(batches, of: place, ArchivedTopic(), epoch: epoch)
             try store.create(place.name(of: object.segment), object.content)
-            archive.append(object.segment, logStart: 0)
+            archive.append(object.segment, logStart: 0, pageObjects: 3)
         }
 
         /// - Parameter deposed: the chance that the leader cannot log an object that it has made.
         func clean(deposed: Double) throws {
             (rules.now, rules.tombstonesGoBelow) = (rules.now + 1, archive.cleanedUpTo)
-            let cleaning = ArchiveCleaning(archive.segments[...], of: place, cleanedUpTo: archive.cleanedUpTo, rules, epoch: epoch)
+            let cleaning = ArchiveCleaning(
+                archive.segments, upTo: archive.endOffset ?? 0, of: place, cleanedUpTo: archive.cleanedUpTo, rules, epoch: epoch)
             while true {
                 generation += 1
                 switch try cleaning.step(in: store, ArchivedTopic(), logStart: 0, generation: generation) {

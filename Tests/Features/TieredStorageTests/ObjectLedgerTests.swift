@@ -5,7 +5,7 @@ import Testing
 @testable import TieredStorage
 
 @Suite struct ObjectLedgerTests {
-    private let ledger = ObjectLedger()
+    private let ledger = ObjectLedger(deletedPerTurn: 4)
 
     private func object(_ offsets: Range<Int64>, epoch: Int32) -> ArchivedSegment {
         ArchivedSegment(baseOffset: offsets.lowerBound, endOffset: offsets.upperBound, size: 100, maxTimestamp: 0, epoch: epoch)
@@ -20,6 +20,17 @@ import Testing
         archive.append(own, logStart: 0)
         ledger.judgeStrays(by: archive, logStart: 0, leaderEpoch: 2)
         #expect(ledger.takeObsolete() == [deposed.name] && ledger.removals == 1)
+        #expect(ledger.takeObsolete().isEmpty)
+    }
+
+    @Test func aMassDeletionIsTakenInParts() {
+        let objects = (0..<Int64(8)).map { object($0..<$0 + 1, epoch: 1).name }
+        for _ in 0..<2 { ledger.noteDeleted(AnyIterator(objects[..<4].makeIterator())) }
+        ledger.noteDeleted(AnyIterator(objects.makeIterator()))
+        #expect(ledger.takeObsolete().count == 12)
+        ledger.advanceBacklog()
+        #expect(ledger.takeObsolete() == Array(objects[4...]))
+        ledger.advanceBacklog()
         #expect(ledger.takeObsolete().isEmpty)
     }
 

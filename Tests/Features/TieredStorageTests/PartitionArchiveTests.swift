@@ -1,5 +1,7 @@
 import ArchiveFormat
+import Environment
 import NIOCore
+import Storage
 import Testing
 
 @testable import TieredStorage
@@ -50,7 +52,7 @@ struct PartitionArchiveTests {
         archive.removeBelow(22)
         archive.replace(by: segment(5, 20, 2))
         archive.replace(by: segment(5, 30, 2))
-        #expect(archive.segments == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
+        #expect(Array(archive.segments) == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
     }
 
     @Test func isReadAsFeatureLevel8WroteIt() {
@@ -72,5 +74,22 @@ struct PartitionArchiveTests {
             #expect(PartitionArchive(reading: &part, at: compacted ? .compactedArchive : .archive) == nil)
         }
         #expect(PartitionArchive(reading: &buffer, at: compacted ? .compactedArchive : .archive) == archive && buffer.readableBytes == 0)
+    }
+
+    @Test func pagesChangeTheImagesFormatOnlyFromTheirFeatureLevel() throws {
+        func image(pageObjects: Int) -> PartitionImage {
+            var image = PartitionImage()
+            image.update(PartitionArchive.self) { archive in
+                for base in 0..<Int64(10) { archive.append(segment(base, base + 1), logStart: 0, pageObjects: pageObjects) }
+            }
+            return image
+        }
+        let paged = image(pageObjects: 3)
+        let released = image(pageObjects: 100).encoded(at: .checkpointPages.previous)
+        #expect(paged.encoded(at: .checkpointPages.previous) == released && image(pageObjects: 100).encoded(at: .checkpointPages) == released)
+        let packed = paged.encoded(at: .checkpointPages)
+        #expect(packed.readableBytes < released.readableBytes / 2)
+        let decoded = try #require(PartitionImage(decoding: packed, sections: [PartitionArchive.self]))
+        #expect(decoded.archive == paged.archive && decoded.encoded(at: .checkpointPages) == packed)
     }
 }

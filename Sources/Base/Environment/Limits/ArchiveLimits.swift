@@ -15,7 +15,7 @@ public struct ArchiveLimits: Sendable {
     public var uploadsMax = 4
     /// How long a node relies on its last check that its cluster owns the archive. A later write checks again first.
     public var ownerCheckAgeMax: Duration = .seconds(5)
-    /// Objects that one page of a partition's manifest names. At the limit another page begins.
+    /// Objects in one page of a partition's manifest, and of its checkpoints. At the limit another page begins.
     public var manifestPageObjects = 512
     /// Consecutive small objects of a partition that are merged into one. Fewer are left as they are. Setting: tuning.
     public var mergeObjectsMin = 32

@@ -19,6 +19,8 @@ public struct RecordLogLimits: Sendable {
     /// Aborted transactions after which a partition starts a new segment. It keeps up to twice as many in memory, and the older ones in an
     /// index next to each segment. Setting: tuning.
     public var abortedPerSegment = 10_000
+    /// Segments, or other pages, that one page of a partition's checkpoint lists. At the limit another page begins.
+    public var checkpointPageEntries = 64
     /// Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that has not
     /// been written recently, and opens it again on demand. Setting: tuning.
     public var openFilesMax = 100_000

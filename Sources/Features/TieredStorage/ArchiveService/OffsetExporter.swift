@@ -14,8 +14,8 @@ import TieredStorage
 /// Copies committed offsets to the archive, as one small file per consumer group that reads an archived topic. A file is written only when
 /// its content changes. Each shard's `OffsetFileIndex` records which files should exist, and an audit writes missing ones again.
 ///
-/// Files of groups that this cluster does not know are kept, because an earlier cluster may have left them for this one. The file of a
-/// group that was deleted just as its coordinator failed is therefore kept too.
+/// A coordinator can fail between deleting a group and deleting its file. A *sweep* finds such *orphans* in the index, in each new
+/// leadership and after each audit. Files that the index lacks are kept, because an earlier cluster may have left them for this one.
 final class OffsetExporter: CoreService {
     /// What the store has for a group.
     private enum Copy: Equatable, Sendable {
@@ -34,13 +34,20 @@ final class OffsetExporter: CoreService {
         var isIndexOutdated = false
         /// The groups that have yet to be examined, as they were when that became necessary. One that is deleted since may have a file.
         var unexamined: AnyIterator<(name: String, offsets: OffsetTable)>?
+        var needsSweep = true
+        /// The names of the files that the last sweep has found, and that are not deleted yet.
+        var orphans: ArraySlice<String> = []
     }
 
     private struct Export: Sendable {
         let shard: RaftGroupID
         let term: Term
-        let file: OffsetFile
+        let name: String
+        /// nil for an orphan.
+        let file: OffsetFile?
         var copy: Copy?
+
+        var isDeletion: Bool { file?.offsets.isEmpty ?? true }
     }
 
     /// How often it looks for new leaderships and topics, and the least time between two rounds.
@@ -50,6 +57,7 @@ final class OffsetExporter: CoreService {
     /// Groups in one job.
     private static let filesMax = 100
     private static let subject = JobSubject.named("committed offsets")
+    private static let sweepSubject = JobSubject.named("offset files of deleted groups")
 
     private let context: CoreContext
     private let status: ArchiveStanding
@@ -90,6 +98,13 @@ final class OffsetExporter: CoreService {
     private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
 
     private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.hasCaughtUp && !archive.standing.isBarred }
+
+    /// Returns a shard's index; nil while the cluster keeps none.
+    private var index: (@Sendable (RaftGroupID) -> OffsetFileIndex)? {
+        guard let ownerEpoch else { return nil }
+        let listsPending = context.replication.featureLevel >= FeatureLevel.pendingOffsetFiles
+        return { OffsetFileIndex(shard: $0.rawValue, ownerEpoch: ownerEpoch, listsPending: listsPending) }
+    }
 
     func turn(at now: Instant) -> Instant? {
         let serial = status.flushes.serial(at: now)
@@ -176,32 +191,42 @@ final class OffsetExporter: CoreService {
             // A group that reads only other topics is not worth a request, unless it is known to have a file.
             let isToBeRemoved = mayWrite && copy != nil && (copy != .unknown || offsets.isEmpty)
             if isWanted || isToBeRemoved {
-                exports.append(Export(shard: id, term: term, file: file, copy: copy))
+                exports.append(Export(shard: id, term: term, name: file.name, file: file, copy: copy))
             } else {
                 shards[id]?.copies[file.name] = nil
             }
         }
         if round.isEmpty { round = [] }
-        return exports
+        return exports.isEmpty ? takeOrphans() : exports
+    }
+
+    private func takeOrphans() -> [Export] {
+        guard mayWrite, let (id, shard) = shards.filter({ !$0.value.orphans.isEmpty }).min(by: { $0.key < $1.key }) else { return [] }
+        let isLeading = context.gateway.coordinators[id].map { $0.isLeading && $0.replica.term == shard.term } ?? false
+        shards[id]?.orphans = isLeading && shard.orphans.count > Self.filesMax ? shard.orphans.dropFirst(Self.filesMax) : []
+        // A group may have been created again since the sweep.
+        return shard.orphans.prefix(Self.filesMax).filter { isLeading && shard.copies[$0] == nil }
+            .map { Export(shard: id, term: shard.term, name: $0, file: nil) }
     }
 
     private func writeNext() {
         if round.isEmpty { extendRound() }
         let exports = takeExports()
         // A job without exports only lets the round continue in a later turn.
-        guard !exports.isEmpty || !round.isEmpty || shards.values.contains(where: { $0.unexamined != nil }) else { return updateIndexes() }
+        let hasMore = shards.values.contains { $0.unexamined != nil || mayWrite && !$0.orphans.isEmpty }
+        guard !exports.isEmpty || !round.isEmpty || hasMore else { return updateIndexes() }
         let store = archive
         isWriting = true
-        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [ownerEpoch] environment in
-            Self.write(exports, ownerEpoch: ownerEpoch, at: environment.clock.wallTime, to: store)
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { [index] environment in
+            Self.write(exports, index: index, at: environment.clock.wallTime, to: store)
         } done: { [weak self] (result: (done: [Export], failure: String?)) in
             guard let self else { return }
             isWriting = false
             for export in result.done where shards[export.shard]?.term == export.term {
-                if export.copy != nil, shards[export.shard]?.copies[export.file.name] ?? .unknown == .unknown {
+                if export.copy != nil, shards[export.shard]?.copies[export.name] ?? .unknown == .unknown {
                     shards[export.shard]?.isIndexOutdated = true
                 }
-                shards[export.shard]?.copies[export.file.name] = export.copy
+                shards[export.shard]?.copies[export.name] = export.copy
             }
             if let failure = result.failure {
                 retry(exports[result.done.count...], after: failure)
@@ -216,12 +241,13 @@ final class OffsetExporter: CoreService {
         let now = context.environment.clock.now
         let isAudit = now >= nextAudit
         let due = shards.filter { $0.value.isIndexOutdated || isAudit && !$0.value.copies.isEmpty }.sorted { $0.key < $1.key }
+        if isAudit { for id in shards.keys { shards[id]?.needsSweep = true } }
         let following = isAudit ? now + context.limits.archive.auditInterval : nextAudit
-        guard let ownerEpoch, !due.isEmpty else {
+        guard let index, !due.isEmpty else {
             nextAudit = following
             return succeed()
         }
-        let indexes = due.map { (OffsetFileIndex(shard: $0.key.rawValue, ownerEpoch: ownerEpoch), $0.value.copies) }
+        let indexes = due.map { (index($0.key), $0.value.copies) }
         let ids = due.map(\.key)
         let store = archive
         isWriting = true
@@ -272,12 +298,61 @@ final class OffsetExporter: CoreService {
         if isLossReported { context.problems.set(problemKey, nil) }
         isLossReported = false
         pause.reset()
+        sweep()
+    }
+
+    /// Looks for the files that an index names, and whose groups have no offsets. The next round deletes them.
+    private func sweep() {
+        let due = context.gateway.coordinators.all.filter { $0.isLeading && shards[$0.group]?.needsSweep == true }
+        guard let ownerEpoch, let index, mayWrite, !due.isEmpty else { return watch.noteSuccess(of: Self.sweepSubject) }
+        let images = due.map { (id: $0.group, groups: $0.image.groups) }
+        let terms = due.map { (id: $0.group, term: $0.replica.term) }
+        let store = archive
+        isWriting = true
+        context.gateway.runtime.runOnLane(context.environment.archivingLane) { _ -> Result<[[String]], any Error> in
+            Result {
+                let listed = try OffsetFileIndex.shardsWithFiles(ownerEpoch: ownerEpoch, in: store)
+                return try store.mapConcurrently(images) { id, groups in
+                    guard listed.contains(id.rawValue) else { return [] }
+                    var names = try index(id).possibleNames(in: store)
+                    for (name, group) in groups.inOrder where !group.offsets.isEmpty {
+                        names.remove(OffsetFile(group: name, offsets: group.offsets).name)
+                    }
+                    return names.filter(OffsetFile.isName).sorted()
+                }
+            }
+        } done: { [weak self] (result: Result<[[String]], any Error>) in
+            guard let self else { return }
+            isWriting = false
+            switch result {
+            case .failure(let error): watch.noteFailure(of: Self.sweepSubject, "cannot read the index of offset files: \(error)")
+            case .success(let found):
+                watch.noteSuccess(of: Self.sweepSubject)
+                for (shard, orphans) in zip(terms, found) { noteOrphans(orphans, of: shard.id, term: shard.term, ownerEpoch) }
+            }
+        }
+    }
+
+    private func noteOrphans(_ orphans: [String], of id: RaftGroupID, term: Term, _ epoch: UInt32) {
+        guard shards[id]?.term == term else { return }
+        guard !orphans.isEmpty else {
+            shards[id]?.needsSweep = false
+            return
+        }
+        // A deposed leader would take the files of its successor's new groups for orphans.
+        context.gateway.coordinators[id]?.replica.confirmLeadership { [weak self] isLeading in
+            guard let self, isLeading, shards[id]?.term == term, ownerEpoch == epoch else { return }
+            shards[id]?.needsSweep = false
+            shards[id]?.orphans = orphans[...]
+            nextRound = .origin
+        }
     }
 
     private func retry(_ exports: ArraySlice<Export>, after failure: String) {
         // A request that seemed to fail may have taken effect.
-        if let first = exports.first { shards[first.shard]?.copies[first.file.name] = .unknown }
-        let left: [(shard: RaftGroupID, group: String)] = exports.map { ($0.shard, $0.file.group) } + round
+        if let first = exports.first, first.file != nil { shards[first.shard]?.copies[first.name] = .unknown }
+        for export in exports where export.file == nil { shards[export.shard]?.needsSweep = true }
+        let left: [(shard: RaftGroupID, group: String)] = exports.compactMap { export in export.file.map { (export.shard, $0.group) } } + round
         // If a shard has another leader by now, that leader copies all groups anyway.
         for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
         round = []
@@ -290,34 +365,30 @@ final class OffsetExporter: CoreService {
     /// Blocks.
     /// - Returns: the exports before the first failure, with what the store has now.
     private static func write(
-        _ exports: [Export], ownerEpoch: UInt32?, at now: WallTime, to store: any ObjectStore
+        _ exports: [Export], index: (@Sendable (RaftGroupID) -> OffsetFileIndex)?, at now: WallTime, to store: any ObjectStore
     ) -> (done: [Export], failure: String?) {
-        if let ownerEpoch {
-            let removed = Dictionary(grouping: exports.filter(\.file.offsets.isEmpty), by: \.shard).sorted { $0.key < $1.key }
-            do {
-                _ = try store.mapConcurrently(removed.map { ($0.key.rawValue, $0.value.map(\.file.name)) }) { shard, names in
-                    try OffsetFileIndex(shard: shard, ownerEpoch: ownerEpoch).remove(names, at: now, in: store)
-                }
-            } catch {
-                return ([], "\(error)")
-            }
-        }
         var done: [Export] = []
-        for var export in exports {
-            let content = export.file.content
-            let copy: Copy? = export.file.offsets.isEmpty ? nil : .written(content.hashValue)
-            do throws(ObjectStoreError) {
-                if copy == nil {
-                    try store.remove(export.file.name)
-                } else if copy != export.copy {
-                    try store.replace(export.file.name, content)
-                }
-            } catch {
-                return (done, "\(error)")
+        do {
+            let changes = Dictionary(grouping: exports, by: \.shard).sorted { $0.key < $1.key }.compactMap { shard, exports in
+                let created = exports.filter { !$0.isDeletion && $0.copy ?? .unknown == .unknown }.map(\.name)
+                return index.map { (index: $0(shard), created: created, deleted: exports.filter(\.isDeletion).map(\.name)) }
             }
-            export.copy = copy
-            done.append(export)
+            _ = try store.mapConcurrently(changes) { try $0.index.prepare(creating: $0.created, deleting: $0.deleted, at: now, in: store) }
+            for var export in exports {
+                if let content = export.file?.content, !export.isDeletion {
+                    let copy = Copy.written(content.hashValue)
+                    if copy != export.copy { try store.replace(export.name, content) }
+                    export.copy = copy
+                } else {
+                    try store.remove(export.name)
+                    export.copy = nil
+                }
+                done.append(export)
+            }
+            _ = try store.mapConcurrently(changes) { try $0.index.forget($0.deleted, at: now, in: store) }
+            return (done, nil)
+        } catch {
+            return (done, "\(error)")
         }
-        return (done, nil)
     }
 }

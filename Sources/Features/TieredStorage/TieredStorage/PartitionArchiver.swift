@@ -37,7 +37,7 @@ package final class PartitionArchiver {
 
     private let partition: ArchiveSource
     private let store: OwnedArchive?
-    private let ledger = ObjectLedger()
+    private let ledger: ObjectLedger
     private let generations = ObjectGenerations()
     private let uploads: ArchiveUploads
     private let manifest: ManifestUpdater
@@ -59,6 +59,7 @@ package final class PartitionArchiver {
     init(_ partition: ArchiveSource, store: OwnedArchive?) {
         self.partition = partition
         self.store = store
+        ledger = ObjectLedger(deletedPerTurn: 4 * partition.limits.archive.removalsMax)
         audit = ObjectAudit(partition)
         refiller = ArchiveRefiller(partition, ledger: ledger, audit: audit)
         manifest = ManifestUpdater(partition, ledger: ledger, refiller: refiller)
@@ -73,13 +74,13 @@ package final class PartitionArchiver {
         switch event {
         case .leadershipBegan: ledger.requestListing()
         case .objectsDeleted(let objects):
-            ledger.noteObsolete(objects)
+            ledger.noteDeleted(objects)
             if partition.settings.archive == nil { ledger.requestListing() }
         case .objectsReplaced(let objects, let segment):
             ledger.noteObsolete(objects)
             manifest.noteRewritten(segment.baseOffset..<segment.endOffset)
         case .archiveLeft(let objects):
-            ledger.noteObsolete(objects)
+            ledger.noteDeleted(objects)
             ledger.leaveArchive()
             manifest.noteRewritten(0..<Int64.max)
             compactor.cancel()
@@ -237,10 +238,10 @@ enum ArchiveEvent {
     /// The replica has become the leader of a partition that already uses tiered storage.
     case leadershipBegan
     /// Retention or DeleteRecords has removed these objects from the replicated list.
-    case objectsDeleted([ArchivedName])
+    case objectsDeleted(AnyIterator<ArchivedName>)
     case objectsReplaced([ArchivedName], by: ArchivedSegment)
     /// The topic has disabled tiered storage, which has removed these last objects from the list.
-    case archiveLeft([ArchivedName])
+    case archiveLeft(AnyIterator<ArchivedName>)
     /// A download has not found this object.
     case readMissed(ArchivedName)
     case compactionDisabled

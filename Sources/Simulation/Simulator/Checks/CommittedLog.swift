@@ -1,4 +1,5 @@
 import AllFeatures
+import ArchiveFormat
 import ClusterMetadata
 import Coordination
 import Environment
@@ -67,7 +68,8 @@ final class CommittedLog {
             return
         }
         entries.append((entry.position, hash))
-        try extendShadow(entry)
+        // The shadow's work is no part of the node's turn.
+        try ObjectListSteps.$current.withValue(nil) { Result { () throws(SimulationFailure) in try extendShadow(entry) } }.get()
         onCommit?()
     }
 

@@ -29,6 +29,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case archiveCompacted
     /// Small objects in the archive were merged into one.
     case archiveMerged
+    /// A replica was opened from a checkpoint with page files.
+    case pagedCheckpointOpened
     /// A new cluster restored records from the archive of a lost cluster.
     case recordsRestored
     /// A new cluster dropped transactions that had committed after the recovery point.

@@ -38,6 +38,7 @@ extension SimulatedWorld {
         guard !isDeleted(group), let replica = core.replication.replica(group) else { return }
         if let shard = core.gateway.coordinators[group] { return try compare(shard, at: replica.applied, node) }
         if let shard = core.gateway.transactions[group] { return try compare(shard, at: replica.applied, node) }
+        if core.engine.partition(group)?.inspector.isOpenedFromPages == true { saw(.pagedCheckpointOpened) }
         let state = group == .metadata ? core.gateway.controller?.image.encoded : core.engine.partition(group)?.inspector.replicatedState
         if let state { try committed(group).check(state, at: replica.applied, node: node) }
     }

@@ -82,6 +82,7 @@ final class SimulatedWorld {
         profile.hasBitRot = seed % 6 == 3 && lost == nil
         SickDisks.adjust(&profile, isOn: seed % 9 == 5 && mutant == nil && lost == nil)
         if mutant == nil, seed % 4 != 0 { LateReader.adjust(&profile, seed: seed) }
+        if seed % 3 != 0 { profile.limits.recordLog.checkpointPageEntries = 2 }
         if seed % 11 == 2, mutant == nil { profile.edgeCases = EdgeCase.allCases }
         if seed % 8 == 6, mutant == nil { profile.traffic.groups.consumerGroups = ProtocolMix.all(forSeed: seed) }
         adjust(&profile)

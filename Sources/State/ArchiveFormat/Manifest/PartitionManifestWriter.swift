@@ -8,11 +8,14 @@ struct ManifestLayout: Sendable {
     private(set) var parts: [(before: [ArchivedSegment], page: ManifestPage)] = []
     /// The objects after the last page.
     private(set) var rest: [ArchivedSegment] = []
+    /// The offset after the last object; 0 if there is none.
+    let endOffset: Int64
 
     /// - Parameter isUnchanged: gets a page, and as many objects as it has from its first offset on.
     init(
         _ segments: [ArchivedSegment], reusing pages: [ManifestPage], where isUnchanged: (ManifestPage, ArraySlice<ArchivedSegment>) -> Bool
     ) {
+        endOffset = segments.last?.endOffset ?? 0
         var left = segments[...]
         for page in pages {
             let first = left.partitioningIndex { $0.baseOffset >= page.baseOffset }
@@ -22,6 +25,19 @@ struct ManifestLayout: Sendable {
             left = left[objects.endIndex...]
         }
         rest = Array(left)
+    }
+
+    /// Reuses the pages of a head that were neither cut nor rewritten since, and looks at no object within them.
+    init(_ objects: ObjectList, reusingPagesOf head: ManifestHead, end: Int64, rewritten: [Range<Int64>]) {
+        endOffset = objects.last?.endOffset ?? 0
+        var next = objects.baseOffset ?? .max
+        let ends = head.pages.dropFirst().map(\.baseOffset) + [head.tail.first?.baseOffset ?? end]
+        for (page, end) in zip(head.pages, ends) where page.baseOffset >= next && end <= endOffset {
+            guard !rewritten.contains(where: { $0.lowerBound < end && page.baseOffset < $0.upperBound }) else { continue }
+            parts.append((next < page.baseOffset ? objects.objects(from: next).prefix { $0.endOffset <= page.baseOffset } : [], page))
+            next = end
+        }
+        rest = Array(objects.objects(from: next))
     }
 
     var reusedPages: [ManifestPage] { parts.map(\.page) }
@@ -40,6 +56,8 @@ package struct PartitionManifestWriter: Sendable {
         fileprivate let name: String
         fileprivate let head: ManifestHead
         fileprivate let stamp: ManifestFile.Stamp
+        /// The offset after the last object.
+        fileprivate let end: Int64
         /// The pages that the previous version used, and this one does not.
         package let replaced: [String]
         /// What an object of a lower leader epoch has replaced has been kept for long enough.
@@ -49,22 +67,24 @@ package struct PartitionManifestWriter: Sendable {
         package var files: Set<String> { Set(ManifestCopies.names(of: name) + head.pages.map { $0.name(under: name) }) }
         package var ages: ObjectAges { head.ages }
 
+        /// Whether ``files`` has a name, without building all of them.
+        package func uses(_ file: String) -> Bool {
+            if ManifestCopies.names(of: name).contains(file) { return true }
+            guard let base = file.split(separator: "-").dropLast().last.flatMap({ Int64($0) }) else { return false }
+            return head.pages[head.pages.partitioningIndex { $0.baseOffset >= base }...].first?.name(under: name) == file
+        }
+
         /// What has changed since this write. It looks at no object within an unchanged page, and does not retain the list.
-        /// - Parameter rewritten: the offsets of the objects that have replaced others since.
-        package func change(to manifest: PartitionManifest, rewritten: [Range<Int64>]) -> Change {
-            let layout = ManifestLayout(manifest.segments, reusing: head.pages) { page, objects in
-                let offsets = page.baseOffset..<(objects.last?.endOffset ?? page.baseOffset)
-                return !rewritten.contains { $0.overlaps(offsets) }
-            }
-            var summary = manifest
-            summary.segments = []
-            return Change(base: self, manifest: summary, layout: layout)
+        /// - Parameters:
+        ///   - manifest: its own objects are ignored.
+        ///   - rewritten: the offsets of the objects that have replaced others since.
+        package func change(to objects: ObjectList, of manifest: PartitionManifest, rewritten: [Range<Int64>]) -> Change {
+            Change(base: self, manifest: manifest, layout: ManifestLayout(objects, reusingPagesOf: head, end: end, rewritten: rewritten))
         }
     }
 
     package struct Change: Sendable {
         fileprivate let base: Outcome
-        /// Without its objects.
         fileprivate let manifest: PartitionManifest
         let layout: ManifestLayout
     }
@@ -164,7 +184,7 @@ package struct PartitionManifestWriter: Sendable {
         }
         let used = Set(head.pages)
         let replaced = (stored.head?.pages ?? []).filter { !used.contains($0) }.map { $0.name(under: name) }
-        return Outcome(name: name, head: head, stamp: stamp, replaced: replaced, agedEpoch: agedEpoch)
+        return Outcome(name: name, head: head, stamp: stamp, end: layout.endOffset, replaced: replaced, agedEpoch: agedEpoch)
     }
 
     private func inheritedEpoch(in store: any ObjectStore) throws -> Int32 {

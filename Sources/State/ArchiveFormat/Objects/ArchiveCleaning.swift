@@ -31,32 +31,31 @@ package final class ArchiveCleaning: Sendable {
 
     private struct State {
         var cleaner: BatchCleaner
-        var toLearn: ArraySlice<ArchivedSegment>
-        var toClean: ArraySlice<ArchivedSegment>
+        /// Each pass continues with the object that holds its offset.
+        var toLearn: Int64
+        var toClean = Int64.min
+        /// Both passes end with the last object that begins below this offset.
         var end: Int64
         var draft: Draft?
     }
 
+    private let objects: ObjectList
     private let place: ArchivePlace
     private let epoch: Int32
     private let objectBytesMax: Int64
     private let state: Mutex<State>
 
     /// - Parameters:
-    ///   - segments: begin at the archive's start. Every transaction in them must have its marker in the archive.
+    ///   - objects: the partition's archive.
+    ///   - end: the end of the last object to compact. Every transaction up to there must have its marker in the archive.
     ///   - rules: `segmentBytes` is the maximum size of an object.
     ///   - epoch: the epoch of the leader that compacts.
-    package init(
-        _ segments: ArraySlice<ArchivedSegment>, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32
-    ) {
+    package init(_ objects: ObjectList, upTo end: Int64, of place: ArchivePlace, cleanedUpTo: Int64, _ rules: CleaningRules, epoch: Int32) {
+        self.objects = objects
         self.place = place
         self.epoch = epoch
         objectBytesMax = rules.segmentBytes
-        state = Mutex(
-            State(
-                cleaner: BatchCleaner(rules, cleanedUpTo: cleanedUpTo),
-                toLearn: segments.drop { $0.endOffset <= cleanedUpTo },
-                toClean: segments, end: segments.last?.endOffset ?? cleanedUpTo))
+        state = Mutex(State(cleaner: BatchCleaner(rules, cleanedUpTo: cleanedUpTo), toLearn: cleanedUpTo, end: end))
     }
 
     /// Runs the next step. Blocks.
@@ -66,12 +65,14 @@ package final class ArchiveCleaning: Sendable {
     /// - Throws: ``ObjectStoreError``, after which the step can be retried. Any other error ends the compaction.
     package func step(in store: any ObjectStore, _ topic: ArchivedTopic, logStart: Int64, generation: UInt32) throws -> Step {
         try state.withLock { state in
-            state.toLearn = state.toLearn.drop { $0.endOffset <= logStart }
-            state.toClean = state.toClean.drop { $0.endOffset <= logStart }
-            if let segment = state.toLearn.first {
-                try learn(batches(of: segment, in: store), &state)
-            } else if let segment = state.toClean.first, state.draft.map({ fits(segment, behind: $0) }) ?? true {
-                try clean(batches(of: segment, in: store), &state)
+            let end = state.end
+            func next(from offset: Int64) -> ArchivedSegment? {
+                objects.object(holding: max(offset, logStart)).flatMap { $0.baseOffset < end ? $0 : nil }
+            }
+            if let segment = next(from: state.toLearn) {
+                try learn(batches(of: segment, in: store), of: segment, &state)
+            } else if let segment = next(from: state.toClean), state.draft.map({ fits(segment, behind: $0) }) ?? true {
+                try clean(batches(of: segment, in: store), of: segment, &state)
             } else if let draft = state.draft {
                 let step: Step = draft.differs ? .replaces(try send(draft, to: store, topic, generation)) : .goesOn
                 state.draft = nil
@@ -87,14 +88,13 @@ package final class ArchiveCleaning: Sendable {
         try RecordBatch.all(in: ArchiveObject(segment, of: place, in: store).batches)
     }
 
-    private func learn(_ batches: [RecordBatch], _ state: inout State) throws(RecordsError) {
+    private func learn(_ batches: [RecordBatch], of segment: ArchivedSegment, _ state: inout State) throws(RecordsError) {
         state.cleaner.alsoAborted = AbortedRanges(try AbortScanner.spans(in: batches))
-        state.toLearn.removeFirst()
+        state.toLearn = segment.endOffset
         for batch in batches {
             guard let end = try state.cleaner.learn(batch) else { continue }
             state.end = end
-            state.toLearn = []
-            state.toClean = state.toClean.prefix { $0.baseOffset < end }
+            state.toLearn = .max
             return
         }
     }
@@ -105,9 +105,9 @@ package final class ArchiveCleaning: Sendable {
         return (bytes == 0 || bytes + segment.size <= objectBytesMax) && segment.endOffset - draft.offsets.lowerBound <= Int64(UInt32.max)
     }
 
-    private func clean(_ batches: [RecordBatch], _ state: inout State) throws(RecordsError) {
+    private func clean(_ batches: [RecordBatch], of segment: ArchivedSegment, _ state: inout State) throws(RecordsError) {
         state.cleaner.alsoAborted = AbortedRanges(try AbortScanner.spans(in: batches))
-        let segment = state.toClean.removeFirst()
+        state.toClean = segment.endOffset
         var draft = state.draft.take() ?? Draft(offsets: segment.baseOffset..<segment.endOffset)
         draft.differs = draft.offsets.lowerBound < segment.baseOffset
         draft.offsets = draft.offsets.lowerBound..<segment.endOffset

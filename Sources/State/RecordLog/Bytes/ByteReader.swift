@@ -18,6 +18,12 @@ package struct ByteReader {
         self.end = end
     }
 
+    /// For bytes that have no checksum of their own.
+    init(verified bytes: [UInt8]) {
+        self.bytes = bytes
+        end = bytes.count
+    }
+
     /// Bytes not yet read, without the checksum.
     package var left: Int { end - position }
 

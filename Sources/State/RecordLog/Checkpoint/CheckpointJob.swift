@@ -1,10 +1,11 @@
 import Environment
+import NIOCore
 
 /// The blocking part of a checkpoint. ``PartitionLog/beginCheckpoint(applied:ownerState:)`` creates it on the core, a worker thread runs
 /// it, and ``PartitionLog/finishCheckpoint(_:)`` receives the result.
 ///
-/// The job writes the manifest under a temporary name, syncs it and the segments, renames it, and then removes the obsolete files. A crash
-/// at any point leaves either the old or the new manifest, with all the files that it lists.
+/// The job writes the manifest under a temporary name, syncs it with its new pages and the segments, renames it, and then removes the
+/// obsolete files. A crash at any point leaves either the old or the new manifest, with all the files that it lists.
 package struct CheckpointJob: Sendable {
     /// A sync commits all changes that the file system has pending. Jobs that take each step together therefore share these commits.
     private enum Step {
@@ -16,7 +17,11 @@ package struct CheckpointJob: Sendable {
     /// Dirty segment files.
     var files: [DirtySegment] = []
     /// The first step calls it.
-    var encodeManifest: (@Sendable () -> [UInt8])?
+    var encodeManifest: (@Sendable () -> PagedBytes)?
+    var pageFiles = PageFiles()
+    var suspectsPageFiles = false
+    /// See ``RecordLogLimits/checkpointPageEntries``; nil if the manifest must be a single file.
+    var pageEntries: Int?
     /// Segments whose index files must be written. An incomplete index is completed first.
     var unindexed: [SegmentReader] = []
     /// The size of each segment that this checkpoint makes durable.
@@ -32,6 +37,7 @@ package struct CheckpointJob: Sendable {
 
     private var step = Step.writeOut
     private var manifest: [UInt8] = []
+    private var pageUse = PageFiles.Use()
     private var indexed: [SegmentReader] = []
     /// Why the disk could not take the temporary manifest.
     private var shortage: DiskError?
@@ -61,12 +67,14 @@ package struct CheckpointJob: Sendable {
         do throws(DiskError) {
             switch step {
             case .writeOut:
-                if let encode = encodeManifest.take() { manifest = encode() }
+                if suspectsPageFiles { pageFiles.suspectAll() }
+                if let encode = encodeManifest.take() { try writePages(of: encode()) }
                 for file in files { try file.writeOut() }
                 try writeTemporaryManifest()
                 step = .sync
             case .sync:
                 for file in files { try file.sync() }
+                try pageFiles.sync(pageUse, in: directory, on: disk)
                 try writeIndexes()
                 if shortage == nil { try disk.open(temporaryPath, .readWrite).sync() }
                 step = .rename
@@ -81,7 +89,16 @@ package struct CheckpointJob: Sendable {
             }
             return nil
         } catch {
-            return CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, indexed: indexed, failure: error)
+            return CheckpointResult(
+                applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, pageFiles: pageFiles, indexed: indexed, failure: error)
+        }
+    }
+
+    private mutating func writePages(of content: PagedBytes) throws(DiskError) {
+        if let pageEntries, !content.parts.isEmpty {
+            manifest = Manifest.file(withPages: try pageFiles.write(content, tableEntries: pageEntries, &pageUse, in: directory, on: disk))
+        } else {
+            manifest = Manifest.file(content.joined)
         }
     }
 
@@ -120,12 +137,14 @@ package struct CheckpointJob: Sendable {
     }
 
     private func removeObsolete() -> CheckpointResult {
-        var result = CheckpointResult(applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, indexed: indexed, isDurable: true)
+        var result = CheckpointResult(
+            applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, pageFiles: pageFiles, indexed: indexed, isDurable: true)
         do throws(DiskError) {
             for segment in obsolete {
                 for name in SegmentFiles.all(segment) { try disk.removeIfThere("\(directory)/\(name)") }
                 result.removed.append(segment)
             }
+            try result.pageFiles.removeAll(outside: pageUse, in: directory, on: disk)
         } catch {
             result.failure = error
         }

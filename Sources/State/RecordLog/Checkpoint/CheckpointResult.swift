@@ -6,6 +6,7 @@ package struct CheckpointResult: Sendable {
     package let applied: AppliedPosition
     let cleanedUpTo: Int64
     let sizes: [(segment: SegmentID, size: Int64)]
+    var pageFiles: PageFiles
     /// Segments whose indexes were written.
     var indexed: [SegmentReader] = []
     var removed: [SegmentID] = []

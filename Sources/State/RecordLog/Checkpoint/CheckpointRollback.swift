@@ -35,6 +35,7 @@ struct CheckpointRollback {
     func removeLeftovers(_ names: [String]) throws(RecordLogError) {
         var kept: Set<String> = [SegmentFiles.manifest]
         for segment in log.segments { kept.formUnion(SegmentFiles.all(segment.id)) }
+        kept.formUnion(log.pageFiles.names)
         kept.formUnion(log.reservations?.kept.map(SegmentFiles.log) ?? [])
         for name in names where SegmentFiles.isOurs(name) && !kept.contains(name) {
             try onDisk { () throws(DiskError) in try log.disk.remove(log.path(name)) }

@@ -1,4 +1,5 @@
 import Environment
+import NIOCore
 
 /// The manifest file, big-endian:
 ///
@@ -8,71 +9,113 @@ import Environment
 ///     ownerState: count 4, bytes | CRC-32C of all preceding bytes 4
 ///
 /// A log with offset gaps uses version 2, which adds cleanedUpTo 8 after endOffset, and generation 4 after each segment's baseOffset.
+///
+/// A manifest with pages uses version 3, from `FeatureLevel.checkpointPages` on. Between its first 8 bytes and its checksum are the items
+/// of ``PageFiles``. Joined, they are a manifest of version 1 or 2 without its checksum.
 extension Manifest {
     private static let magic: UInt32 = 0x4D4D_414E
-    private static let versions: ClosedRange<UInt16> = 1...2
+    private static let pagedVersion: UInt16 = 3
 
-    func encoded() -> [UInt8] {
-        var writer = LogByteWriter(
-            capacity: 64 + segments.count * 48 + epochs.entries.count * 12 + marks.entries.count * 24 + ownerState.count)
-        writer.write(Self.magic)
-        writer.write(UInt16(hasHoles ? 2 : 1))
-        writer.write(UInt16(0))
-        writer.write(applied.index)
-        writer.write(applied.term)
-        writer.write(startOffset)
-        writer.write(endOffset)
-        if hasHoles { writer.write(cleanedUpTo) }
-        writer.write(UInt32(segments.count))
-        for segment in segments {
-            writer.write(segment.id.baseOffset)
-            if hasHoles { writer.write(segment.id.generation) }
-            writer.write(segment.endOffset)
-            writer.write(segment.size)
-            writer.write(segment.firstTimestamp)
-            writer.write(segment.maxTimestamp)
-            writer.write(segment.maxTimestampOffset)
-        }
-        writer.write(UInt32(epochs.entries.count))
-        for entry in epochs.entries {
-            writer.write(entry.epoch)
-            writer.write(entry.startOffset)
-        }
-        writer.write(UInt32(marks.entries.count))
-        for mark in marks.entries {
-            writer.write(mark.endOffset)
-            writer.write(mark.applied.index)
-            writer.write(mark.applied.term)
-        }
-        writer.write(UInt32(ownerState.count))
-        writer.write(ownerState)
+    func encoded() -> [UInt8] { Self.file(content(after: [], ownerState: PagedBytes(ByteBuffer(bytes: ownerState))).joined) }
+
+    /// The manifest without its checksum.
+    /// - Parameters:
+    ///   - pages: the log's segments before ``segments``.
+    ///   - ownerState: takes the place of the manifest's own.
+    func content(after pages: [SegmentPages.Page], ownerState: PagedBytes) -> PagedBytes {
+        var bytes = PagedBytes()
+        bytes.rest.writeMultipleIntegers(Self.magic, UInt16(hasHoles ? 2 : 1), UInt16(0), applied.index, applied.term)
+        bytes.rest.writeMultipleIntegers(startOffset, endOffset)
+        if hasHoles { bytes.rest.writeInteger(cleanedUpTo) }
+        bytes.rest.writeInteger(UInt32(pages.reduce(segments.count) { $0 + $1.count }))
+        for page in pages { bytes.append(page.stored) }
+        for segment in segments { segment.encode(into: &bytes.rest, hasHoles: hasHoles) }
+        bytes.rest.writeInteger(UInt32(epochs.entries.count))
+        for entry in epochs.entries { bytes.rest.writeMultipleIntegers(entry.epoch, entry.startOffset) }
+        bytes.rest.writeInteger(UInt32(marks.entries.count))
+        for mark in marks.entries { bytes.rest.writeMultipleIntegers(mark.endOffset, mark.applied.index, mark.applied.term) }
+        bytes.rest.writeInteger(UInt32(ownerState.count))
+        bytes.append(contentsOf: ownerState)
+        return bytes
+    }
+
+    /// Adds the checksum.
+    static func file(_ content: ByteBuffer) -> [UInt8] {
+        var writer = LogByteWriter(capacity: content.readableBytes + 4)
+        content.withUnsafeReadableBytes { writer.write($0) }
         return writer.finishedWithChecksum()
+    }
+
+    static func file(withPages items: ByteBuffer) -> [UInt8] {
+        var content = ByteBuffer()
+        content.writeMultipleIntegers(magic, pagedVersion, UInt16(0))
+        content.writeImmutableBuffer(items)
+        return file(content)
     }
 
     /// A larger manifest is treated as corrupt.
     private static let fileBytesMax = 1 << 30
 
-    init(readingFrom disk: any Disk, directory: String) throws(RecordLogError) {
-        let path = "\(directory)/\(SegmentFiles.manifest)"
-        guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: Self.fileBytesMax) }) else {
-            throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
-        }
-        try self.init(decoding: bytes, file: path)
+    /// Blocks.
+    /// - Returns: also the pages that the manifest uses.
+    static func read(from disk: any Disk, directory: String) throws(RecordLogError) -> (Manifest, pages: Set<CheckpointPage.ID>) {
+        try decode(readFile(on: disk, directory: directory), on: disk, directory: directory)
     }
 
+    /// Blocks. A checkpoint may run at the same time.
+    static func verify(on disk: any Disk, directory: String) throws(RecordLogError) {
+        let bytes = try readFile(on: disk, directory: directory)
+        do throws(RecordLogError) {
+            _ = try decode(bytes, on: disk, directory: directory)
+        } catch {
+            // A checkpoint removes the pages that its manifest no longer uses.
+            if try readFile(on: disk, directory: directory) == bytes { throw error }
+        }
+    }
+
+    private static func readFile(on disk: any Disk, directory: String) throws(RecordLogError) -> [UInt8] {
+        let path = "\(directory)/\(SegmentFiles.manifest)"
+        guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: fileBytesMax) }) else {
+            throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
+        }
+        return bytes
+    }
+
+    private static func decode(
+        _ bytes: [UInt8], on disk: any Disk, directory: String
+    ) throws(RecordLogError) -> (Manifest, pages: Set<CheckpointPage.ID>) {
+        let file = "\(directory)/\(SegmentFiles.manifest)"
+        let reader = try checked(bytes, file: file)
+        var rest = reader
+        guard try version(&rest, upTo: pagedVersion, file: file) == pagedVersion else { return (try Manifest(reader, file: file), []) }
+        var pages = PageFiles.Reader(disk: disk, directory: directory, bytesMax: fileBytesMax)
+        try pages.read(ByteBuffer(bytes: rest.readBytes(rest.left) ?? []), of: file)
+        return (try Manifest(ByteReader(verified: pages.content), file: file), pages.used)
+    }
+
+    /// Decodes a manifest without pages.
     /// - Throws: if the manifest is corrupt, has an unknown version, or is inconsistent.
-    init(decoding bytes: [UInt8], file: String) throws(RecordLogError) {
-        guard var reader = ByteReader(checksummed: bytes) else { throw .manifestCorrupt(file: file, reason: "its checksum does not match") }
-        guard reader.read(UInt32.self) == Self.magic, let version = reader.read(UInt16.self), reader.read(UInt16.self) != nil else {
+    init(decoding bytes: [UInt8], file: String) throws(RecordLogError) { try self.init(Self.checked(bytes, file: file), file: file) }
+
+    private static func checked(_ bytes: [UInt8], file: String) throws(RecordLogError) -> ByteReader {
+        guard let reader = ByteReader(checksummed: bytes) else { throw .manifestCorrupt(file: file, reason: "its checksum does not match") }
+        return reader
+    }
+
+    private static func version(_ reader: inout ByteReader, upTo newest: UInt16, file: String) throws(RecordLogError) -> UInt16 {
+        guard reader.read(UInt32.self) == magic, let version = reader.read(UInt16.self), reader.read(UInt16.self) != nil else {
             throw .manifestCorrupt(file: file, reason: "it is not a manifest")
         }
-        guard Self.versions.contains(version) else {
+        guard (1...newest).contains(version) else {
             throw .manifestUnsupported(
-                file: file,
-                reason:
-                    "it has format version \(version), but this version of Martlet supports only versions up to \(Self.versions.upperBound)"
-            )
+                file: file, reason: "it has format version \(version), but this version of Martlet supports only versions up to \(newest)")
         }
+        return version
+    }
+
+    private init(_ reader: ByteReader, file: String) throws(RecordLogError) {
+        var reader = reader
+        let version = try Self.version(&reader, upTo: Self.pagedVersion - 1, file: file)
         guard let manifest = Manifest(&reader, hasHoles: version >= 2), reader.left == 0 else {
             throw .manifestCorrupt(file: file, reason: "its fields contradict each other")
         }
@@ -141,5 +184,13 @@ extension Manifest {
             marks.append(AppliedMarks.Mark(endOffset: end, applied: AppliedPosition(index: index, term: term)))
         }
         return AppliedMarks(marks)
+    }
+}
+
+extension Manifest.SegmentEntry {
+    func encode(into buffer: inout ByteBuffer, hasHoles: Bool) {
+        buffer.writeInteger(id.baseOffset)
+        if hasHoles { buffer.writeInteger(id.generation) }
+        buffer.writeMultipleIntegers(endOffset, size, firstTimestamp, maxTimestamp, maxTimestampOffset)
     }
 }

@@ -1,3 +1,4 @@
+import Algorithms
 import Environment
 package import NIOCore
 
@@ -10,12 +11,13 @@ extension PartitionLog {
     /// - Precondition: no other checkpoint of this log is in progress.
     /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
     package func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
-        try beginCheckpoint(applied: applied) { ownerState }
+        try beginCheckpoint(applied: applied, usesPages: false) { PagedBytes(ownerState) }
     }
 
     /// Like ``beginCheckpoint(applied:ownerState:)``, but the job encodes the owner's state, so that a large one does not delay the core.
+    /// - Parameter usesPages: whether the cluster has reached `FeatureLevel.checkpointPages`.
     package func beginCheckpoint(
-        applied: AppliedPosition, encodeOwnerState: @escaping @Sendable () -> ByteBuffer
+        applied: AppliedPosition, usesPages: Bool, encodeOwnerState: @escaping @Sendable () -> PagedBytes
     ) throws(RecordLogError) -> CheckpointJob {
         invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
@@ -25,7 +27,8 @@ extension PartitionLog {
         var job = CheckpointJob(
             disk: disk, directory: directory, applied: applied, cleanedUpTo: cleanedUpTo, isFirst: !isDirectoryDurable,
             reserve: manifestReserve)
-        for segment in segments {
+        fillSegmentPages()
+        for segment in awakeSegments {
             if segment.isDirty { job.files.append(try DirtySegment(segment, of: self)) }
             job.sizes.append((segment.id, segment.size))
             // Skip a clean segment whose index is not loaded: it has an index file already, or is not being read.
@@ -35,10 +38,11 @@ extension PartitionLog {
         }
         WritePlanner(self).abandonPassedFiles()
         job.obsolete = obsolete
-        job.encodeManifest = { [captured = manifest(applied: applied, ownerState: ByteBuffer())] in
-            var manifest = captured
-            manifest.ownerState = Array(encodeOwnerState().readableBytesView)
-            return manifest.encoded()
+        job.pageFiles = pageFiles
+        job.suspectsPageFiles = exchange(&suspectsPageFiles, with: false)
+        job.pageEntries = usesPages ? configuration.limits.checkpointPageEntries : nil
+        job.encodeManifest = { [recent = manifest(of: recentSegments, applied: applied), pages = segmentPages.pages] in
+            recent.content(after: pages, ownerState: encodeOwnerState())
         }
         checkpointInFlight = true
         return job
@@ -48,6 +52,7 @@ extension PartitionLog {
     package func finishCheckpoint(_ result: CheckpointResult) {
         invariant(checkpointInFlight, "a checkpoint must begin before it finishes")
         checkpointInFlight = false
+        pageFiles = result.pageFiles
         for reader in result.indexed {
             adopt(reader)
             segment(reader.id)?.indexFileCovers = reader.size
@@ -62,14 +67,21 @@ extension PartitionLog {
         checkpointed = result.applied
         durablyCleanedUpTo = result.cleanedUpTo
         for (id, size) in result.sizes { segment(id)?.durableSize = size }
-        if !result.removed.isEmpty { obsolete.removeAll(where: result.removed.contains) }
+        // The job removes them in order, and later ones are appended.
+        obsolete.removeFirst(result.removed.count)
+        settleSegments()
     }
 
     /// The manifest that a checkpoint would write now.
     func manifest(applied: AppliedPosition, ownerState: ByteBuffer) -> Manifest {
+        var manifest = manifest(of: segments[...], applied: applied)
+        manifest.ownerState = Array(ownerState.readableBytesView)
+        return manifest
+    }
+
+    private func manifest(of segments: ArraySlice<Segment>, applied: AppliedPosition) -> Manifest {
         Manifest(
-            applied: applied, startOffset: startOffset, endOffset: endOffset,
-            segments: segments.map(Manifest.SegmentEntry.init),
-            epochs: epochs, marks: marks, ownerState: Array(ownerState.readableBytesView), cleanedUpTo: cleanedUpTo, hasHoles: hasHoles)
+            applied: applied, startOffset: startOffset, endOffset: endOffset, segments: segments.map(Manifest.SegmentEntry.init),
+            epochs: epochs, marks: marks, ownerState: [], cleanedUpTo: cleanedUpTo, hasHoles: hasHoles)
     }
 }

@@ -102,7 +102,7 @@ extension PartitionLog {
             segment.mayHaveIndexFile = false
             next = [segment]
         }
-        segments.replaceSubrange(place, with: next)
+        replaceSegments(place, with: next)
         if let segment = next.first { releaseAllBut(segment) }
         // The tail cache would still serve the removed records.
         tail.removeBelow(end)

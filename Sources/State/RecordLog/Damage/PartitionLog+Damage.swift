@@ -1,13 +1,14 @@
+import Algorithms
 import Environment
 
 extension PartitionLog {
     /// The known damage, oldest segment first. Within a segment the most recently found comes last.
-    package var damage: [SegmentDamage] { segments.flatMap(\.damage) }
+    package var damage: [SegmentDamage] { isDamaged ? segments.flatMap(\.damage) : [] }
 
     /// The most recently found damage of each damaged segment.
-    package var newestDamage: [SegmentDamage] { segments.compactMap(\.damage.last) }
+    package var newestDamage: [SegmentDamage] { isDamaged ? segments.compactMap(\.damage.last) : [] }
 
-    package var isDamaged: Bool { segments.contains { !$0.damage.isEmpty } }
+    package var isDamaged: Bool { awakeSegments.contains { !$0.damage.isEmpty } }
 
     /// Records the damage that an error reveals.
     /// - Returns: false if the error says nothing about a current segment of this log.
@@ -39,6 +40,7 @@ extension PartitionLog {
         }
         // A repair needs a segment that no longer grows.
         segment.isClosed = true
+        wake(segment)
         var found = SegmentDamage(segment: segment.id, offsets: offsets, cause: error.description)
         let known = segment.damage.firstIndex { $0.offsets.lowerBound == offsets.lowerBound }
         if let known { found = segment.damage.remove(at: known) }

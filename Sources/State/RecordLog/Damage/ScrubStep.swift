@@ -80,6 +80,7 @@ extension PartitionLog {
         guard let segment = segment(step.reader.id) else { return nil }
         if step.hasRemovedIndex { segment.forgetIndexFile() }
         guard let failure = step.failure else { return nil }
+        wake(segment)
         if segment.index == nil, let index = step.reader.index { segment.index = index }
         return noteDamage(failure) ? nil : failure
     }
@@ -87,12 +88,13 @@ extension PartitionLog {
     /// A check of the manifest file, to run on the thread that writes checkpoints; nil if no manifest has been written yet.
     package var manifestCheck: (@Sendable () throws(RecordLogError) -> Void)? {
         guard hasManifest else { return nil }
-        return { [disk, directory] () throws(RecordLogError) in _ = try Manifest(readingFrom: disk, directory: directory) }
+        return { [disk, directory] () throws(RecordLogError) in try Manifest.verify(on: disk, directory: directory) }
     }
 
     /// The manifest is damaged or missing. The next checkpoint writes it again, and creates the directory if that is gone too.
     package func noteManifestLost() {
         hasDirectory = false
         isDirectoryDurable = false
+        suspectsPageFiles = true
     }
 }

@@ -47,6 +47,8 @@ extension PartitionLog {
     package func finishInstall(_ result: InstallResult, _ snapshot: LogSnapshot, of stage: PartitionLog) {
         invariant(result.isDurable, "an installed snapshot must be durable")
         let gone = segments.filter(snapshot.drops).map(\.id)
+        forgetSegmentPages()
+        stage.forgetSegmentPages()
         segments.removeAll(where: snapshot.drops)
         segments.last?.preserveInheritedBytes()
         for segment in stage.segments {
@@ -65,7 +67,8 @@ extension PartitionLog {
         endOffset = snapshot.endOffset
         epochs = snapshot.epochs
         epochs.removeBelow(snapshot.epochStart)
-        obsolete = (obsolete + gone).filter { !result.removed.contains($0) }
+        obsolete += gone
+        obsolete.removeAll(where: Set(result.removed).contains)
         reservations?.next = nil
         tail = TailCache()
         cursors = ReadCursors()

@@ -13,7 +13,23 @@ package enum LogInvariants {
                 log.reservations?[segment.id].overlaps(below: segment.size) != true, "no write may be planned over committed batches")
             end = segment.endOffset
         }
+        checkPages(of: log, &audit)
         audit.check(end <= log.endOffset, "no segment may end past the log end offset")
         audit.check(EpochTable(log.epochs.entries) != nil, "leader epochs and their start offsets must ascend")
+    }
+
+    private static func checkPages(of log: PartitionLog, _ audit: inout InvariantAudit) {
+        var rest = log.segments[...]
+        for page in log.segmentPages.pages {
+            let part = rest.prefix(page.count)
+            rest = rest.dropFirst(page.count)
+            audit.check(
+                !rest.isEmpty && part.last?.endOffset == page.endOffset && part.reduce(0) { $0 + $1.size } == page.size,
+                "a page must sum up its segments, and must not have the active one")
+            audit.check(
+                part.allSatisfy { $0.isAwake || !$0.isDirty && $0.damage.isEmpty && $0.file == nil && $0.index == nil },
+                "a segment that needs attention must be awake")
+        }
+        audit.check(rest.startIndex == log.segmentPages.count, "the pages must count their segments")
     }
 }

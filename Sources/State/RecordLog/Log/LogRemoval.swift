@@ -17,7 +17,7 @@ package enum LogRemoval {
         try log.disk.syncDirectory(log.directory)
         // A failed append may have created the next segment.
         let segments = log.segments.map(\.id) + log.obsolete + (log.reservations?.kept ?? []) + [SegmentID(baseOffset: log.endOffset)]
-        for name in segments.flatMap({ SegmentFiles.all($0) }) + [SegmentFiles.manifestTemporary] {
+        for name in segments.flatMap({ SegmentFiles.all($0) }) + log.pageFiles.names + [SegmentFiles.manifestTemporary] {
             try log.disk.removeIfThere(log.path(name))
         }
         try log.disk.remove(log.directory)

@@ -38,10 +38,11 @@ extension PartitionLog {
             try CheckpointRollback(log, keeping: referenced).removeLeftovers(names)
             return Opened(log: log, applied: .none, ownerState: ByteBuffer())
         }
-        let manifest = try Manifest(readingFrom: disk, directory: directory)
+        let (manifest, pages) = try Manifest.read(from: disk, directory: directory)
         let needs = manifest.applied.index + 1
         if replayableFrom > needs { throw .notReplayable(directory: directory, needs: needs, journalBegins: replayableFrom) }
         log.adopt(manifest)
+        log.pageFiles = PageFiles(among: names, used: pages)
         let rollback = CheckpointRollback(log, keeping: referenced)
         try rollback.checkSegments(toleratesDamage: toleratesDamage)
         try rollback.removeLeftovers(names)
@@ -86,6 +87,7 @@ extension PartitionLog {
         // `durablyCleanedUpTo` stays 0: the manifest's rename may not be durable yet, so an older manifest could reappear.
         hasHoles = manifest.hasHoles
         segments = manifest.segments.map { Segment($0) }
+        fillSegmentPages()
     }
 }
 

@@ -67,12 +67,25 @@ extension PartitionLog {
             var maxTimestamp: Int64
             /// Compaction has left no record in it, and so no timestamp.
             var isEmpty: Bool
+            /// Only for a page: returns the spans that it sums up.
+            var parts: (() -> [Span])?
 
             package init(endOffset: Int64, size: Int64, maxTimestamp: Int64, isEmpty: Bool = false) {
                 self.endOffset = endOffset
                 self.size = size
                 self.maxTimestamp = maxTimestamp
                 self.isEmpty = isEmpty
+            }
+
+            /// A page of segments or objects. Retention looks at its parts only if it may have to keep one.
+            /// - Parameter maxTimestamp: -1 unless each part has a timestamp.
+            package init(endOffset: Int64, size: Int64, maxTimestamp: Int64, parts: @escaping () -> [Span]) {
+                self.init(endOffset: endOffset, size: size, maxTimestamp: maxTimestamp)
+                self.parts = parts
+            }
+
+            fileprivate init(_ segment: Segment) {
+                self.init(endOffset: segment.endOffset, size: segment.size, maxTimestamp: segment.maxTimestamp)
             }
         }
 
@@ -88,23 +101,44 @@ extension PartitionLog {
         }
 
         /// The end of the last span that is to be deleted; nil if all stay.
-        /// - Parameter spans: a whole log, oldest first.
-        package func deletedEnd(of spans: some Collection<Span>, at now: WallTime) -> Int64? {
-            var excess = bytes.map { spans.reduce(0) { $0 + $1.size } - max(0, $0) } ?? 0
+        /// - Parameters:
+        ///   - spans: a whole log, oldest first. None is looked at after the first that stays.
+        ///   - size: of all spans.
+        fileprivate func deletedEnd(of spans: some Sequence<Span>, size: Int64, at now: WallTime) -> Int64? {
+            var excess = bytes.map { size - max(0, $0) } ?? 0
             var end: Int64?
             var previous = Verdict.deleted
-            for span in spans {
-                guard previous != .kept, span.endOffset <= endMax else { break }
-                if bytes != nil, excess >= span.size {
+            func visit(_ span: Span) {
+                if span.endOffset > endMax {
+                    previous = .kept
+                } else if bytes != nil, excess >= span.size {
                     previous = .deleted
+                } else if span.parts != nil {
+                    previous = hasExpired(page: span, at: now) ? .deleted : .kept
                 } else if !span.isEmpty || time == nil {
                     previous = judge(span, at: now)
                 }
                 // A span without records shares the verdict on the one before. It would otherwise block the deletion of all later ones.
                 if previous == .deleted { end = span.endOffset }
-                excess -= span.size
+                if previous != .kept { excess -= span.size }
+            }
+            for span in spans {
+                let before = previous
+                visit(span)
+                if previous == .kept, let parts = span.parts {
+                    previous = before
+                    for part in parts() where previous != .kept { visit(part) }
+                }
+                if previous == .kept { break }
             }
             return end
+        }
+
+        /// Whether each part has expired, whichever clock has stamped it.
+        private func hasExpired(page: Span, at now: WallTime) -> Bool {
+            var latest = page
+            latest.maxTimestamp = corrections.latestActualTime(upTo: page.maxTimestamp)
+            return page.maxTimestamp >= 0 && judge(latest, at: now) == .deleted
         }
 
         /// Judges a span by the retention time.
@@ -120,16 +154,28 @@ extension PartitionLog {
     /// The log start offset that `retention.ms` and `retention.bytes` call for now. The caller logs it, and then applies it with
     /// ``advanceLogStart(to:)``. As in Kafka, whole segments are deleted, oldest first, including the active one.
     ///
-    /// - Parameter archived: the objects that precede the local segments. They count as a part of the log.
+    /// - Parameters:
+    ///   - archived: the objects that precede the local segments. They count as a part of the log.
+    ///   - archivedBytes: their size.
     /// - Returns: nil if there is nothing to delete.
-    package func retentionCandidate(at now: WallTime, _ retention: Retention, after archived: [Retention.Span] = []) -> Int64? {
-        let local = segments.lazy.map { Retention.Span(endOffset: $0.endOffset, size: $0.size, maxTimestamp: $0.maxTimestamp) }
-        guard let end = retention.deletedEnd(of: chain(archived, local), at: now) else { return nil }
-        return end > startOffset || !archived.isEmpty ? end : nil
+    package func retentionCandidate(
+        at now: WallTime, _ retention: Retention, after archived: some Sequence<Retention.Span> = [], of archivedBytes: Int64 = 0
+    ) -> Int64? {
+        let pages = segmentPages.pages.lazy.map { page in
+            Retention.Span(endOffset: page.endOffset, size: page.size, maxTimestamp: page.untimedEnd == nil ? page.maxTimestamp : -1) {
+                let end = self.segments.partitioningIndex { $0.endOffset > page.endOffset }
+                return self.segments[end - page.count..<end].map { Retention.Span($0) }
+            }
+        }
+        let spans = chain(archived, chain(pages, recentSegments.lazy.map { Retention.Span($0) }))
+        guard let end = retention.deletedEnd(of: spans, size: archivedBytes + byteCount, at: now) else { return nil }
+        return end > startOffset || archivedBytes > 0 ? end : nil
     }
 
     /// The end offset of the last segment without any timestamp; nil if there is no such segment.
-    package var untimedEnd: Int64? { segments.last { $0.maxTimestamp < 0 }?.endOffset }
+    package var untimedEnd: Int64? {
+        recentSegments.last { $0.maxTimestamp < 0 }?.endOffset ?? segmentPages.pages.last { $0.untimedEnd != nil }?.untimedEnd
+    }
 
     /// Rolls an active segment without timestamps if it is older than `segment.ms`. Other segments roll by their timestamps.
     /// - Parameter arrival: see ``Retention/arrival``.
@@ -142,7 +188,14 @@ extension PartitionLog {
         let count = segments.firstIndex { !gone($0) } ?? segments.count
         guard count > 0 else { return }
         obsolete += segments[..<count].map(\.id)
-        segments.removeFirst(count)
+        replaceSegments(0..<count, with: [])
         if segments.isEmpty { tail = TailCache() }
+    }
+}
+
+extension ClockCorrections {
+    /// No timestamp up to this one has a later actual time.
+    package func latestActualTime(upTo milliseconds: Int64) -> Int64 {
+        periods.reduce(milliseconds) { $1.first <= milliseconds ? max($0, min(milliseconds, $1.last) + $1.lag) : $0 }
     }
 }

@@ -1,3 +1,4 @@
+import Algorithms
 package import Environment
 import KafkaProtocol
 
@@ -21,6 +22,8 @@ package final class PartitionLog {
     package let directory: String
     /// In offset order. The last one is the active segment. Empty while the log has no records.
     var segments: [Segment] = []
+    /// Anything but an append must change ``segments`` through ``replaceSegments(_:with:)``, or call ``forgetSegmentPages()``.
+    var segmentPages = SegmentPages()
 
     /// The first offset that can be read.
     package internal(set) var startOffset: Int64 = 0
@@ -42,6 +45,9 @@ package final class PartitionLog {
     /// Segments that have left the log. Their files are removed once a checkpoint without them is durable.
     var obsolete: [SegmentID] = []
     var checkpointInFlight = false
+    var pageFiles = PageFiles()
+    /// The next checkpoint verifies the page files.
+    var suspectsPageFiles = false
     /// Nil unless batches may have bypassed the journal since the last checkpoint.
     var reservations: Reservations?
 
@@ -71,8 +77,8 @@ package final class PartitionLog {
 
     /// The total size of all segments.
     package var byteCount: Int64 {
-        var sum: Int64 = 0
-        for segment in segments { sum += segment.size }
+        var sum = segmentPages.size
+        for segment in recentSegments { sum += segment.size }
         return sum
     }
 
@@ -89,9 +95,11 @@ package final class PartitionLog {
     /// Bytes appended since the last checkpoint.
     package var uncheckpointedBytes: Int64 {
         var sum: Int64 = 0
-        for segment in segments { sum += segment.size - segment.durableSize }
+        for segment in awakeSegments { sum += segment.size - segment.durableSize }
         return sum
     }
+
+    package var hasPageFiles: Bool { !pageFiles.isEmpty }
 
     /// Files that the next checkpoint will delete.
     package var obsoleteFileCount: Int { obsolete.count }
@@ -104,7 +112,7 @@ package final class PartitionLog {
 
     /// Closes the files and drops the indexes that no append or checkpoint needs. They are reloaded on demand.
     package func releaseIdle() {
-        for segment in segments where !segment.isDirty { segment.release() }
+        for segment in awakeSegments where !segment.isDirty { segment.release() }
         cursors = ReadCursors()
     }
 
@@ -121,6 +129,7 @@ package final class PartitionLog {
         let path = path(SegmentFiles.log(segment.id))
         let file = try onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
         segment.keep(file, in: openSegments)
+        wake(segment)
         if segment !== segments.last { releaseAllBut(segment) }
         return file
     }
@@ -128,7 +137,7 @@ package final class PartitionLog {
     /// Limits the number of open sealed segments. A few are enough, because consumers of old data read them in sequence.
     func releaseAllBut(_ kept: Segment) {
         var open = 0
-        for segment in segments.reversed() where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {
+        for segment in awakeSegments.reversed() where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {
             open += 1
             if open >= Segment.sealedFilesOpenMax { segment.release() }
         }

@@ -21,6 +21,7 @@ extension PartitionLog {
     /// Keeps the file and the index that a reader has loaded, and records the damage that it found, if the segment still exists.
     func adopt(_ reader: SegmentReader) {
         guard let segment = segment(reader.id) else { return }
+        wake(segment)
         if segment.file == nil, let file = reader.file {
             segment.keep(file, in: openSegments)
             if segment !== segments.last { releaseAllBut(segment) }

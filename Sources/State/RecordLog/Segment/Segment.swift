@@ -26,6 +26,8 @@ final class Segment {
     var isInRing = false
     /// Whether a batch was appended since ``OpenSegments`` last passed the segment.
     var wasWritten = false
+    /// Whether the segment is in a page, and among the ``PartitionLog/awakeSegments``.
+    var isAwake = false
     /// Loaded on demand. It may not cover the latest appends.
     var index: SegmentIndex?
     /// Bytes of the segment that the index file is known to cover.

@@ -13,6 +13,7 @@ enum SegmentFiles {
     static let logSuffix = ".log"
     static let indexSuffix = ".index"
     static let abortIndexSuffix = ".txnindex"
+    static let pageSuffix = ".page"
 
     /// `00000000000000000042.log`, as in Kafka, so that names sort by offset. Generation 3 is `00000000000000000042.3.log`.
     static func log(_ segment: SegmentID) -> String { name(segment) + logSuffix }
@@ -25,6 +26,20 @@ enum SegmentFiles {
         guard let base = parts.first.flatMap({ Int64($0) }), let generation = parts.count > 1 ? UInt32(parts[1]) : 0 else { return nil }
         let id = SegmentID(baseOffset: base, generation: generation)
         return log(id) == name ? id : nil
+    }
+
+    /// `manifest.8d2f0c11a07be3a4-1c9e04f2.page`.
+    static func page(_ id: CheckpointPage.ID) -> String {
+        "\(manifest).\(String(id.hash, radix: 16))-\(String(id.checksum, radix: 16))\(pageSuffix)"
+    }
+
+    /// The inverse of ``page(_:)``; nil for any other name.
+    static func id(ofPage name: String) -> CheckpointPage.ID? {
+        guard name.hasSuffix(pageSuffix) else { return nil }
+        let parts = name.dropFirst(manifest.count + 1).dropLast(pageSuffix.count).split(separator: "-")
+        guard parts.count == 2, let hash = UInt64(parts[0], radix: 16), let checksum = UInt32(parts[1], radix: 16) else { return nil }
+        let id = CheckpointPage.ID(hash: hash, checksum: checksum)
+        return page(id) == name ? id : nil
     }
 
     /// The files that are derived from a segment's batches.
@@ -41,6 +56,7 @@ enum SegmentFiles {
 
     /// Whether this module creates files with such a name.
     static func isOurs(_ name: String) -> Bool {
-        name == manifest || name == manifestTemporary || [logSuffix, indexSuffix, abortIndexSuffix].contains(where: name.hasSuffix)
+        name == manifest || name == manifestTemporary
+            || [logSuffix, indexSuffix, abortIndexSuffix, pageSuffix, pageSuffix + ".tmp"].contains(where: name.hasSuffix)
     }
 }

@@ -1,6 +1,7 @@
 package import Environment
 package import KafkaRecords
 package import NIOCore
+import RecordLog
 
 /// The replicated state of a partition besides its records, with one section for each part. The log's manifest has the offsets and the
 /// epochs.
@@ -59,23 +60,27 @@ extension PartitionImage {
     private static let versions = FormatVersions(
         since: FeatureLevel.first, FeatureLevel.compaction, FeatureLevel.transactions, FeatureLevel.archive, FeatureLevel.compactedArchive,
         FeatureLevel.abortIndex, FeatureLevel.namedMarkers, FeatureLevel.shareGroups, FeatureLevel.mirrors,
-        FeatureLevel.publishingPositions, FeatureLevel.coordinatorEpochs)
+        FeatureLevel.publishingPositions, FeatureLevel.coordinatorEpochs, FeatureLevel.checkpointPages)
 
-    /// Writes the format version, and then each section. The same image always gives the same bytes.
+    /// Writes the format version, and then each section. Equal images give the same bytes, unless they have pages.
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
-    package func encoded(at level: FeatureLevel) -> ByteBuffer {
+    package func encoded(at level: FeatureLevel) -> ByteBuffer { encodedInPages(at: level).joined }
+
+    func encodedInPages(at level: FeatureLevel) -> PagedBytes {
         let level = formatLevel(inClusterAt: level)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
         producers.encode(into: &buffer, at: level, with: arrivals)
         transactions.encode(into: &buffer, at: level)
-        features.encode(into: &buffer, at: level)
-        return buffer
+        var bytes = PagedBytes(buffer)
+        features.encode(into: &bytes, at: level)
+        return bytes
     }
 
     /// The later formats only add coordinator epochs and places for features. A partition that has neither keeps the format without them.
     private func formatLevel(inClusterAt level: FeatureLevel) -> FeatureLevel {
+        if level >= .checkpointPages, features.hasPages { return .checkpointPages }
         let needed = features.formatLevel ?? min(max(level, featureLevel), FeatureLevel.shareGroups.previous)
         guard level >= .coordinatorEpochs, producers.states.contains(where: { $0.coordinatorEpoch != 0 }) else { return needed }
         return max(needed, .coordinatorEpochs)

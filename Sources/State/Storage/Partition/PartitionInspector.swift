@@ -24,6 +24,9 @@ package struct PartitionInspector {
     /// The first offset on this node's own disk.
     package var localStart: Int64 { partition.log.startOffset }
 
+    /// Whether the replica was opened from a checkpoint with page files, and has not written one since.
+    package var isOpenedFromPages: Bool { partition.log.hasPageFiles && partition.log.checkpointed == .none }
+
     /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { partition.isToBeRestored }
 

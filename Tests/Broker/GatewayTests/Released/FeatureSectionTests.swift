@@ -74,12 +74,12 @@ import Testing
     @Test func anUnusedSlotHasTheBytesOfAnEmptySection() {
         var empty = FeatureSections()
         for type in sections { empty[type.slot] = type.init() }
-        for level: FeatureLevel in [.first, .archive, .compactedArchive, .shareGroups, .mirrors, .publishingPositions] {
-            var written = ByteBuffer()
-            var unused = ByteBuffer()
+        for level: FeatureLevel in [.first, .archive, .compactedArchive, .shareGroups, .mirrors, .publishingPositions, .checkpointPages] {
+            var written = PagedBytes()
+            var unused = PagedBytes()
             empty.encode(into: &written, at: level)
             FeatureSections().encode(into: &unused, at: level)
-            #expect(written == unused)
+            #expect(written.joined == unused.joined)
         }
     }
 

@@ -77,7 +77,8 @@ import Testing
         let archived = timestamps.enumerated().map {
             PartitionLog.Retention.Span(endOffset: Int64($0 + 1), size: 100, maxTimestamp: $1 ?? -1, isEmpty: $1 == nil)
         }
-        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 900_000), retention, after: archived) == start)
+        let bytes = Int64(100 * archived.count)
+        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 900_000), retention, after: archived, of: bytes) == start)
     }
 
     @Test(arguments: [(200, nil), (199, nil), (100, 1), (0, 2), (-1, 2)] as [(Int64, Int64?)])
@@ -86,7 +87,7 @@ import Testing
         try fixture.log.append([TestBatch(at: 2, timestamps: [5]).log])
         let archived = (1...2).map { PartitionLog.Retention.Span(endOffset: $0, size: 100, maxTimestamp: -1, isEmpty: $0 == 1) }
         let retention = PartitionLog.Retention(time: nil, bytes: fixture.log.byteCount + beyondLocal)
-        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 10), retention, after: archived) == start)
+        #expect(fixture.log.retentionCandidate(at: WallTime(milliseconds: 10), retention, after: archived, of: 200) == start)
     }
 
     @Test func aLaterSegmentThatHasExpiredProvesThatOneInDoubtHas() throws {

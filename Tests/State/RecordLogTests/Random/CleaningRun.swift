@@ -46,12 +46,18 @@ final class CleaningRun {
         configuration.segmentBytes = Int64.random(in: 200...3000, using: &random)
         configuration.limits.tailBytesMax = random.chance(0.5) ? 0 : 2000
         configuration.indexIntervalBytes = Int.random(in: 1...500, using: &random)
+        configuration.limits.checkpointPageEntries = 1 + configuration.indexIntervalBytes % 4
         tombstoneMilliseconds = random.chance(0.5) ? 0 : 300
         log = try PartitionLog.open(disk, directory: Self.directory, configuration: configuration).log
     }
 
     func run(steps: Int) throws {
-        for _ in 0..<steps { try step() }
+        for _ in 0..<steps {
+            try step()
+            var audit = InvariantAudit()
+            LogInvariants.check(log, &audit)
+            guard audit.violations.isEmpty else { throw Violation("\(audit.violations)") }
+        }
         try endCleaning()
         try crash(kill: false)
         try check()
@@ -102,7 +108,7 @@ final class CleaningRun {
     }
 
     private func checkpoint() throws {
-        let job = try log.beginCheckpoint(applied: AppliedPosition(index: UInt64(entries.count), term: 1), ownerState: ByteBuffer())
+        let job = try log.beginCheckpoint(applied: AppliedPosition(index: UInt64(entries.count), term: 1), usesPages: true) { PagedBytes() }
         if random.chance(0.3) { try endCleaning() }
         let result = job.run()
         log.finishCheckpoint(result)

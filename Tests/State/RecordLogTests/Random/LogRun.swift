@@ -56,6 +56,7 @@ final class LogRun {
         configuration.segmentTime = .milliseconds(Int64.random(in: 50...5000, using: &random))
         configuration.limits.tailBytesMax = random.chance(0.4) ? 0 : Int.random(in: 0...8000, using: &random)
         configuration.indexIntervalBytes = Int.random(in: 1...2000, using: &random)
+        configuration.limits.checkpointPageEntries = 1 + configuration.indexIntervalBytes % 4
         return configuration
     }
 
@@ -187,7 +188,8 @@ final class LogRun {
         let index = UInt64(model.entries.count)
         trace.append("checkpoint \(index)")
         attempted.insert(index)
-        begun = (try log.beginCheckpoint(applied: AppliedPosition(index: index, term: 7), ownerState: owner(index)), index)
+        let state = PagedBytes(owner(index))
+        begun = (try log.beginCheckpoint(applied: AppliedPosition(index: index, term: 7), usesPages: index > 5) { state }, index)
         if random.chance(0.6) { try checkpoint() }
     }
 

@@ -8,36 +8,36 @@ struct ArchivedTimeSearch {
 
     let partition: PartitionState
     let cold: ColdSegments
+    /// Only the archive has the records below this offset.
+    private let localStart: Int64
+    private let objects: ObjectList
 
-    /// The objects with records that only the archive has.
-    private var coldSegments: ArraySlice<ArchivedSegment> {
-        partition.archive.segments.prefix { $0.baseOffset < partition.log.startOffset }
+    init(partition: PartitionState, cold: ColdSegments) {
+        self.partition = partition
+        self.cold = cold
+        localStart = partition.log.startOffset
+        objects = partition.archive.segments
     }
 
-    func findRecord(atOrAfter timestamp: Int64, done: @escaping Completion) {
-        findFirst(in: coldSegments.filter { $0.maxTimestamp >= timestamp }, atOrAfter: timestamp, done)
-    }
-
-    private func findFirst(in segments: ArraySlice<ArchivedSegment>, atOrAfter timestamp: Int64, _ done: @escaping Completion) {
-        guard let segment = segments.first else { return done(.success(nil)) }
+    /// - Parameter offset: the objects that end at or below it have no such record.
+    func findRecord(atOrAfter timestamp: Int64, from offset: Int64 = .min, done: @escaping Completion) {
+        let next = objects.first(from: offset, inPagesWhere: { $0.maxTimestamp >= timestamp }, where: { $0.maxTimestamp >= timestamp })
+        guard let segment = next, segment.baseOffset < localStart else { return done(.success(nil)) }
         search(segment, { search throws(RecordLogError) in try search.firstRecord(atOrAfter: timestamp) }) { found in
             // The object's largest timestamp may be that of a deleted record.
-            if case .success(nil) = found { findFirst(in: segments.dropFirst(), atOrAfter: timestamp, done) } else { done(found) }
+            if case .success(nil) = found { findRecord(atOrAfter: timestamp, from: segment.endOffset, done: done) } else { done(found) }
         }
     }
 
-    func findNewestRecord(besides local: FoundRecord?, done: @escaping Completion) {
-        findNewer(than: local, in: coldSegments.sorted { ($1.maxTimestamp, $0.baseOffset) < ($0.maxTimestamp, $1.baseOffset) }[...], done)
-    }
-
-    /// - Parameter segments: sorted by largest timestamp, descending, and then by offset.
-    private func findNewer(than best: FoundRecord?, in segments: ArraySlice<ArchivedSegment>, _ done: @escaping Completion) {
-        guard let segment = segments.first, best.map({ ($0.timestamp, segment.baseOffset) < (segment.maxTimestamp, $0.offset) }) ?? true
+    /// - Parameter previous: the object that was searched last.
+    func findNewestRecord(besides best: FoundRecord?, after previous: ArchivedSegment? = nil, done: @escaping Completion) {
+        guard let segment = objects.newest(below: localStart, after: previous),
+            best.map({ ($0.timestamp, segment.baseOffset) < (segment.maxTimestamp, $0.offset) }) ?? true
         else { return done(.success(best)) }
         search(segment, { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { found in
             guard case .success(let record) = found else { return done(found) }
             let better = [best, record].compactMap(\.self).min { ($1.timestamp, $0.offset) < ($0.timestamp, $1.offset) }
-            findNewer(than: better, in: segments.dropFirst(), done)
+            findNewestRecord(besides: better, after: segment, done: done)
         }
     }
 

@@ -91,10 +91,12 @@ enum ArchivingCommand: FeatureCommand {
         switch self {
         case .noteArchived(let segment, let aborted):
             LocalLog(partition).keepAborted(aborted)
-            partition.update(Section.self) { [logStart = partition.logStart] in $0.append(segment, logStart: logStart) }
+            let logStart = partition.logStart
+            let pageObjects = partition.limits.archive.manifestPageObjects
+            partition.update(Section.self) { $0.append(segment, logStart: logStart, pageObjects: pageObjects) }
             partition.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
-            let replaced = partition.archive.names(within: segment.baseOffset..<segment.endOffset)
+            let replaced = Array(partition.archive.names(within: segment.baseOffset..<segment.endOffset))
             partition.update(Section.self) { $0.replace(by: segment) }
             if partition.archive.segment(holding: segment.endOffset - 1) == segment {
                 partition.leadingArchiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
@@ -104,7 +106,7 @@ enum ArchivingCommand: FeatureCommand {
             partition.update(Section.self) { $0.noteCleaned(upTo: offset) }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
-            let objects = partition.archive.segments.map(\.name)
+            let objects = partition.archive.names(within: 0..<Int64.max)
             partition.update(Section.self) { $0.removeAll() }
             LocalLog(partition).advanceLogStart(to: log.startOffset)
             partition.leadingArchiver?.handle(.archiveLeft(objects))

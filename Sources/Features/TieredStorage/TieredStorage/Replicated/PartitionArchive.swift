@@ -1,15 +1,14 @@
-import Algorithms
 package import ArchiveFormat
 package import Environment
 import KafkaProtocol
-import KafkaRecords
 package import NIOCore
+package import RecordLog
 package import Storage
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
 package struct PartitionArchive: Hashable, Sendable {
     /// Sorted by offset, without gaps.
-    package private(set) var segments: [ArchivedSegment] = []
+    package private(set) var segments = ObjectList()
     /// The first offset that can be read. After a deletion of records, it may be in the middle of a segment.
     package private(set) var startOffset: Int64 = 0
     /// Whether the partition has been restored from an earlier cluster's archive.
@@ -23,35 +22,34 @@ package struct PartitionArchive: Hashable, Sendable {
     package var endOffset: Int64? { segments.last?.endOffset }
 
     /// The total size of the archived batches.
-    package private(set) var archivedBytes: Int64 = 0
+    package var archivedBytes: Int64 { segments.size }
 
     /// Adds an uploaded segment. It is ignored unless it continues the last segment or begins the archive: two leaders may have uploaded
     /// the same records, or the records may have been deleted meanwhile.
-    /// - Parameter logStart: the partition's log start offset, which becomes ``startOffset`` if the archive is empty.
-    package mutating func append(_ segment: ArchivedSegment, logStart: Int64) {
+    /// - Parameters:
+    ///   - logStart: the partition's log start offset, which becomes ``startOffset`` if the archive is empty.
+    ///   - pageObjects: affects only how the list is stored, so replicas may differ in it.
+    package mutating func append(_ segment: ArchivedSegment, logStart: Int64, pageObjects: Int = ArchiveLimits().manifestPageObjects) {
         let next = endOffset ?? logStart
         guard segment.baseOffset <= next, segment.endOffset > next, segments.isEmpty || segment.baseOffset == next else { return }
         if segments.isEmpty { startOffset = logStart }
-        segments.append(segment)
-        archivedBytes &+= segment.size
+        segments.append(segment, pageObjects: pageObjects)
     }
 
     /// Replaces a run of segments with their compacted version. The first ones, or all of them, may have been deleted meanwhile.
     mutating func replace(by segment: ArchivedSegment) {
-        guard let first = number(of: segment.baseOffset), let last = number(of: segment.endOffset - 1),
-            segments[first].baseOffset >= segment.baseOffset, segments[last].endOffset == segment.endOffset
+        guard let first = segments.object(holding: segment.baseOffset), first.baseOffset >= segment.baseOffset,
+            segments.object(holding: segment.endOffset - 1)?.endOffset == segment.endOffset
         else { return }
-        archivedBytes = segments[first...last].reduce(archivedBytes &+ segment.size) { $0 &- $1.size }
-        segments.replaceSubrange(first...last, with: [segment])
+        segments.replace(by: segment)
     }
 
     mutating func noteCleaned(upTo offset: Int64) { cleanedUpTo = max(cleanedUpTo, min(offset, endOffset ?? 0)) }
 
     mutating func removeAll() {
-        segments = []
+        segments = ObjectList()
         startOffset = 0
         cleanedUpTo = 0
-        archivedBytes = 0
     }
 
     package func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
@@ -61,30 +59,23 @@ package struct PartitionArchive: Hashable, Sendable {
     @discardableResult
     mutating func removeBelow(_ offset: Int64) -> Bool {
         guard !segments.isEmpty, offset > startOffset else { return false }
-        let gone = number(of: offset) ?? segments.count
-        archivedBytes = segments[..<gone].reduce(archivedBytes) { $0 &- $1.size }
-        segments.removeFirst(gone)
+        let count = segments.count
+        segments.remove(upTo: offset)
         // Checkpoints do not keep an empty archive's start offset, so reset it here too.
         startOffset = segments.isEmpty ? 0 : offset
-        return gone > 0
+        return segments.count < count
     }
 
     /// The segment that contains an offset, or else the first segment after it.
-    package func segment(holding offset: Int64) -> ArchivedSegment? { number(of: offset).map { segments[$0] } }
+    package func segment(holding offset: Int64) -> ArchivedSegment? { segments.object(holding: offset) }
 
-    /// The names of the segments that lie entirely within a range of offsets.
-    func names(within offsets: Range<Int64>) -> [ArchivedName] {
-        segments[segments.partitioningIndex { $0.baseOffset >= offsets.lowerBound }...].prefix { $0.endOffset <= offsets.upperBound }
-            .map(\.name)
+    /// The names of the segments that lie entirely within a range of offsets. It looks at each only when it gets there.
+    func names(within offsets: Range<Int64>) -> AnyIterator<ArchivedName> {
+        let objects = segments.objects(from: offsets.lowerBound).lazy.drop { $0.baseOffset < offsets.lowerBound }
+        return AnyIterator(objects.prefix { $0.endOffset <= offsets.upperBound }.map(\.name).makeIterator())
     }
 
     package func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
-
-    /// The index of the first segment that ends after an offset; nil if there is none.
-    private func number(of offset: Int64) -> Int? {
-        let number = segments.partitioningIndex { $0.endOffset > offset }
-        return number < segments.count ? number : nil
-    }
 
     /// Whether an object of this partition is obsolete, judging by its name: it was deleted or replaced, or another leader uploaded the
     /// same records.
@@ -104,6 +95,7 @@ extension PartitionArchive: FeatureSection {
 
     /// The commands raise the image's feature level instead.
     package var formatLevel: FeatureLevel? { nil }
+    package var hasPages: Bool { segments.hasPages }
     package var archivedOffsets: Range<Int64>? { endOffset.map { min(startOffset, $0)..<$0 } }
 
     package func archivedObjectEnd(at offset: Int64) -> Int64? { segment(holding: offset)?.endOffset }
@@ -114,10 +106,10 @@ extension PartitionArchive: FeatureSection {
 
     package static func deleteRecords(below offset: Int64, in partition: PartitionState) {
         guard !partition.archive.segments.isEmpty else { return }
-        let deleted = partition.archive.names(within: 0..<max(0, offset))
+        let deleted = partition.leadingArchiver.map { _ in partition.archive.names(within: 0..<max(0, offset)) }
         var hasRemoved = false
         partition.update(Self.self) { hasRemoved = $0.removeBelow(offset) }
-        if hasRemoved { partition.leadingArchiver?.handle(.objectsDeleted(deleted)) }
+        if hasRemoved, let deleted { partition.leadingArchiver?.handle(.objectsDeleted(deleted)) }
     }
 }
 
@@ -128,34 +120,41 @@ extension PartitionImage {
 // MARK: - Encoding for checkpoints
 
 extension PartitionArchive {
-    private static let segmentBytes = 36
-
     package func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+        var bytes = PagedBytes()
+        encode(intoPages: &bytes, at: level)
+        buffer.writeImmutableBuffer(bytes.joined)
+    }
+
+    package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
-        if compacted { buffer.writeInteger(cleanedUpTo) }
-        buffer.writeInteger(UInt8(isRestored ? 1 : 0))
-        buffer.writeInteger(startOffset)
-        buffer.writeInteger(UInt32(segments.count))
-        for segment in segments { segment.encode(into: &buffer, compacted: compacted) }
+        if compacted { bytes.rest.writeInteger(cleanedUpTo) }
+        bytes.rest.writeInteger(UInt8(isRestored ? 1 : 0))
+        bytes.rest.writeInteger(startOffset)
+        bytes.rest.writeInteger(UInt32(segments.count))
+        guard level < FeatureLevel.checkpointPages || segments.isEmpty else { return segments.encode(into: &bytes) }
+        for segment in segments { segment.encode(into: &bytes.rest, compacted: compacted) }
     }
 
     package init?(reading buffer: inout ByteBuffer, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         guard let cleaned = compacted ? buffer.readInteger(as: Int64.self) : 0, let flag = buffer.readInteger(as: UInt8.self),
-            let start = buffer.readInteger(as: Int64.self),
-            let count = buffer.readInteger(as: UInt32.self),
-            Int(count) * Self.segmentBytes <= buffer.readableBytes
+            let start = buffer.readInteger(as: Int64.self), let count = buffer.readInteger(as: UInt32.self)
         else { return nil }
         isRestored = flag != 0
         startOffset = start
         cleanedUpTo = cleaned
-        segments.reserveCapacity(Int(count))
+        if level >= FeatureLevel.checkpointPages, count > 0 {
+            guard let list = ObjectList(reading: &buffer), list.count == count else { return nil }
+            segments = list
+            return
+        }
+        let pageObjects = ArchiveLimits().manifestPageObjects
         for _ in 0..<count {
             guard let segment = ArchivedSegment(reading: &buffer, compacted: compacted) else { return nil }
-            segments.append(segment)
-            archivedBytes &+= segment.size
+            segments.append(segment, pageObjects: pageObjects)
         }
     }
 }
@@ -163,9 +162,6 @@ extension PartitionArchive {
 extension ArchivedSegment {
     /// The feature level that the cluster needs before this segment can be logged.
     package var featureLevel: FeatureLevel { generation > 0 ? FeatureLevel.compactedArchive : FeatureLevel.archive }
-
-    /// Whether compaction has left only one batch, which has no records.
-    var isEmpty: Bool { size == RecordBatchHeader.byteCount }
 
     func encode(into buffer: inout ByteBuffer, compacted: Bool) {
         buffer.writeMultipleIntegers(baseOffset, endOffset, size, maxTimestamp, epoch)

@@ -47,27 +47,30 @@ package final class ArchiveCompactor {
             stableOffset = pending.stableOffset
             pending = (partition.lastStableOffset, partition.highWatermark)
         }
+        let objects = partition.archive.segments
+        let cleanedUpTo = partition.archive.cleanedUpTo
         var dirt = PartitionLog.Dirt()
-        for segment in cleanableSegments(compaction, at: now) {
-            if segment.endOffset <= partition.archive.cleanedUpTo {
-                dirt.cleanBytes += segment.size
-            } else {
-                dirt.dirtyBytes += segment.size
-                if dirt.since < 0 { dirt.since = segment.maxTimestamp }
-            }
-        }
+        dirt.cleanBytes = objects.size(upTo: cleanedUpTo)
+        let end = cleanableEnd(compaction, at: now)
+        dirt.dirtyBytes = objects.size(upTo: end) - dirt.cleanBytes
+        let timed = objects.first(from: cleanedUpTo, inPagesWhere: { $0.maxTimestamp >= 0 }, where: { $0.maxTimestamp >= 0 })
+        if let timed, timed.endOffset <= end { dirt.since = timed.maxTimestamp }
         return compaction.urgency(dirt, at: now)
     }
 
-    private func cleanableSegments(_ compaction: CompactionSettings, at now: WallTime) -> ArraySlice<ArchivedSegment> {
+    /// The end of the objects that may be compacted, and at least the offset up to which they have been.
+    private func cleanableEnd(_ compaction: CompactionSettings, at now: WallTime) -> Int64 {
         let youngest = compaction.youngest(at: now)
         let archive = partition.archive
         let limit = min(stableOffset, recoveryLimit)
         let corrections = partition.environment.clock.corrections
-        return archive.segments.prefix { segment in
+        let kept = archive.segments.first(from: archive.cleanedUpTo) { page in
+            !page.isTimed || page.endOffset > limit || corrections.latestActualTime(upTo: page.maxTimestamp) >= youngest
+        } where: { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.local.arrivalTime(below: segment.endOffset) ?? -1
-            return segment.endOffset <= archive.cleanedUpTo || corrections.actualTime(of: newest) < youngest && segment.endOffset <= limit
+            return corrections.actualTime(of: newest) >= youngest || segment.endOffset > limit
         }
+        return max(archive.cleanedUpTo, kept?.baseOffset ?? archive.endOffset ?? 0)
     }
 
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
@@ -76,8 +79,8 @@ package final class ArchiveCompactor {
         var rules = partition.local.cleaningRules(compaction, at: now, budget)
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
         cleaning = ArchiveCleaning(
-            cleanableSegments(compaction, at: now), of: partition.settings.place, cleanedUpTo: partition.archive.cleanedUpTo, rules,
-            epoch: epoch)
+            partition.archive.segments, upTo: cleanableEnd(compaction, at: now), of: partition.settings.place,
+            cleanedUpTo: partition.archive.cleanedUpTo, rules, epoch: epoch)
     }
 
     /// Abandons a running compaction, and forgets all progress.

@@ -1,4 +1,3 @@
-import Algorithms
 import ArchiveFormat
 import Environment
 import NIOCore
@@ -20,7 +19,7 @@ final class ArchiveMerger {
         var needsTimestamps: Bool
 
         /// A job reads its objects one after the other, so it takes at most this many times ``countMin``.
-        private static let countFactor = 8
+        static let countFactor = 8
 
         /// The first run that is long enough, as long as it can be.
         func firstRun(in segments: ArraySlice<ArchivedSegment>) -> ArraySlice<ArchivedSegment>? {
@@ -67,10 +66,14 @@ final class ArchiveMerger {
             needsTimestamps: settings.retentionMilliseconds != nil)
     }
 
-    private var nextRun: ArraySlice<ArchivedSegment>? {
-        let segments = partition.archive.segments
-        return rules.firstRun(in: segments[segments.partitioningIndex { $0.endOffset > searchedBelow }...])
+    /// The objects that one search looks at. A new leader works through a long list in many searches.
+    private var window: [ArchivedSegment] {
+        guard partition.archive.segments.count >= rules.countMin else { return [] }
+        let count = 2 * Rules.countFactor * max(2, rules.countMin)
+        return Array(partition.archive.segments.objects(from: searchedBelow).prefix(count))
     }
+
+    private var nextRun: ArraySlice<ArchivedSegment>? { rules.firstRun(in: window[...]) }
 
     func isDue(at now: Instant) -> Bool {
         guard partition.uploadsRecords, partition.settings.compaction == nil else {
@@ -78,10 +81,11 @@ final class ArchiveMerger {
             return false
         }
         guard now >= backoff.pausedUntil, searchedEnd != partition.archiveEnd else { return false }
-        if nextRun != nil { return true }
+        let searched = window
+        if rules.firstRun(in: searched[...]) != nil { return true }
         backoff.succeeded()
-        searchedEnd = partition.archiveEnd
-        searchedBelow = max(searchedBelow, partition.archive.segments.suffix(rules.countMin).first?.baseOffset ?? 0)
+        if searched.last?.endOffset ?? .max >= partition.archiveEnd { searchedEnd = partition.archiveEnd }
+        searchedBelow = max(searchedBelow, searched.suffix(rules.countMin).first?.baseOffset ?? 0)
         return false
     }
 

@@ -1,3 +1,4 @@
+import Algorithms
 import ArchiveFormat
 package import Environment
 import RecordLog
@@ -15,10 +16,23 @@ package struct ArchiveRetention {
     /// Applies retention to the archive and the local log as if they were one log.
     /// - Returns: nil if nothing is to be deleted.
     func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let archived = partition.archive.segments.prefix { $0.endOffset <= log.startOffset }.map {
-            PartitionLog.Retention.Span(endOffset: $0.endOffset, size: $0.size, maxTimestamp: $0.maxTimestamp, isEmpty: $0.isEmpty)
+        let objects = partition.archive.segments
+        let localStart = log.startOffset
+        let pages = objects.pages(upTo: localStart)
+        let rest = objects.objects(from: pages.last?.endOffset ?? .min).prefix { $0.endOffset <= localStart }
+        let archived = chain(pages.lazy.map(Self.span(ofPage:)), rest.lazy.map(Self.span(of:)))
+        let start = log.retentionCandidate(at: now, retention, after: archived, of: objects.size(upTo: localStart))
+        return start.flatMap { $0 > partition.logStart ? $0 : nil }
+    }
+
+    private static func span(of object: ArchivedSegment) -> PartitionLog.Retention.Span {
+        .init(endOffset: object.endOffset, size: object.size, maxTimestamp: object.maxTimestamp, isEmpty: object.isEmpty)
+    }
+
+    private static func span(ofPage page: ObjectPage) -> PartitionLog.Retention.Span {
+        .init(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1) {
+            page.objects.map(span(of:))
         }
-        return log.retentionCandidate(at: now, retention, after: archived).flatMap { $0 > partition.logStart ? $0 : nil }
     }
 
     /// Deletes local copies of archived records only, and all of them if the disk is nearly full.

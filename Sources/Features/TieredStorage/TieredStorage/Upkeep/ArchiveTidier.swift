@@ -18,9 +18,12 @@ final class ArchiveTidier {
         var name: String
         /// The manifest must have been written at this value of ``ObjectLedger/removals``.
         var removal: Int
+        var hasFailed = false
     }
 
     private struct Listing: Sendable {
+        /// The strays below the log start offset. A leader that fails during a mass expiry leaves many.
+        var deleted: [ArchivedName]
         var strays: [ArchivedName]
         var manifestFiles: [String]
     }
@@ -78,13 +81,14 @@ final class ArchiveTidier {
     /// Queues the objects and the manifest's files that need not be kept any longer.
     func collectObsolete(epoch: Int32, isRewriting: Bool) {
         if !isRewriting { ledger.judgeStrays(by: partition.archive, logStart: partition.logStart, leaderEpoch: epoch) }
+        // Objects that the store refuses to delete must not hold up the backlog.
+        if obsolete.count < ledger.deletedPerTurn || obsolete.last?.hasFailed == true { ledger.advanceBacklog() }
         let place = partition.settings.place
         var names = release(ledger.takeObsolete()).map { place.name(of: $0) }
         if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
             let writer = PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1)
-            let used = written.outcome.files
             let unused = manifestFiles.filter {
-                !used.contains($0) && writer.isOutdated($0, forLeader: epoch, keepsEarlierOwners: keepsInherited)
+                !written.outcome.uses($0) && writer.isOutdated($0, forLeader: epoch, keepsEarlierOwners: keepsInherited)
             }
             if !unused.isEmpty { ledger.noteObsoleteManifestFiles() }
             names = names + unused
@@ -177,8 +181,7 @@ final class ArchiveTidier {
         _ names: [String], from store: any ObjectStore, _ fence: RemovalFence, _ done: @escaping (ObjectStoreError?) -> Void
     ) {
         // A page may have been written again under the same name.
-        let used = names.contains { $0.hasPrefix("manifest/") } ? manifest.written?.outcome.files ?? [] : []
-        let wanted = names.filter { !used.contains($0) }
+        let wanted = names.filter { !$0.hasPrefix("manifest/") || manifest.written?.outcome.uses($0) != true }
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> [String: ObjectStoreError] in
             if let failure = fence.failure() { return Dictionary(wanted.map { ($0, failure) }) { first, _ in first } }
             return store.removeEach(wanted)
@@ -186,7 +189,7 @@ final class ArchiveTidier {
             // An object that the store refuses to delete, for example under Object Lock, must not hold up the others.
             let failed = obsolete.prefix(names.count).filter { failures[$0.name] != nil }
             obsolete.removeFirst(names.count)
-            obsolete += failed
+            obsolete += failed.map { Obsolete(name: $0.name, removal: $0.removal, hasFailed: true) }
             done(failed.first.flatMap { failures[$0.name] })
         }
     }
@@ -194,14 +197,17 @@ final class ArchiveTidier {
     private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void) {
         let place = partition.settings.place
         let archive = partition.archive
-        let hasManifest = manifest.written != nil
+        let logStart = partition.logStart
+        let outcome = manifest.written?.outcome
         ledger.beginListing()
         listedAt = partition.environment.clock.now
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
             do throws(ObjectStoreError) {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
-                let files = hasManifest ? try store.names(PartitionManifest.prefix(of: place)) : []
-                return .success(Listing(strays: Self.strays(among: objects, of: archive), manifestFiles: files))
+                let files = outcome != nil ? try store.names(PartitionManifest.prefix(of: place)) : []
+                let (kept, deleted) = Self.strays(among: objects, of: archive).partitioned { $0.endOffset <= logStart }
+                // The manifest reports a page that it stops using.
+                return .success(Listing(deleted: deleted, strays: kept, manifestFiles: files.filter { outcome?.uses($0) != true }))
             } catch {
                 return .failure(error)
             }
@@ -209,6 +215,7 @@ final class ArchiveTidier {
             guard partition.leaderEpoch == epoch else { return done(nil) }
             switch listing {
             case .success(let listing):
+                ledger.noteDeleted(AnyIterator(listing.deleted.makeIterator()))
                 for stray in listing.strays { ledger.noteStray(stray) }
                 manifestFiles = listing.manifestFiles
                 done(nil)
@@ -225,11 +232,12 @@ final class ArchiveTidier {
     /// compacted after the backup, and does not know the ones that replaced them.
     private static func strays(among objects: [ArchivedName], of archive: PartitionArchive) -> [ArchivedName] {
         let listed = Set(objects)
+        let logged = Set(archive.segments.lazy.map(\.name))
         let missing = archive.segments.filter { !listed.contains($0.name) }
         return objects.filter { object in
             let next = missing.partitioningIndex { $0.endOffset > object.baseOffset }
             let overlapsMissing = next < missing.count && missing[next].baseOffset < object.endOffset
-            return !overlapsMissing && archive.segment(holding: object.baseOffset)?.name != object
+            return !overlapsMissing && !logged.contains(object)
         }
     }
 

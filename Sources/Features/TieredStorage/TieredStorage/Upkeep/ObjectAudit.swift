@@ -16,7 +16,7 @@ package final class ObjectAudit {
     init(_ partition: ArchiveSource) { self.partition = partition }
 
     /// The objects that must exist; empty if the partition only reads those of another topic, whose owner may delete them.
-    package var objects: [ArchivedName] { partition.mayChangeArchive ? partition.archive.segments.map(\.name) : [] }
+    package var objects: ObjectList { partition.mayChangeArchive ? partition.archive.segments : ObjectList() }
 
     /// When the last audit ended, and whether it reached the store. The first call of a leadership counts as one that did not.
     package func lastAudit(at now: Instant) -> (at: Instant, isComplete: Bool) {

@@ -1,4 +1,5 @@
 import ArchiveFormat
+import DequeModule
 import Storage
 
 /// The objects that may be in the store although the partition's list lacks them. Lasts for one leadership.
@@ -8,6 +9,8 @@ import Storage
 final class ObjectLedger {
     /// Objects that have left the list, or will never be in it.
     private var obsolete: [ArchivedName] = []
+    /// Obsolete objects that are too many for one turn.
+    private var backlog = Deque<AnyIterator<ArchivedName>>()
     /// Objects that are not logged, but may still be.
     private var strays: Set<ArchivedName> = []
     /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
@@ -16,6 +19,10 @@ final class ObjectLedger {
     private(set) var needsListing = false
     /// The topic has disabled tiered storage during this leadership.
     private(set) var hasLeftArchive = false
+    /// The most deleted objects that one turn looks at.
+    let deletedPerTurn: Int
+
+    init(deletedPerTurn: Int) { self.deletedPerTurn = deletedPerTurn }
 
     // MARK: - Obsolete objects
 
@@ -23,6 +30,23 @@ final class ObjectLedger {
         guard !objects.isEmpty else { return }
         obsolete += objects
         removals += 1
+    }
+
+    /// Like ``noteObsolete(_:)``, for any number of objects whose records are deleted.
+    func noteDeleted(_ objects: AnyIterator<ArchivedName>) {
+        let first = Array(objects.prefix(deletedPerTurn))
+        noteObsolete(first)
+        if first.count == deletedPerTurn { backlog.append(objects) }
+    }
+
+    /// Makes some more of the deleted objects available to ``takeObsolete()``.
+    func advanceBacklog() {
+        while let objects = backlog.first {
+            let next = Array(objects.prefix(deletedPerTurn))
+            obsolete += next
+            if next.count < deletedPerTurn { backlog.removeFirst() }
+            if !next.isEmpty { return }
+        }
     }
 
     /// Files of the manifest, too, are deleted only after its next write.
@@ -73,6 +97,7 @@ final class ObjectLedger {
     /// Tiered storage is enabled again. New uploads may get the names of obsolete objects, so these must not be deleted.
     func reenterArchive() {
         obsolete = []
+        backlog = []
         hasLeftArchive = false
         needsListing = true
     }

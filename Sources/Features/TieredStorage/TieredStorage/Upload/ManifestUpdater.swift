@@ -82,7 +82,7 @@ final class ManifestUpdater {
         guard partition.isLeading, partition.usesManifest else { return 0 }
         let segments = partition.archive.segments
         guard let end = written?.extent.end else { return max(refiller.waitingBytes, segments.last?.size ?? 0) }
-        return segments.reversed().prefix { $0.endOffset > end }.reduce(0) { $0 + $1.size }
+        return segments.size - segments.size(upTo: end)
     }
 
     func retryNow() { backoff.pausedUntil = .origin }
@@ -161,9 +161,10 @@ final class ManifestUpdater {
         let settings = partition.settings
         let limits = partition.limits.archive
         let fences = extent.removals > 0
-        let manifest = PartitionManifest(
-            startOffset: partition.logStart, segments: partition.archive.segments, leaderEpoch: epoch,
-            writtenAt: partition.environment.clock.wallTime)
+        // Only the job unpacks the list.
+        let objects = partition.archive.segments
+        let summary = PartitionManifest(
+            startOffset: partition.logStart, segments: [], leaderEpoch: epoch, writtenAt: partition.environment.clock.wallTime)
         let writer = PartitionManifestWriter(
             settings.place, ownerEpoch: scope.ownerEpoch, pageObjects: limits.manifestPageObjects,
             restoredEpoch: settings.archive?.restoredEpoch, keepReplaced: limits.keepReplaced,
@@ -171,8 +172,11 @@ final class ManifestUpdater {
         let stamp = ManifestFile.Stamp(rank: Int64(epoch), sequence: Int64(clamping: partition.replica.applied.rawValue))
         let rewritten = rewrittenOffsets
         rewrittenOffsets = []
-        if !isUncertain, !checksPages, let change = written?.outcome.change(to: manifest, rewritten: rewritten) {
-            return { try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced }
+        if !isUncertain, !checksPages, let outcome = written?.outcome {
+            return {
+                let change = outcome.change(to: objects, of: summary, rewritten: rewritten)
+                return try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced
+            }
         }
         let logEnd = partition.highWatermark
         let hasSurveyed = refiller.hasSurveyed
@@ -181,6 +185,8 @@ final class ManifestUpdater {
         let epochs = partition.log.epochs
         let copyEpochMin = settings.copyEpochMin
         return {
+            var manifest = summary
+            manifest.segments = Array(objects)
             let stored = try writer.read(from: store)
             if !stored.isWritten(beforeEpoch: copyEpochMin),
                 try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store)

@@ -2,6 +2,7 @@ package import Environment
 package import KafkaRecords
 package import NIOCore
 package import Raft
+package import RecordLog
 
 /// A feature's part of a partition's replicated state. It implements only the requirements that it needs.
 package protocol FeatureSection: PartitionSection, Hashable, Sendable {
@@ -14,6 +15,10 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     /// nil if the bytes are invalid.
     init?(reading bytes: inout ByteBuffer, at level: FeatureLevel)
     func encode(into buffer: inout ByteBuffer, at level: FeatureLevel)
+    /// Writes the same bytes as ``encode(into:at:)``. A section with a long list puts the parts that rarely change into pages.
+    func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel)
+    /// Whether the section is better stored in the format of `FeatureLevel.checkpointPages`.
+    var hasPages: Bool { get }
     /// The oldest format of the image that holds the content; nil if the other sections may decide.
     var formatLevel: FeatureLevel? { get }
     /// The memory that counts for ``EmbeddedEngine/observeFollowerBytes(_:)``.
@@ -47,6 +52,8 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
 extension FeatureSection {
     package static var state: ReplicatedState { slot.state }
     package var byteCount: Int { 0 }
+    package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) { encode(into: &bytes.rest, at: level) }
+    package var hasPages: Bool { false }
     package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {}
     package func followsRole(settings: PartitionSettings) -> Bool { false }
     package static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? { nil }

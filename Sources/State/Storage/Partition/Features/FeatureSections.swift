@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import RecordLog
 
 /// The places for features in the stored format of a partition's image, in its order.
 ///
@@ -46,6 +47,7 @@ struct FeatureSections: Hashable, Sendable {
 
     var formatLevel: FeatureLevel? { stored.lazy.compactMap { $0?.formatLevel }.max() }
     var byteCount: Int { stored.reduce(0) { $0 + ($1?.byteCount ?? 0) } }
+    var hasPages: Bool { stored.contains { $0?.hasPages == true } }
     var archivedOffsets: Range<Int64>? { self[.archive]?.archivedOffsets }
 
     func archivedObjectEnd(at offset: Int64) -> Int64? { self[.archive]?.archivedObjectEnd(at: offset) }
@@ -67,12 +69,12 @@ struct FeatureSections: Hashable, Sendable {
         }
     }
 
-    func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
+    func encode(into bytes: inout PagedBytes, at level: FeatureLevel) {
         for slot in SectionSlot.allCases {
             if let section = self[slot] {
-                section.encode(into: &buffer, at: level)
+                section.encode(intoPages: &bytes, at: level)
             } else {
-                buffer.writeRepeatingByte(0, count: slot.unusedBytes(at: level) ?? 0)
+                bytes.rest.writeRepeatingByte(0, count: slot.unusedBytes(at: level) ?? 0)
             }
         }
     }

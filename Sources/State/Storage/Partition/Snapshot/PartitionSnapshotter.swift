@@ -20,7 +20,7 @@ struct PartitionSnapshotter {
         do throws(RecordLogError) {
             let image = partition.image
             let level = partition.replica.featureLevel
-            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position)) {
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
                 Self.ownerState(mark.configuration, image, at: level)
             }
             return Self.steps(of: job)
@@ -52,14 +52,14 @@ struct PartitionSnapshotter {
 
     /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
     func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
-        Self.ownerState(configuration, image, at: partition.replica.featureLevel)
+        Self.ownerState(configuration, image, at: partition.replica.featureLevel).joined
     }
 
-    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> ByteBuffer {
-        var buffer = ByteBuffer()
-        configuration.encode(into: &buffer)
-        buffer.writeImmutableBuffer(image.encoded(at: level))
-        return buffer
+    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> PagedBytes {
+        var bytes = PagedBytes()
+        configuration.encode(into: &bytes.rest)
+        bytes.append(contentsOf: image.encodedInPages(at: level))
+        return bytes
     }
 
     // MARK: - Sending

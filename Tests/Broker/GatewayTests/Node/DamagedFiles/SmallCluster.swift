@@ -41,6 +41,7 @@ final class SmallCluster {
     private static func configure(_ configuration: inout NodeConfiguration) {
         configuration.limits.recordLog.tailBytesMax = 0
         configuration.limits.recordLog.abortedPerSegment = 1
+        configuration.limits.recordLog.checkpointPageEntries = 2
         configuration.limits.raft.appliedEntriesKept = 0
         configuration.limits.journal.bypassBytesMin = 2000
         configuration.limits.journal.growthBytes = 64 << 10

@@ -1,0 +1,165 @@
+import ArchiveFormat
+import ClusterMetadata
+import Environment
+import Gateway
+import KafkaMessages
+import KafkaProtocol
+import Node
+import Replication
+import SimulatedDisk
+import Storage
+import TestTraits
+import Testing
+import TieredStorage
+
+@testable import Simulator
+
+/// What accumulates in tiered storage costs neither turns nor checkpoints, and leaves nothing behind.
+@Suite struct OldArchiveTests {
+    private struct Cost {
+        /// By phase, the most objects that one turn has unpacked.
+        var longestTurns: [Int] = []
+        var checkpointBytes: Int64 = 0
+    }
+
+    private func cost(objects: Int64) throws -> Cost {
+        let cluster = try ScriptedCluster.archiving { ($0.manifestPageObjects, $0.mergeObjectsMin, $0.removalsMax) = (4, 2, 4) }
+        try cluster.createPartition(on: [1])
+        try cluster.appendRecords(Int(objects))
+        try cluster.awaitManifest(end: objects)
+        try cluster.dropLocalCopies()
+        _ = try cluster.checkpoint()
+        var cost = Cost()
+        func measure(until isDone: () throws -> Bool) throws { cost.longestTurns.append(try cluster.longestTurn(until: isDone)) }
+
+        for count in 1...Int64(8) {
+            try cluster.appendRecords(1)
+            try cluster.awaitManifest(end: objects + count)
+            cost.checkpointBytes += try cluster.checkpoint()
+        }
+        let end = objects + 9
+        _ = try cluster.beginAppend(.record(), on: 1)
+        try measure { cluster.replica(on: 1)?.archiver?.manifestEnd == end }
+
+        cluster.kill(1)
+        cluster.start(1)
+        try #require(cluster.replica(on: 1)?.inspector.isOpenedFromPages != false)
+        // This includes the new leader's listing, its audit and its search for small objects.
+        let audited = cluster.world.queue.now + 65_000_000_000
+        try measure { cluster.world.queue.now > audited }
+        try #require(cluster.replica(on: 1)?.archiver?.manifestEnd == end)
+
+        for kind: OffsetQuery.Kind in [.atOrAfter(timestamp: 0), .maxTimestamp] {
+            let steps = ObjectListSteps()
+            let found = try ObjectListSteps.$current.withValue(steps) {
+                try cluster.begin(on: 1) { $0.engine.offset(OffsetQuery(kind), in: cluster.partition, done: $1) }
+            }
+            cost.longestTurns.append(max(steps.take(), try cluster.longestTurn { found.result != nil }))
+            #expect(try found.result?.get().offset == 0)
+        }
+
+        // The leader fails during the mass expiry, and its successor deletes the rest.
+        let expiry = MetadataCommand.setTopicConfigs(topic: cluster.world.topics[0].id, [ConfigUpdate(name: "retention.ms", value: "1")])
+        try cluster.commit(expiry)
+        try measure { cluster.recordObjects.count < end - 8 }
+        cluster.kill(1)
+        try #require(cluster.recordObjects.count > objects / 2)
+        cluster.start(1)
+        try measure { cluster.recordObjects.isEmpty }
+        return cost
+    }
+
+    @Test(.slow) func tenTimesTheObjectsCostATurnOrACheckpointAtMostHalfMore() throws {
+        let small = try cost(objects: 48)
+        let large = try cost(objects: 480)
+        #expect(zip(small.longestTurns, large.longestTurns).allSatisfy { 2 * $1 <= 3 * max($0, 4) }, "\(small), \(large)")
+        #expect(2 * large.checkpointBytes <= 3 * small.checkpointBytes, "\(small), \(large)")
+    }
+
+    /// The coordinator is killed before each of its requests in turn.
+    @Test(.slow, arguments: [false, true]) func aFailedCoordinatorLeavesNoFileOfADeletedGroup(failsWhileCreating: Bool) throws {
+        let foreign = "groups/of-an-earlier-cluster.json"
+        for passing in 0... {
+            let cluster = try ScriptedCluster.archiving { $0.delayMax = .seconds(1) }
+            try cluster.createPartition(on: [1])
+            try cluster.bucket.replace(foreign, .init(string: "{}"))
+            func files() -> [String] { cluster.bucket.list("groups/", after: nil) }
+            func deleteGroups() throws { _ = try cluster.ask(DeleteGroupsRequest.with { $0.groupsNames = ["a", "b"] }) }
+            let writes = Recorded<SimulatedStore.Request>()
+            func limitWrites() {
+                cluster.store.intercept { request in
+                    switch request {
+                    case .write(let name), .remove(let name):
+                        guard name.hasPrefix("groups/") || name.contains("offset-files/") else { return nil }
+                        writes.add(request)
+                        return writes.all.count > passing ? .unavailable("the node is dead") : nil
+                    case .read, .list: return nil
+                    }
+                }
+            }
+
+            if failsWhileCreating { limitWrites() }
+            for group in ["a", "b", "live"] { try cluster.commitOffset(of: group) }
+            try cluster.run(for: .seconds(5))
+            if !failsWhileCreating { limitWrites() }
+            let isInterrupted = writes.all.count > passing
+            try deleteGroups()
+            if !failsWhileCreating { try cluster.run(for: .seconds(5)) }
+            cluster.kill(1)
+            cluster.store.intercept { _ in nil }
+            cluster.start(1)
+            try cluster.run(until: "only the deleted groups' files are gone") { files() == ["groups/live.json", foreign] }
+            try cluster.run(for: .seconds(5))
+            let index = OffsetFileIndex(shard: 1, ownerEpoch: 1, listsPending: true)
+            #expect(try index.names(in: cluster.bucket) == ["groups/live.json"] && files() == ["groups/live.json", foreign])
+            if failsWhileCreating ? !isInterrupted : writes.all.count <= passing { return #expect(passing > 5) }
+        }
+    }
+}
+
+extension ScriptedCluster {
+    /// - Returns: the most objects that one turn has unpacked. Worker threads do not count.
+    fileprivate func longestTurn(until isDone: () throws -> Bool) throws -> Int {
+        let steps = ObjectListSteps()
+        let end = world.queue.now + 120_000_000_000
+        var longest = 0
+        while try !isDone() {
+            let event = try #require(world.queue.next(before: end))
+            ObjectListSteps.$current.withValue(steps) { world.handle(event) }
+            let count = steps.take()
+            switch event {
+            case .turn, .deadline: longest = max(longest, count)
+            default: break
+            }
+        }
+        try run(for: .zero)
+        return longest
+    }
+
+    /// - Returns: the size of the partition's manifest, and of the pages that the checkpoint has added.
+    fileprivate func checkpoint() throws -> Int64 {
+        let disk = world.nodes[0].disk
+        let directory = "partitions/\(partition)"
+        let before = Set(try disk.list(directory))
+        let _: Void = try perform(on: 1) { core, done in done(core.replication.checkpoint([partition], always: true)) }
+        try run(until: "the checkpoint has ended") { core(1)?.replication.groupsToCheckpoint.contains(partition) == false }
+        let written = try disk.list(directory).filter { $0 == "manifest" || $0.hasSuffix(".page") && !before.contains($0) }
+        return try written.reduce(0) { try $0 + disk.open("\(directory)/\($1)", .read).size() }
+    }
+
+    fileprivate func ask<Message: RequestMessage>(_ request: Message) throws -> Message.Response {
+        let link = try connect(to: 1)
+        let pending = Pending<Message.Response>()
+        link.ask(request, 2...2, world) { response, _ in pending.result = response }
+        link.flush(world)
+        try run(until: "the node responds") { pending.result != nil }
+        return try #require(pending.result)
+    }
+
+    fileprivate func commitOffset(of group: String) throws {
+        var commit = OffsetCommitRequest()
+        (commit.groupId, commit.generationIdOrMemberEpoch) = (group, -1)
+        commit.topics = [.with { ($0.name, $0.partitions) = (world.topics[0].name, [.with { $0.committedOffset = 0 }]) }]
+        try #require(try ask(commit).topics.first?.partitions.first?.errorCode == ErrorCode.none)
+    }
+}
