@@ -58,7 +58,7 @@ package final class ArchiveCompactor {
         return compaction.urgency(dirt, at: now)
     }
 
-    /// The end of the objects that may be compacted, and at least the offset up to which they have been.
+    /// The end of the objects that may be compacted, including those that already are.
     private func cleanableEnd(_ compaction: CompactionSettings, at now: WallTime) -> Int64 {
         let youngest = compaction.youngest(at: now)
         let archive = partition.archive
@@ -70,7 +70,7 @@ package final class ArchiveCompactor {
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.local.arrivalTime(below: segment.endOffset) ?? -1
             return corrections.actualTime(of: newest) >= youngest || segment.endOffset > limit
         }
-        return max(archive.cleanedUpTo, kept?.baseOffset ?? archive.endOffset ?? 0)
+        return kept?.baseOffset ?? archive.endOffset ?? archive.cleanedUpTo
     }
 
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
