@@ -39,6 +39,10 @@ public protocol StateMachine: AnyObject {
     ///   it.
     func snapshot(at mark: SnapshotMark) -> ByteBuffer
 
+    /// Like ``snapshot(at:)``, for a state that may be too large to encode in one turn.
+    /// - Returns: what encodes the state on a worker thread; nil if ``snapshot(at:)`` is quick.
+    func captureSnapshot() -> (@Sendable () -> ByteBuffer)?
+
     /// The snapshot's records: complete batches from `range.lowerBound` on that end within `range`, and at least one if any exists. A
     /// compacted log may have gaps between the batches.
     func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords
@@ -99,6 +103,7 @@ extension StateMachine {
     /// A machine without records.
     public func noteSkippedEntry() {}
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
+    public func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { nil }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { nil }
     public var isDamaged: Bool { false }

@@ -179,6 +179,8 @@ extension Partition: StateMachine {
 
     package func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
 
+    package func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { snapshotter.captureHead() }
+
     package func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
         snapshotter.records(in: range, bytesMax: bytesMax)
     }

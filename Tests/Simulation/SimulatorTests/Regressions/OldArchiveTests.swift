@@ -82,7 +82,7 @@ import TieredStorage
         for passing in 0... {
             let cluster = try ScriptedCluster.archiving { $0.delayMax = .seconds(1) }
             try cluster.createPartition(on: [1])
-            try cluster.bucket.replace(foreign, .init(string: "{}"))
+            cluster.bucket.replace(foreign, .init(string: "{}"))
             func files() -> [String] { cluster.bucket.list("groups/", after: nil) }
             func deleteGroups() throws { _ = try cluster.ask(DeleteGroupsRequest.with { $0.groupsNames = ["a", "b"] }) }
             let writes = Recorded<SimulatedStore.Request>()

@@ -49,6 +49,7 @@ extension ScriptedCluster {
         let cluster = try ScriptedCluster(nodes: nodes, seed: seed) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
             (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (entriesKept, .seconds(1))
+            profile.limits.recordLog.checkpointPageEntries = 4
             if isOld { (profile.traffic.carrying, profile.duration) = (.untilUpgrade, .seconds(100_000_000)) }
         }
         cluster.world.queue.isCalm = true

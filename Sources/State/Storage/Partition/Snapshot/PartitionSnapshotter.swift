@@ -65,11 +65,21 @@ struct PartitionSnapshotter {
     // MARK: - Sending
 
     /// The snapshot without its records.
-    func encodeHead() -> ByteBuffer {
+    func encodeHead() -> ByteBuffer { head.encoded(at: headLevel) }
+
+    /// See ``StateMachine/captureSnapshot()``.
+    func captureHead() -> (@Sendable () -> ByteBuffer)? {
+        guard partition.image.features.hasPages else { return nil }
+        return { [head, level = headLevel] in head.encoded(at: level) }
+    }
+
+    /// A member may get the parts of a head from several replicas, whose pages differ. A head therefore has the format without pages.
+    private var headLevel: FeatureLevel { min(partition.replica.featureLevel, FeatureLevel.checkpointPages.previous) }
+
+    private var head: PartitionSnapshot {
         PartitionSnapshot(
             startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image
         )
-        .encoded(at: partition.replica.featureLevel)
     }
 
     /// See ``StateMachine/snapshotRecords(_:bytesMax:)``.
