@@ -82,7 +82,7 @@ struct ArchiveCleaningTests {
 
         func tidy(share: Double) throws {
             let objects = try store.names(place.prefix).compactMap(place.parts(of:))
-            let void = objects.filter { archive.isVoid($0, logStart: 0, seenBy: epoch) && random.chance(share) }
+            let void = try objects.filter { try archive.isVoid($0, logStart: 0, seenBy: epoch) && random.chance(share) }
             try store.removeAll(void.map { place.name(of: $0) })
         }
 
@@ -95,7 +95,7 @@ struct ArchiveCleaningTests {
             let image = try #require(RestoredPartition(decoding: restored.encoded)).snapshot.image
             #expect(image.archive.startOffset == 0 && image.archive.endOffset == end && restored.batches.readableBytes == 0)
             var (found, count, isInTransaction) = ([String: String](), 0, false)
-            for batch in try image.archive.segments.flatMap({ try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches) }) {
+            for batch in try image.archive.segments.allLoaded.flatMap({ try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches) }) {
                 let header = batch.header
                 if !(header.isControl && isInTransaction) { count += Int(header.recordCount) }
                 if header.isTransactional { isInTransaction = !header.isControl }
@@ -121,7 +121,7 @@ struct ArchiveCleaningTests {
         for _ in 0..<3 { try life.clean(deposed: 0) }
         try life.tidy(share: 1)
         #expect(try life.restore() == life.truth.count)
-        #expect(try life.store.names("") == life.archive.segments.map(life.place.name(of:)))
+        #expect(try life.store.names("") == life.archive.segments.allLoaded.map(life.place.name(of:)))
     }
 
     @Test func takesSeveralTurnsForMoreKeysThanFitIntoMemoryAndThenWritesNothing() throws {

@@ -11,22 +11,24 @@ import Testing
         ArchivedSegment(baseOffset: offsets.lowerBound, endOffset: offsets.upperBound, size: 100, maxTimestamp: 0, epoch: epoch)
     }
 
-    @Test func aStrayBecomesObsoleteOnceALoggedObjectCoversIt() {
+    @Test func aStrayBecomesObsoleteOnceALoggedObjectCoversIt() throws {
         let (deposed, own, successor) = (object(0..<8, epoch: 1), object(0..<10, epoch: 2), object(0..<12, epoch: 3))
         var archive = PartitionArchive()
         for stray in [deposed, own, successor] { ledger.noteStray(stray.name) }
-        ledger.judgeStrays(by: archive, logStart: 0, leaderEpoch: 2)
+        try ledger.judgeStrays(by: archive, logStart: 0, leaderEpoch: 2)
         #expect(ledger.takeObsolete().isEmpty && ledger.removals == 0)
         archive.append(own, logStart: 0)
-        ledger.judgeStrays(by: archive, logStart: 0, leaderEpoch: 2)
+        try ledger.judgeStrays(by: archive, logStart: 0, leaderEpoch: 2)
         #expect(ledger.takeObsolete() == [deposed.name] && ledger.removals == 1)
         #expect(ledger.takeObsolete().isEmpty)
     }
 
     @Test func aMassDeletionIsTakenInParts() {
-        let objects = (0..<Int64(8)).map { object($0..<$0 + 1, epoch: 1).name }
-        for _ in 0..<2 { ledger.noteDeleted(AnyIterator(objects[..<4].makeIterator())) }
-        ledger.noteDeleted(AnyIterator(objects.makeIterator()))
+        let segments = (0..<Int64(8)).map { object($0..<$0 + 1, epoch: 1) }
+        let objects = segments.map(\.name)
+        var archive = PartitionArchive()
+        for segment in segments { archive.append(segment, logStart: 0, pageObjects: 3) }
+        for end: Int64 in [4, 4, 8] { ledger.noteDeleted(archive.names(upTo: end)) }
         #expect(ledger.takeObsolete().count == 12)
         ledger.advanceBacklog()
         #expect(ledger.takeObsolete() == Array(objects[4...]))

@@ -18,12 +18,12 @@ struct PartitionArchiveTests {
         return archive
     }
 
-    @Test func hasNoGapsAndNothingTwice() {
+    @Test func hasNoGapsAndNothingTwice() throws {
         var archive = archive(20, 30)
         for other in [segment(5, 20), segment(20, 40), segment(31, 40), segment(29, 40)] { archive.append(other, logStart: 7) }
-        #expect(archive.segments.map(\.endOffset) == [20, 30] && archive.startOffset == 7 && archive.archivedBytes == 250)
-        #expect(archive.segment(holding: 19)?.endOffset == 20 && archive.segment(holding: 20)?.endOffset == 30)
-        #expect(archive.segment(holding: 30) == nil)
+        #expect(archive.segments.allLoaded.map(\.endOffset) == [20, 30] && archive.startOffset == 7 && archive.archivedBytes == 250)
+        #expect(try archive.segment(holding: 19)?.endOffset == 20 && archive.segment(holding: 20)?.endOffset == 30)
+        #expect(try archive.segment(holding: 30) == nil)
     }
 
     @Test func losesWholeSegmentsAndIsAsIfThereHadBeenNoneInTheEnd() {
@@ -34,25 +34,25 @@ struct PartitionArchiveTests {
         #expect(!archive.removeBelow(200) && archive == PartitionArchive())
     }
 
-    @Test func knowsWhichObjectsNobodyNeeds() {
+    @Test func knowsWhichObjectsNobodyNeeds() throws {
         let archive = archive(20, 30)
-        func isVoid(_ base: Int64, _ end: Int64, _ epoch: Int32) -> Bool {
-            archive.isVoid(segment(base, end, epoch).name, logStart: 7, seenBy: 3)
+        func isVoid(_ base: Int64, _ end: Int64, _ epoch: Int32) throws -> Bool {
+            try archive.isVoid(segment(base, end, epoch).name, logStart: 7, seenBy: 3)
         }
-        #expect(!isVoid(5, 20, 1) && !isVoid(20, 30, 1) && !isVoid(30, 40, 1))
-        #expect(isVoid(20, 40, 1) && isVoid(20, 30, 2) && isVoid(0, 5, 9))
+        #expect(try !isVoid(5, 20, 1) && !isVoid(20, 30, 1) && !isVoid(30, 40, 1))
+        #expect(try isVoid(20, 40, 1) && isVoid(20, 30, 2) && isVoid(0, 5, 9))
         // Who leads by now may have sent it.
-        #expect(!isVoid(20, 40, 4))
+        #expect(try !isVoid(20, 40, 4))
     }
 
-    @Test func takesWhatCompactionMadeOnlyForWholeSegments() {
+    @Test func takesWhatCompactionMadeOnlyForWholeSegments() throws {
         var archive = archive(20, 30, 40)
         for other in [segment(5, 25, 2), segment(25, 40, 2), segment(30, 50, 2)] { archive.replace(by: other) }
         #expect(archive == self.archive(20, 30, 40))
         archive.removeBelow(22)
         archive.replace(by: segment(5, 20, 2))
         archive.replace(by: segment(5, 30, 2))
-        #expect(Array(archive.segments) == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
+        #expect(try archive.segments.allLoaded == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
     }
 
     @Test func isReadAsFeatureLevel8WroteIt() {

@@ -62,7 +62,7 @@ import Testing
         let restored = try #require(RestoredPartition(decoding: made.encoded))
         let image = restored.snapshot.image
         #expect(restored.snapshot.startOffset == 17 && restored.snapshot.endOffset == 17 && restored.snapshot.logStart == 10)
-        #expect(image.archive.isRestored && image.archive.segments.map(\.endOffset) == [15, 17] && image.producers.byID.isEmpty)
+        #expect(image.archive.isRestored && image.archive.segments.allLoaded.map(\.endOffset) == [15, 17] && image.producers.byID.isEmpty)
         // Those of 5 and 7 had no outcome: in a new cluster they get one.
         let markers = try RecordBatch.all(in: restored.batches)
         #expect(markers.map(\.header.baseOffset) == [17, 18] && markers.map(\.header.producerID) == [5, 7])
@@ -103,7 +103,7 @@ import Testing
             try archive(offsets.map { try batch($0, by: -1, epoch: 1) }, epoch: 1, in: store)
         }
         let restored = try restore(from: store, RestoreScan.Rules())
-        let ranges = restored.snapshot.image.archive.segments.map { $0.baseOffset..<$0.endOffset }
+        let ranges = restored.snapshot.image.archive.segments.allLoaded.map { $0.baseOffset..<$0.endOffset }
         #expect(ranges == [10..<15, 15..<20])
     }
 
@@ -114,7 +114,7 @@ import Testing
         try archive([batch(3, by: -1, epoch: 1), marker(commit, 4, by: 6, epoch: 1), batch(5, by: -1, epoch: 1)], epoch: 1, in: store)
         try archive([batch(6, by: -1, epoch: 1)], epoch: 1, in: store)
         let restored = try restore(from: store, RestoreScan.Rules(recoveryEnd: 2))
-        #expect(restored.snapshot.image.archive.segments.map(\.endOffset) == [3] && restored.snapshot.endOffset == 3)
+        #expect(restored.snapshot.image.archive.segments.allLoaded.map(\.endOffset) == [3] && restored.snapshot.endOffset == 3)
         // The record before the commit stays, and an abort takes the commit's place.
         let local = try RecordBatch.all(in: restored.batches)
         #expect(local.map(\.header.baseOffset) == [3, 4] && local.map(\.header.isControl) == [false, true])
@@ -136,7 +136,7 @@ import Testing
         #expect(try ArchivedPartition(place, ownerEpoch: 1, in: store).millisecondsAfter(2) == 9000 - 1003)
         try store.remove(place.name(of: segments[1]))
         #expect(throws: StorageError.corrupt("\(place.name(of: segments[1])) is missing from the archive")) { try restore(from: store) }
-        #expect(try restore(from: store, RestoreScan.Rules(skipsGaps: true)).snapshot.image.archive.segments.elementsEqual([segments[2]]))
+        #expect(try restore(from: store, RestoreScan.Rules(skipsGaps: true)).snapshot.image.archive.segments.allLoaded.elementsEqual([segments[2]]))
     }
 
     @Test func aPartitionWithoutObjectsKeepsItsOffset() throws {

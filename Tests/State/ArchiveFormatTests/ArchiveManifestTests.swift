@@ -85,7 +85,7 @@ private final class UnlistedStore: ObjectStore {
         var next = manifest(1..<1001)
         next.segments[500].generation = 1
         let rewritten = next.segments[500].baseOffset..<next.segments[500].endOffset
-        let change = written.change(to: ObjectList(next.segments, pageObjects: 7), of: next, rewritten: [rewritten])
+        let change = try written.change(to: ObjectList(next.segments, pageObjects: 7), of: next, rewritten: [rewritten])
         #expect((change.layout.parts.flatMap { $0.before } + change.layout.rest).count == 3 + 4 + 1)
         #expect(try writer.write(change, sequence: 1, to: store)?.replaced.count == 2 && read() == next)
         // The store no longer has what the change is based on.
@@ -162,7 +162,7 @@ private final class UnlistedStore: ObjectStore {
             if random.chance(0.3) {
                 outcome = try writer.write(current, sequence: Int64(step), to: store)
             } else {
-                let change = outcome.change(to: ObjectList(current.segments, pageObjects: 3), of: current, rewritten: rewritten)
+                let change = try outcome.change(to: ObjectList(current.segments, pageObjects: 3), of: current, rewritten: rewritten)
                 outcome = try #require(try writer.write(change, sequence: Int64(step), to: store))
             }
             #expect(outcome.files.allSatisfy(outcome.uses) && !outcome.replaced.contains(where: outcome.uses))

@@ -41,20 +41,19 @@ import Testing
                 list.append(model[model.count - 1], pageObjects: pageObjects)
                 end = model[model.count - 1].endOffset
             }
-            try #require(Array(list) == model && list.count == model.count && list.last == model.last)
+            try #require(try list.objects() == model && list.count == model.count && list.last == model.last)
             let later = model.filter { $0.endOffset > offset }
-            #expect(list.object(holding: offset) == later.first && Array(list.objects(from: offset)) == later)
+            #expect(try list.object(holding: offset) == later.first && list.objects(from: offset) == later)
+            #expect(try list.objects(from: offset, upTo: offset + 9, countMax: 4) == Array(later.filter { $0.endOffset <= offset + 9 }.prefix(4)))
             #expect(list.size == model.reduce(0) { $0 + $1.size })
-            #expect(list.size - list.size(upTo: offset) == later.reduce(0) { $0 + $1.size })
-            let found = list.first(from: offset, inPagesWhere: { $0.maxTimestamp >= 5 }, where: { $0.maxTimestamp >= 5 })
+            #expect(try list.size - list.size(upTo: offset) == later.reduce(0) { $0 + $1.size })
+            let found = try list.first(from: offset, inPagesWhere: { $0.maxTimestamp >= 5 }, where: { $0.maxTimestamp >= 5 })
             #expect(found == later.first { $0.maxTimestamp >= 5 })
         }
-        let newest = sequence(state: ArchivedSegment?.none) { previous -> ArchivedSegment? in
-            previous = list.newest(below: end - 4, after: previous)
-            return previous
-        }
+        var newest: [ArchivedSegment] = []
+        while let next = try list.newest(below: end - 4, after: newest.last) { newest.append(next) }
         let sorted = model.sorted { ($1.maxTimestamp, $0.baseOffset) < ($0.maxTimestamp, $1.baseOffset) }
-        #expect(Array(newest) == sorted.filter { $0.baseOffset < end - 4 })
+        #expect(newest == sorted.filter { $0.baseOffset < end - 4 })
         var bytes = encoded(list)
         #expect(ObjectList(reading: &bytes) == list && bytes.readableBytes == 0)
     }
@@ -86,7 +85,7 @@ import Testing
             #expect(ObjectList(reading: &short) == nil)
             for value: UInt8 in [0, 1, 0x7F, 0x80, 0xFF] {
                 var changed = ByteBuffer(bytes: bytes[..<place] + [value] + bytes[(place + 1)...])
-                if let list = ObjectList(reading: &changed) { #expect(list.allSatisfy { $0.baseOffset < $0.endOffset && $0.size > 0 }) }
+                if let list = ObjectList(reading: &changed) { #expect(list.allLoaded.allSatisfy { $0.baseOffset < $0.endOffset && $0.size > 0 }) }
             }
         }
     }

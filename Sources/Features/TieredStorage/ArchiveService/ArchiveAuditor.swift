@@ -74,7 +74,7 @@ final class ArchiveAuditor: CoreService {
             Result {
                 // A listing may also show an object that is gone.
                 let listed = objects.isEmpty ? [] : Set(try place.listObjects(in: store)).subtracting(suspects)
-                return try place.findMissing(among: objects.map(\.name).filter { !listed.contains($0) }, in: store)
+                return try place.findMissing(among: objects.objects().map(\.name).filter { !listed.contains($0) }, in: store)
             }
         } done: { [weak self] result in
             guard let self else { return }

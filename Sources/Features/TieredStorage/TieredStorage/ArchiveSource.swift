@@ -50,6 +50,13 @@ struct ArchiveSource {
         }
     }
 
+    /// See ``PartitionState/lookUp(_:)``.
+    @discardableResult
+    func lookUp<Found>(_ find: (PartitionArchive) throws -> Found) -> Found? { state.lookUp(find) }
+
+    /// Whether the partition has logged an object; nil if that is unknown for now.
+    func has(_ segment: ArchivedSegment) -> Bool? { lookUp { try $0.has(segment) } }
+
     /// When this replica first saw a record that is not archived yet; nil if it has not noted it.
     func waitingSince(_ offset: Int64) -> Instant? { state.unarchived?.times.since(offset) }
 

@@ -1,6 +1,7 @@
 package import ArchiveFormat
 package import Environment
 package import RecordLog
+import Replication
 package import Storage
 
 /// The archive as the partitions of one core see it.
@@ -30,14 +31,28 @@ package final class ArchivedLog: LogArchive {
     // MARK: - Reading
 
     package func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ArchiveRead) -> Void) {
-        let segment = segment(holding: request.offset, of: partition)
+        let objects = partition.archive.segments
+        guard objects.needsRead(for: request.offset) else { return prepareCopy(request, of: partition, done: done) }
+        // The list remembers the page, so that the core need not wait for the disk.
+        partition.replica.runOnWorker { [offset = request.offset] in
+            Result { _ = try objects.object(holding: offset) }
+        } done: { [self] result in
+            guard !partition.isRemoved, partition.archivedOffsets?.contains(request.offset) == true else { return done(.outdated) }
+            guard partition.lookUp({ _ in try result.get() }) != nil else { return done(.failed(.unreadableList)) }
+            prepareCopy(request, of: partition, done: done)
+        }
+    }
+
+    private func prepareCopy(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ArchiveRead) -> Void) {
+        guard let segment = segment(holding: request.offset, of: partition) else { return done(.failed(.unreadableList)) }
         // Only the whole object tells which of its transactions were aborted.
         let offset = partition.needsAbortIndex(request) ? nil : request.offset
         cold.noteConsumer(at: request.offset, of: partition)
         if !request.waitsForDownload, cold.startDownload(segment, at: offset, of: partition) { return done(.downloading) }
         cold.findOrDownload(segment, at: offset, of: partition) { [cold] copy in
             // A compaction has replaced the object meanwhile. It may be deleted, and its aborted transactions may be forgotten.
-            guard partition.archive.has(segment) else { return done(.outdated) }
+            guard let isListed = partition.lookUp({ try $0.has(segment) }) else { return done(.failed(.unreadableList)) }
+            guard isListed else { return done(.outdated) }
             if offset != nil, partition.needsAbortIndex(request) { return done(.outdated) }
             switch copy {
             case .failure(let error): done(.failed(error))
@@ -49,18 +64,20 @@ package final class ArchivedLog: LogArchive {
     }
 
     package func isDownloading(_ offset: Int64, of partition: PartitionState) -> Bool {
-        cold.isDownloading(segment(holding: offset, of: partition), of: partition)
+        segment(holding: offset, of: partition).map { cold.isDownloading($0, of: partition) } ?? false
     }
 
     package func search(
         from offset: Int64, of partition: PartitionState, done: @escaping (Result<(LogSearch, end: Int64), StorageError>) -> Void
     ) {
-        let segment = segment(holding: offset, of: partition)
+        guard let segment = segment(holding: offset, of: partition) else { return done(.failure(.unreadableList)) }
         cold.findOrDownload(segment, at: nil, of: partition) { copy in done(copy.map { ($0.search(for: partition), segment.endOffset) }) }
     }
 
-    private func segment(holding offset: Int64, of partition: PartitionState) -> ArchivedSegment {
-        guard let segment = partition.archive.segment(holding: offset) else { violated("a read must begin below the archive's end") }
+    /// nil if the list cannot be read.
+    private func segment(holding offset: Int64, of partition: PartitionState) -> ArchivedSegment? {
+        guard let found = partition.lookUp({ try $0.segment(holding: offset) }) else { return nil }
+        guard let segment = found else { violated("a read must begin below the archive's end") }
         return segment
     }
 
@@ -75,7 +92,10 @@ package final class ArchivedLog: LogArchive {
     }
 
     package func approximateTime(at offset: Int64, of partition: PartitionState) -> Int64? {
-        partition.archive.segment(holding: offset)?.maxTimestamp
+        // One call of the metrics asks for many offsets, so it reads no file.
+        let objects = partition.archive.segments
+        guard !objects.needsRead(for: offset) else { return objects.page(holding: offset)?.maxTimestamp }
+        return partition.lookUp { try $0.segment(holding: offset)?.maxTimestamp }.flatMap(\.self)
     }
 
     // MARK: - Retention
@@ -97,7 +117,7 @@ package final class ArchivedLog: LogArchive {
     package func eraseDeletedRecords(in engine: EmbeddedEngine) {
         cold.dropCopies { group, segment in
             guard let partition = engine.partition(group) else { return true }
-            return !partition.state.archive.has(segment) || segment.baseOffset < partition.logStart
+            return segment.baseOffset < partition.logStart || partition.state.lookUp { try $0.has(segment) } != true
         }
     }
 

@@ -3,6 +3,17 @@ package import Storage
 
 extension PartitionState {
     package var archive: PartitionArchive { section(PartitionArchive.self) }
+
+    /// - Returns: nil if a page of the list cannot be read. That is reported.
+    func lookUp<Found>(_ find: (PartitionArchive) throws -> Found) -> Found? {
+        do {
+            return try find(archive)
+        } catch {
+            noteUnreadablePage(error)
+            return nil
+        }
+    }
+
     /// The first offset that is not archived yet.
     var archiveEnd: Int64 { archivedOffsets?.upperBound ?? logStart }
     var uploadsRecords: Bool { settings.archive?.takesRecords ?? false }

@@ -238,10 +238,10 @@ enum ArchiveEvent {
     /// The replica has become the leader of a partition that already uses tiered storage.
     case leadershipBegan
     /// Retention or DeleteRecords has removed these objects from the replicated list.
-    case objectsDeleted(AnyIterator<ArchivedName>)
+    case objectsDeleted(ObjectLedger.Names)
     case objectsReplaced([ArchivedName], by: ArchivedSegment)
     /// The topic has disabled tiered storage, which has removed these last objects from the list.
-    case archiveLeft(AnyIterator<ArchivedName>)
+    case archiveLeft(ObjectLedger.Names)
     /// A download has not found this object.
     case readMissed(ArchivedName)
     case compactionDisabled

@@ -101,7 +101,7 @@ final class CommittedLog {
         guard shadow.replay([entry], at: .origin) == 1 else {
             throw SimulationFailure(.safety, "group \(group): entry \(entry.index) does not replay")
         }
-        digests.append(FNV.hash(shadow.inspector.replicatedState))
+        digests.append(FNV.hash(shadow.inspector.replicatedState ?? ByteBuffer()))
     }
 
     private func replayMetadata(_ entry: LogEntry) throws(SimulationFailure) {

@@ -31,6 +31,8 @@ package enum Coverage: String, CaseIterable, Sendable {
     case archiveMerged
     /// A replica was opened from a checkpoint with page files.
     case pagedCheckpointOpened
+    /// A replica had pages of its list of archived objects only on its disk.
+    case objectPagesEvicted
     /// A new cluster restored records from the archive of a lost cluster.
     case recordsRestored
     /// A new cluster dropped transactions that had committed after the recovery point.

@@ -1,6 +1,8 @@
+import ArchiveFormat
 import Environment
 import Node
 import Storage
+import TieredStorage
 
 // The periodic checks of a running cluster.
 
@@ -38,9 +40,15 @@ extension SimulatedWorld {
         guard !isDeleted(group), let replica = core.replication.replica(group) else { return }
         if let shard = core.gateway.coordinators[group] { return try compare(shard, at: replica.applied, node) }
         if let shard = core.gateway.transactions[group] { return try compare(shard, at: replica.applied, node) }
-        if core.engine.partition(group)?.inspector.isOpenedFromPages == true { saw(.pagedCheckpointOpened) }
+        if let partition = core.engine.partition(group) { notePages(of: partition) }
         let state = group == .metadata ? core.gateway.controller?.image.encoded : core.engine.partition(group)?.inspector.replicatedState
         if let state { try committed(group).check(state, at: replica.applied, node: node) }
+    }
+
+    private func notePages(of partition: Partition) {
+        if partition.inspector.isOpenedFromPages { saw(.pagedCheckpointOpened) }
+        let objects = partition.state.archive.segments
+        if objects.pages(upTo: .max).contains(where: { objects.needsRead(for: $0.baseOffset) }) { saw(.objectPagesEvicted) }
     }
 
     /// The partition's replicas on running nodes.

@@ -38,6 +38,8 @@ struct BitRot {
         let directory = "partitions/\(partition.group)"
         do {
             guard try disk.exists(directory), let name = try disk.list(directory).randomElement(using: &random) else { return }
+            // Losing both files of a page takes a restart to repair.
+            guard !name.contains(".page.copy") else { return }
             // Base offsets are outside the checksum. Next to a gap, a small change to one cannot be detected.
             let hasGaps = partition.settings.compaction != nil || name.count { $0 == "." } > 1
             let what = try damage("\(directory)/\(name)", on: disk, sparesBaseOffsets: hasGaps)

@@ -23,6 +23,8 @@ struct ReadErrors {
         let directory = partition.usesArchive && random.chance(0.3) ? ColdSegments.directory : "partitions/\(partition.group)"
         do throws(DiskError) {
             guard try disk.exists(directory), let name = try disk.list(directory).randomElement(using: &random) else { return }
+            // Losing both files of a page takes a restart to repair.
+            guard !name.contains(".page.copy") else { return }
             let path = "\(directory)/\(name)"
             let size = try disk.open(path, .read).size()
             guard size > 0 else { return }

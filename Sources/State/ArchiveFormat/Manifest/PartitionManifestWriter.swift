@@ -28,16 +28,16 @@ struct ManifestLayout: Sendable {
     }
 
     /// Reuses the pages of a head that were neither cut nor rewritten since, and looks at no object within them.
-    init(_ objects: ObjectList, reusingPagesOf head: ManifestHead, end: Int64, rewritten: [Range<Int64>]) {
+    init(_ objects: ObjectList, reusingPagesOf head: ManifestHead, end: Int64, rewritten: [Range<Int64>]) throws {
         endOffset = objects.last?.endOffset ?? 0
         var next = objects.baseOffset ?? .max
         let ends = head.pages.dropFirst().map(\.baseOffset) + [head.tail.first?.baseOffset ?? end]
         for (page, end) in zip(head.pages, ends) where page.baseOffset >= next && end <= endOffset {
             guard !rewritten.contains(where: { $0.lowerBound < end && page.baseOffset < $0.upperBound }) else { continue }
-            parts.append((next < page.baseOffset ? objects.objects(from: next).prefix { $0.endOffset <= page.baseOffset } : [], page))
+            parts.append((next < page.baseOffset ? try objects.objects(from: next, upTo: page.baseOffset) : [], page))
             next = end
         }
-        rest = Array(objects.objects(from: next))
+        rest = try objects.objects(from: next)
     }
 
     var reusedPages: [ManifestPage] { parts.map(\.page) }
@@ -78,8 +78,9 @@ package struct PartitionManifestWriter: Sendable {
         /// - Parameters:
         ///   - manifest: its own objects are ignored.
         ///   - rewritten: the offsets of the objects that have replaced others since.
-        package func change(to objects: ObjectList, of manifest: PartitionManifest, rewritten: [Range<Int64>]) -> Change {
-            Change(base: self, manifest: manifest, layout: ManifestLayout(objects, reusingPagesOf: head, end: end, rewritten: rewritten))
+        package func change(to objects: ObjectList, of manifest: PartitionManifest, rewritten: [Range<Int64>]) throws -> Change {
+            let layout = try ManifestLayout(objects, reusingPagesOf: head, end: end, rewritten: rewritten)
+            return Change(base: self, manifest: manifest, layout: layout)
         }
     }
 

@@ -66,12 +66,12 @@ package final class ArchiveCleaning: Sendable {
     package func step(in store: any ObjectStore, _ topic: ArchivedTopic, logStart: Int64, generation: UInt32) throws -> Step {
         try state.withLock { state in
             let end = state.end
-            func next(from offset: Int64) -> ArchivedSegment? {
-                objects.object(holding: max(offset, logStart)).flatMap { $0.baseOffset < end ? $0 : nil }
+            func next(from offset: Int64) throws -> ArchivedSegment? {
+                try objects.object(holding: max(offset, logStart)).flatMap { $0.baseOffset < end ? $0 : nil }
             }
-            if let segment = next(from: state.toLearn) {
+            if let segment = try next(from: state.toLearn) {
                 try learn(batches(of: segment, in: store), of: segment, &state)
-            } else if let segment = next(from: state.toClean), state.draft.map({ fits(segment, behind: $0) }) ?? true {
+            } else if let segment = try next(from: state.toClean), state.draft.map({ fits(segment, behind: $0) }) ?? true {
                 try clean(batches(of: segment, in: store), of: segment, &state)
             } else if let draft = state.draft {
                 let step: Step = draft.differs ? .replaces(try send(draft, to: store, topic, generation)) : .goesOn

@@ -3,16 +3,17 @@ package import NIOCore
 package import RecordLog
 import Synchronization
 
-/// A partition's archived objects, sorted by offset. The older ones are packed into pages, and a checkpoint writes each page only once.
+/// A partition's archived objects, sorted by offset. The older ones are packed into pages. A checkpoint writes each page only once, and
+/// most pages then leave the memory, except for their summaries.
 ///
-/// An operation unpacks only the pages that it needs, and a copy is cheap. Iterate over a whole list only on a worker thread. Replicas may
-/// divide the same list into different pages, so nothing but the cost may depend on them.
+/// A lookup reads only the pages that it needs, and throws `UnreadablePage` if it cannot. A copy is cheap. Read a whole list only on a
+/// worker thread. Replicas may divide the same list into different pages, so nothing but the cost may depend on them.
 package struct ObjectList: Sendable {
     private var pages: [ObjectPage] = []
     /// The objects after the last page. It is empty only if the list is.
     private var recent: [ArchivedSegment] = []
     /// Shared with copies of the list; nil until it has a page.
-    private var lastUnpacked: UnpackedPage?
+    private var lastUnpacked: UnpackedPages?
     package private(set) var count = 0
     /// The total size of the objects' batches.
     package private(set) var size: Int64 = 0
@@ -33,19 +34,54 @@ package struct ObjectList: Sendable {
     /// The number of the first page that ends after an offset. ``recent`` counts as the last page.
     private func pageNumber(for offset: Int64) -> Int { pages.partitioningIndex { $0.endOffset > offset } }
 
-    private func objects(inPage number: Int) -> [ArchivedSegment] {
+    private func objects(inPage number: Int) throws -> [ArchivedSegment] {
         guard number < pages.count else { return recent }
-        return lastUnpacked?.objects(of: pages[number]) ?? pages[number].objects
+        if let known = lastUnpacked?[pages[number]] { return known }
+        let objects = try pages[number].objects()
+        lastUnpacked?.remember(objects, of: pages[number])
+        return objects
+    }
+
+    /// The page must be in memory.
+    private func loadedObjects(inPage number: Int) -> [ArchivedSegment] {
+        guard number < pages.count else { return recent }
+        if let known = lastUnpacked?[pages[number]] { return known }
+        let objects = pages[number].objects(in: pages[number].stored.loadedBytes)
+        lastUnpacked?.remember(objects, of: pages[number])
+        return objects
+    }
+
+    package func page(holding offset: Int64) -> ObjectPage? { pages[pageNumber(for: offset)...].first }
+
+    /// Whether ``object(holding:)`` would read a file.
+    package func needsRead(for offset: Int64) -> Bool {
+        page(holding: offset).map { !$0.stored.isInMemory && lastUnpacked?[$0] == nil } ?? false
     }
 
     /// The object that contains an offset, or else the first one after it.
-    package func object(holding offset: Int64) -> ArchivedSegment? {
-        let objects = objects(inPage: pageNumber(for: offset))
-        return objects[objects.partitioningIndex { $0.endOffset > offset }...].first
+    package func object(holding offset: Int64) throws -> ArchivedSegment? { try objects(inPage: pageNumber(for: offset)).after(offset).first }
+
+    /// Like ``object(holding:)``, after ``load(_:)``.
+    package func loadedObject(holding offset: Int64) -> ArchivedSegment? { loadedObjects(inPage: pageNumber(for: offset)).after(offset).first }
+
+    /// The objects that end after an offset, and at or below `end`.
+    package func objects(from offset: Int64 = .min, upTo end: Int64 = .max, countMax: Int = .max) throws -> [ArchivedSegment] {
+        var found: [ArchivedSegment] = []
+        for number in pageNumber(for: offset)...pages.count {
+            guard found.count < countMax, number == pages.count || pages[number].baseOffset < end else { break }
+            found += try objects(inPage: number).after(offset).prefix { $0.endOffset <= end }.prefix(countMax - found.count)
+        }
+        return found
     }
 
-    /// The objects that end after an offset.
-    package func objects(from offset: Int64) -> Iterator { Iterator(self, from: offset) }
+    /// The objects that lie entirely within a range of offsets, after ``load(_:)``.
+    package func loadedObjects(within offsets: Range<Int64>) -> [ArchivedSegment] {
+        (pageNumber(for: offsets.lowerBound)...pageNumber(for: offsets.upperBound - 1)).flatMap(loadedObjects(inPage:))
+            .filter { $0.baseOffset >= offsets.lowerBound && $0.endOffset <= offsets.upperBound }
+    }
+
+    /// All pages must be in memory.
+    package var allLoaded: [ArchivedSegment] { pages.flatMap { $0.objects(in: $0.stored.loadedBytes) } + recent }
 
     /// The pages that end at or below an offset.
     package func pages(upTo offset: Int64) -> ArraySlice<ObjectPage> { pages[..<pageNumber(for: offset)] }
@@ -54,16 +90,16 @@ package struct ObjectList: Sendable {
     /// - Parameter mayMatch: false if no object of a page matches.
     package func first(
         from offset: Int64, inPagesWhere mayMatch: (ObjectPage) -> Bool, where matches: (ArchivedSegment) -> Bool
-    ) -> ArchivedSegment? {
-        for page in pages[pageNumber(for: offset)...] where mayMatch(page) {
-            if let found = page.objects.first(where: { $0.endOffset > offset && matches($0) }) { return found }
+    ) throws -> ArchivedSegment? {
+        for number in pageNumber(for: offset)...pages.count where number == pages.count || mayMatch(pages[number]) {
+            if let found = try objects(inPage: number).after(offset).first(where: matches) { return found }
         }
-        return recent.first { $0.endOffset > offset && matches($0) }
+        return nil
     }
 
     /// Goes through the objects that begin below an offset, by largest timestamp, descending, and then by offset.
     /// - Parameter previous: the last result; nil to begin.
-    package func newest(below offset: Int64, after previous: ArchivedSegment?) -> ArchivedSegment? {
+    package func newest(below offset: Int64, after previous: ArchivedSegment?) throws -> ArchivedSegment? {
         func precedes(_ a: ArchivedSegment, _ b: ArchivedSegment) -> Bool { (b.maxTimestamp, a.baseOffset) < (a.maxTimestamp, b.baseOffset) }
         var best: ArchivedSegment?
         func consider(_ objects: [ArchivedSegment]) {
@@ -75,18 +111,33 @@ package struct ObjectList: Sendable {
         let below = pages.indices.prefix { pages[$0].baseOffset < offset }
         for number in below.sorted(by: { (pages[$1].maxTimestamp, $0) < (pages[$0].maxTimestamp, $1) }) {
             if let best, (pages[number].maxTimestamp, best.baseOffset) < (best.maxTimestamp, pages[number].baseOffset) { break }
-            consider(pages[number].objects)
+            consider(try objects(inPage: number))
         }
         return best
     }
 
     /// The size of the objects that end at or below an offset.
-    package func size(upTo offset: Int64) -> Int64 {
+    package func size(upTo offset: Int64) throws -> Int64 {
         let number = pageNumber(for: offset)
-        let part = objects(inPage: number).reduce(0) { $0 &+ ($1.endOffset <= offset ? $1.size : 0) }
+        let part = try objects(inPage: number).reduce(0) { $0 &+ ($1.endOffset <= offset ? $1.size : 0) }
         // Add up the shorter side.
         if number < pages.count / 2 { return pages[..<number].reduce(part) { $0 &+ $1.size } }
         return pages[number...].reduce(recent.reduce(size &+ part) { $0 &- $1.size }) { $0 &- $1.size }
+    }
+
+    // MARK: - Loading
+
+    /// Loads the pages for these offsets. They stay in memory until a checkpoint ends.
+    package func load(_ offsets: ClosedRange<Int64>) throws {
+        let first = pageNumber(for: offsets.lowerBound)
+        for page in pages[first...].prefix(pageNumber(for: offsets.upperBound) - first + 1) { try page.stored.load() }
+    }
+
+    /// A copy whose pages are all in memory, and stay there. Blocks.
+    package func inMemory() throws -> ObjectList {
+        var copy = self
+        for number in pages.indices { copy.pages[number].stored = CheckpointPage(try pages[number].stored.read()) }
+        return copy
     }
 
     // MARK: - Changing
@@ -96,19 +147,19 @@ package struct ObjectList: Sendable {
         recent.append(object)
         count += 1
         size &+= object.size
-        let full = Swift.max(1, pageObjects)
+        let full = max(1, pageObjects)
         while recent.count > full {
             pages.append(ObjectPage(recent[..<full]))
             recent = Array(recent[full...])
-            if lastUnpacked == nil { lastUnpacked = UnpackedPage() }
+            if lastUnpacked == nil { lastUnpacked = UnpackedPages() }
         }
     }
 
-    /// Removes the objects that end at or below an offset.
+    /// Removes the objects that end at or below an offset, which must be loaded.
     package mutating func remove(upTo offset: Int64) {
         let number = pageNumber(for: offset)
-        let objects = objects(inPage: number)
-        let kept = objects[objects.partitioningIndex { $0.endOffset > offset }...]
+        let objects = loadedObjects(inPage: number)
+        let kept = objects.after(offset)
         if kept.count < objects.count { replace(pages: number...number, with: kept) }
         for page in pages[..<number] {
             count -= page.count
@@ -117,11 +168,11 @@ package struct ObjectList: Sendable {
         if number > 0 { pages.removeFirst(number) }
     }
 
-    /// Puts an object in the place of those that overlap it. There must be at least one.
+    /// Puts an object in the place of those that overlap it. There must be at least one, and their offsets must be loaded.
     package mutating func replace(by object: ArchivedSegment) {
         let numbers = pageNumber(for: object.baseOffset)...pageNumber(for: object.endOffset - 1)
-        let before = objects(inPage: numbers.lowerBound).filter { $0.endOffset <= object.baseOffset }
-        let after = objects(inPage: numbers.upperBound).filter { $0.baseOffset >= object.endOffset }
+        let before = loadedObjects(inPage: numbers.lowerBound).filter { $0.endOffset <= object.baseOffset }
+        let after = loadedObjects(inPage: numbers.upperBound).filter { $0.baseOffset >= object.endOffset }
         guard numbers.count > 1, !before.isEmpty else { return replace(pages: numbers, with: (before + [object] + after)[...]) }
         // Joining the two ends could make a page grow with every merge.
         replace(pages: numbers.lowerBound + 1...numbers.upperBound, with: ([object] + after)[...])
@@ -130,7 +181,7 @@ package struct ObjectList: Sendable {
 
     /// - Parameter objects: they become one page. They may be empty only in place of ``recent``.
     private mutating func replace(pages numbers: ClosedRange<Int>, with objects: ArraySlice<ArchivedSegment>) {
-        let old = numbers.lowerBound..<Swift.min(numbers.upperBound + 1, pages.count)
+        let old = numbers.lowerBound..<min(numbers.upperBound + 1, pages.count)
         count = pages[old].reduce(count + objects.count) { $0 - $1.count }
         size = pages[old].reduce(objects.reduce(size) { $0 &+ $1.size }) { $0 &- $1.size }
         guard numbers.upperBound == pages.count else { return pages.replaceSubrange(old, with: [ObjectPage(objects)]) }
@@ -145,7 +196,11 @@ package struct ObjectList: Sendable {
     /// Writes the count of pages (4 bytes), the pages, and then the recent objects in the format of a page.
     package func encode(into bytes: inout PagedBytes) {
         bytes.rest.writeInteger(UInt32(pages.count))
-        for page in pages { bytes.append(page.stored) }
+        // Retention and merging work at the two ends.
+        let middle = pages.indices.dropFirst(2).dropLast(2)
+        for (number, page) in pages.enumerated() {
+            bytes.append(page.stored, evictable: middle.contains(number) ? page.baseOffset..<max(page.baseOffset, page.endOffset) : nil)
+        }
         bytes.rest.writeImmutableBuffer(ObjectPage.pack(recent[...]))
     }
 
@@ -158,52 +213,31 @@ package struct ObjectList: Sendable {
         }
         guard let objects = ObjectPage.readPacked(&buffer).flatMap(ObjectPage.unpack), !objects.isEmpty || pages.isEmpty else { return nil }
         recent = objects
-        if hasPages { lastUnpacked = UnpackedPage() }
+        if hasPages { lastUnpacked = UnpackedPages() }
         count = pages.reduce(recent.count) { $0 + $1.count }
         size = pages.reduce(recent.reduce(0) { $0 &+ $1.size }) { $0 &+ $1.size }
     }
 }
 
-extension ObjectList: Sequence, Hashable {
-    /// Unpacks each page when it gets there.
-    package struct Iterator: IteratorProtocol, Sequence, Sendable {
-        private let list: ObjectList
-        private var number: Int
-        private var objects: ArraySlice<ArchivedSegment>
-
-        fileprivate init(_ list: ObjectList, from offset: Int64) {
-            self.list = list
-            number = list.pageNumber(for: offset)
-            let page = list.objects(inPage: number)
-            objects = page[page.partitioningIndex { $0.endOffset > offset }...]
-        }
-
-        package mutating func next() -> ArchivedSegment? {
-            if objects.isEmpty, number < list.pages.count {
-                number += 1
-                objects = (number < list.pages.count ? list.pages[number].objects : list.recent)[...]
-            }
-            return objects.popFirst()
-        }
-    }
-
-    package func makeIterator() -> Iterator { objects(from: .min) }
-
-    package static func == (left: Self, right: Self) -> Bool { left.count == right.count && left.elementsEqual(right) }
+/// Lists of the same length can be compared only if their pages are in memory.
+extension ObjectList: Hashable {
+    package static func == (left: Self, right: Self) -> Bool { left.count == right.count && left.allLoaded == right.allLoaded }
 
     package func hash(into hasher: inout Hasher) { hasher.combine(last) }
 }
 
-/// The page of the last lookup. The next one is usually near it.
-private final class UnpackedPage: Sendable {
-    private let last = Mutex<(packed: ByteBuffer, objects: [ArchivedSegment])?>(nil)
+extension [ArchivedSegment] {
+    /// The objects that end after an offset.
+    fileprivate func after(_ offset: Int64) -> ArraySlice<ArchivedSegment> { self[partitioningIndex { $0.endOffset > offset }...] }
+}
 
-    func objects(of page: ObjectPage) -> [ArchivedSegment] {
-        if let known = last.withLock({ $0 }), known.packed == page.stored.bytes { return known.objects }
-        let objects = page.objects
-        last.withLock { $0 = (page.stored.bytes, objects) }
-        return objects
-    }
+/// The pages of the last two lookups. The next one is usually near them.
+private final class UnpackedPages: Sendable {
+    private let last = Mutex<[(page: CheckpointPage, objects: [ArchivedSegment])]>([])
+
+    subscript(page: ObjectPage) -> [ArchivedSegment]? { last.withLock { $0.first { $0.page === page.stored }?.objects } }
+
+    func remember(_ objects: [ArchivedSegment], of page: ObjectPage) { last.withLock { $0 = $0.suffix(1) + [(page.stored, objects)] } }
 }
 
 /// Counts the objects that are unpacked, so that a test can measure the work of a turn without a clock.

@@ -1,7 +1,7 @@
 import Environment
 import KafkaRecords
 import NIOCore
-package import RecordLog
+import RecordLog
 
 /// Consecutive objects of an ``ObjectList``, packed into a few bytes each, and a summary of them. It never changes.
 ///
@@ -15,10 +15,12 @@ package struct ObjectPage: Sendable {
     package let baseOffset: Int64
     package let endOffset: Int64
     package let size: Int64
+    /// Of the smallest object.
+    package let sizeMin: Int64
     package let maxTimestamp: Int64
     /// Whether each object has records and a timestamp.
     package let isTimed: Bool
-    package let stored: CheckpointPage
+    var stored: CheckpointPage
 
     /// - Parameter objects: not empty.
     init(_ objects: ArraySlice<ArchivedSegment>) { self.init(objects, packed: Self.pack(objects)) }
@@ -34,14 +36,19 @@ package struct ObjectPage: Sendable {
         baseOffset = objects[objects.startIndex].baseOffset
         endOffset = objects[objects.endIndex - 1].endOffset
         size = objects.reduce(0) { $0 &+ $1.size }
+        sizeMin = objects.reduce(.max) { min($0, $1.size) }
         maxTimestamp = objects.reduce(.min) { max($0, $1.maxTimestamp) }
         isTimed = objects.allSatisfy { $0.maxTimestamp >= 0 && !$0.isEmpty }
         stored = CheckpointPage(packed)
     }
 
-    package var objects: [ArchivedSegment] {
+    /// Reads one small file if the page is evicted.
+    /// - Throws: `UnreadablePage`.
+    package func objects() throws -> [ArchivedSegment] { objects(in: try stored.read()) }
+
+    func objects(in packed: ByteBuffer) -> [ArchivedSegment] {
         ObjectListSteps.current?.add(count)
-        guard let objects = Self.unpack(stored.bytes) else { violated("a page must be valid when it is created") }
+        guard let objects = Self.unpack(packed) else { violated("a page must be valid when it is created") }
         return objects
     }
 

@@ -42,6 +42,7 @@ package struct CheckpointJob: Sendable {
     /// Why the disk could not take the temporary manifest.
     private var shortage: DiskError?
 
+    private var pageDirectory: PageDirectory { PageDirectory(disk: disk, path: directory) }
     private var temporaryPath: String { "\(directory)/\(SegmentFiles.manifestTemporary)" }
 
     init(disk: any Disk, directory: String, applied: AppliedPosition, cleanedUpTo: Int64, isFirst: Bool, reserve: ManifestReserve?) {
@@ -74,7 +75,7 @@ package struct CheckpointJob: Sendable {
                 step = .sync
             case .sync:
                 for file in files { try file.sync() }
-                try pageFiles.sync(pageUse, in: directory, on: disk)
+                try pageFiles.sync(pageUse, in: pageDirectory)
                 try writeIndexes()
                 if shortage == nil { try disk.open(temporaryPath, .readWrite).sync() }
                 step = .rename
@@ -96,7 +97,7 @@ package struct CheckpointJob: Sendable {
 
     private mutating func writePages(of content: PagedBytes) throws(DiskError) {
         if let pageEntries, !content.parts.isEmpty {
-            manifest = Manifest.file(withPages: try pageFiles.write(content, tableEntries: pageEntries, &pageUse, in: directory, on: disk))
+            manifest = Manifest.file(withPages: try pageFiles.write(content, tableEntries: pageEntries, &pageUse, in: pageDirectory))
         } else {
             manifest = Manifest.file(content.joined)
         }
@@ -144,7 +145,8 @@ package struct CheckpointJob: Sendable {
                 for name in SegmentFiles.all(segment) { try disk.removeIfThere("\(directory)/\(name)") }
                 result.removed.append(segment)
             }
-            try result.pageFiles.removeAll(outside: pageUse, in: directory, on: disk)
+            try result.pageFiles.removeAll(outside: pageUse, in: pageDirectory)
+            result.evictablePages = pageUse.evictable
         } catch {
             result.failure = error
         }

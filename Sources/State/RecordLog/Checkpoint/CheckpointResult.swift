@@ -10,6 +10,7 @@ package struct CheckpointResult: Sendable {
     /// Segments whose indexes were written.
     var indexed: [SegmentReader] = []
     var removed: [SegmentID] = []
+    var evictablePages: [CheckpointPage] = []
 
     /// The manifest is in place: the journal may forget the entries up to ``applied``.
     package internal(set) var isDurable = false

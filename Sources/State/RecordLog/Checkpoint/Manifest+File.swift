@@ -36,6 +36,8 @@ extension Manifest {
         for mark in marks.entries { bytes.rest.writeMultipleIntegers(mark.endOffset, mark.applied.index, mark.applied.term) }
         bytes.rest.writeInteger(UInt32(ownerState.count))
         bytes.append(contentsOf: ownerState)
+        // Retention looks at the place where the local records begin.
+        bytes.keepInMemory([startOffset])
         return bytes
     }
 
@@ -57,16 +59,16 @@ extension Manifest {
     private static let fileBytesMax = 1 << 30
 
     /// Blocks.
-    /// - Returns: also the pages that the manifest uses.
-    static func read(from disk: any Disk, directory: String) throws(RecordLogError) -> (Manifest, pages: Set<CheckpointPage.ID>) {
-        try decode(readFile(on: disk, directory: directory), on: disk, directory: directory)
+    /// - Returns: also the pages that the manifest uses, and whether the first file of each is intact.
+    static func read(from disk: any Disk, directory: String) throws(RecordLogError) -> (Manifest, pages: [CheckpointPage.ID: Bool]) {
+        try decode(readFile(on: disk, directory: directory), on: disk, directory: directory, needsCopies: false)
     }
 
     /// Blocks. A checkpoint may run at the same time.
     static func verify(on disk: any Disk, directory: String) throws(RecordLogError) {
         let bytes = try readFile(on: disk, directory: directory)
         do throws(RecordLogError) {
-            _ = try decode(bytes, on: disk, directory: directory)
+            _ = try decode(bytes, on: disk, directory: directory, needsCopies: true)
         } catch {
             // A checkpoint removes the pages that its manifest no longer uses.
             if try readFile(on: disk, directory: directory) == bytes { throw error }
@@ -82,13 +84,13 @@ extension Manifest {
     }
 
     private static func decode(
-        _ bytes: [UInt8], on disk: any Disk, directory: String
-    ) throws(RecordLogError) -> (Manifest, pages: Set<CheckpointPage.ID>) {
+        _ bytes: [UInt8], on disk: any Disk, directory: String, needsCopies: Bool
+    ) throws(RecordLogError) -> (Manifest, pages: [CheckpointPage.ID: Bool]) {
         let file = "\(directory)/\(SegmentFiles.manifest)"
         let reader = try checked(bytes, file: file)
         var rest = reader
-        guard try version(&rest, upTo: pagedVersion, file: file) == pagedVersion else { return (try Manifest(reader, file: file), []) }
-        var pages = PageFiles.Reader(disk: disk, directory: directory, bytesMax: fileBytesMax)
+        guard try version(&rest, upTo: pagedVersion, file: file) == pagedVersion else { return (try Manifest(reader, file: file), [:]) }
+        var pages = PageFiles.Reader(directory: PageDirectory(disk: disk, path: directory), bytesMax: fileBytesMax, needsCopies: needsCopies)
         try pages.read(ByteBuffer(bytes: rest.readBytes(rest.left) ?? []), of: file)
         return (try Manifest(ByteReader(verified: pages.content), file: file), pages.used)
     }

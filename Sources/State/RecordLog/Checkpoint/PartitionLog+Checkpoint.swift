@@ -41,7 +41,7 @@ extension PartitionLog {
         job.pageFiles = pageFiles
         job.suspectsPageFiles = exchange(&suspectsPageFiles, with: false)
         job.pageEntries = usesPages ? configuration.limits.checkpointPageEntries : nil
-        job.encodeManifest = { [recent = manifest(of: recentSegments, applied: applied), pages = segmentPages.pages] in
+        job.encodeManifest = { [recent = recentManifest(applied: applied), pages = segmentPages.pages] in
             recent.content(after: pages, ownerState: encodeOwnerState())
         }
         checkpointInFlight = true
@@ -70,18 +70,26 @@ extension PartitionLog {
         // The job removes them in order, and later ones are appended.
         obsolete.removeFirst(result.removed.count)
         settleSegments()
+        evict(result.evictablePages)
     }
 
-    /// The manifest that a checkpoint would write now.
-    func manifest(applied: AppliedPosition, ownerState: ByteBuffer) -> Manifest {
-        var manifest = manifest(of: segments[...], applied: applied)
-        manifest.ownerState = Array(ownerState.readableBytesView)
-        return manifest
+    /// Evicts the pages that have been decoded from ``Opened/ownerState``. Call it before the first checkpoint.
+    package func evictPages(of ownerState: PagedBytes) {
+        invariant(!checkpointInFlight, "no page may be evicted while a checkpoint runs")
+        var state = ownerState
+        state.keepInMemory([startOffset])
+        evict(state.parts.filter { $0.evictable != nil }.map(\.page))
     }
 
-    private func manifest(of segments: ArraySlice<Segment>, applied: AppliedPosition) -> Manifest {
+    private func evict(_ pages: [CheckpointPage]) {
+        guard !suspectsPageFiles else { return }
+        for page in pages { pageFiles.evict(page, to: PageDirectory(disk: disk, path: directory)) }
+    }
+
+    /// The manifest that a checkpoint would write now, without the segments in pages and the owner's state.
+    func recentManifest(applied: AppliedPosition) -> Manifest {
         Manifest(
-            applied: applied, startOffset: startOffset, endOffset: endOffset, segments: segments.map(Manifest.SegmentEntry.init),
+            applied: applied, startOffset: startOffset, endOffset: endOffset, segments: recentSegments.map(Manifest.SegmentEntry.init),
             epochs: epochs, marks: marks, ownerState: [], cleanedUpTo: cleanedUpTo, hasHoles: hasHoles)
     }
 }

@@ -79,7 +79,11 @@ package struct ManifestCopy: Sendable {
 
 extension PartitionLog {
     /// The log's manifest as it is now, for a ``ManifestCopy`` on another replica.
-    package func encodedManifest(applied: AppliedPosition, ownerState: ByteBuffer) -> ByteBuffer {
-        ByteBuffer(bytes: manifest(applied: applied, ownerState: ownerState).encoded())
+    /// - Returns: a function that encodes it with the owner's state, on any thread.
+    package func captureManifest(applied: AppliedPosition) -> @Sendable (ByteBuffer) -> ByteBuffer {
+        fillSegmentPages()
+        return { [recent = recentManifest(applied: applied), pages = segmentPages.pages] ownerState in
+            ByteBuffer(bytes: Manifest.file(recent.content(after: pages, ownerState: PagedBytes(ownerState)).joined))
+        }
     }
 }

@@ -47,7 +47,7 @@ package final class PartitionLog {
     var checkpointInFlight = false
     var pageFiles = PageFiles()
     /// The next checkpoint verifies the page files.
-    var suspectsPageFiles = false
+    package internal(set) var suspectsPageFiles = false
     /// Nil unless batches may have bypassed the journal since the last checkpoint.
     var reservations: Reservations?
 

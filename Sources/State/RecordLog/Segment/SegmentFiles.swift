@@ -13,7 +13,7 @@ enum SegmentFiles {
     static let logSuffix = ".log"
     static let indexSuffix = ".index"
     static let abortIndexSuffix = ".txnindex"
-    static let pageSuffix = ".page"
+    private static let pageSuffixes = [".page", ".page.copy"]
 
     /// `00000000000000000042.log`, as in Kafka, so that names sort by offset. Generation 3 is `00000000000000000042.3.log`.
     static func log(_ segment: SegmentID) -> String { name(segment) + logSuffix }
@@ -28,18 +28,18 @@ enum SegmentFiles {
         return log(id) == name ? id : nil
     }
 
-    /// `manifest.8d2f0c11a07be3a4-1c9e04f2.page`.
-    static func page(_ id: CheckpointPage.ID) -> String {
-        "\(manifest).\(String(id.hash, radix: 16))-\(String(id.checksum, radix: 16))\(pageSuffix)"
+    /// `manifest.8d2f0c11a07be3a4-1c9e04f2.page`, and its copy.
+    static func pages(_ id: CheckpointPage.ID) -> [String] {
+        pageSuffixes.map { "\(manifest).\(String(id.hash, radix: 16))-\(String(id.checksum, radix: 16))\($0)" }
     }
 
-    /// The inverse of ``page(_:)``; nil for any other name.
+    /// The inverse of ``pages(_:)``; nil for any other name.
     static func id(ofPage name: String) -> CheckpointPage.ID? {
-        guard name.hasSuffix(pageSuffix) else { return nil }
-        let parts = name.dropFirst(manifest.count + 1).dropLast(pageSuffix.count).split(separator: "-")
-        guard parts.count == 2, let hash = UInt64(parts[0], radix: 16), let checksum = UInt32(parts[1], radix: 16) else { return nil }
+        guard name.hasPrefix(manifest) else { return nil }
+        let parts = name.split { $0 == "." || $0 == "-" }
+        guard parts.count > 3, let hash = UInt64(parts[1], radix: 16), let checksum = UInt32(parts[2], radix: 16) else { return nil }
         let id = CheckpointPage.ID(hash: hash, checksum: checksum)
-        return page(id) == name ? id : nil
+        return pages(id).contains(name) ? id : nil
     }
 
     /// The files that are derived from a segment's batches.
@@ -57,6 +57,7 @@ enum SegmentFiles {
     /// Whether this module creates files with such a name.
     static func isOurs(_ name: String) -> Bool {
         name == manifest || name == manifestTemporary
-            || [logSuffix, indexSuffix, abortIndexSuffix, pageSuffix, pageSuffix + ".tmp"].contains(where: name.hasSuffix)
+            || id(ofPage: name.hasSuffix(".tmp") ? String(name.dropLast(4)) : name) != nil
+            || [logSuffix, indexSuffix, abortIndexSuffix].contains(where: name.hasSuffix)
     }
 }

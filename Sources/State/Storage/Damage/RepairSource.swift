@@ -32,7 +32,7 @@ package struct RepairSource {
         switch request {
         case .checksums(let offsets, _):
             ReplicaChecksums.read(offsets, of: partition) { done($0.map { .checksums($0.batches, end: $0.end) } ?? .unavailable) }
-        case .manifest(let position): finish(manifest(including: position, for: node))
+        case .manifest(let position): sendManifest(including: position, to: node, finish)
         case .records(let offsets, let cleanedUpTo, let bytesMax):
             guard offsets.lowerBound >= partition.log.startOffset, offsets.upperBound <= partition.highWatermark else {
                 return finish(.unavailable)
@@ -50,25 +50,24 @@ package struct RepairSource {
 
     /// The leader responds, because it must forget how far the other replica had compacted. Without a leader any replica does: the group
     /// may need the other replica's vote.
-    private func manifest(including position: LogPosition, for node: NodeID) -> RepairResponse {
+    private func sendManifest(including position: LogPosition, to node: NodeID, _ done: @escaping (RepairResponse) -> Void) {
         // After a restart, and without a leader, this replica may have the entry and not know that it is committed.
         partition.replica.noteCommitted(position)
         // Only a leader could send the entry.
         if partition.leader == nil, partition.replica.last < max(position.index, LogIndex(1)) {
-            guard partition.replica.last > .zero else { return .noHealthyCopy }
+            guard partition.replica.last > .zero else { return done(.noHealthyCopy) }
             // With these positions this replica is never the builder, but its records count.
             let count = partition.log.endOffset - partition.log.startOffset
-            return .manifestLost(RebuildOffer(released: .zero, last: .zero, offsetCount: count, isDamaged: false))
+            return done(.manifestLost(RebuildOffer(released: .zero, last: .zero, offsetCount: count, isDamaged: false)))
         }
-        guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return .unavailable }
+        guard let mark = partition.replica.appliedMark, mark.index > .zero, mark.index >= position.index else { return done(.unavailable) }
         if partition.isLeading {
             let members = partition.replica.members.map(\.id).filter { $0.node == node }
-            guard agreement.prepareToAdd(members) else { return .unavailable }
+            guard agreement.prepareToAdd(members) else { return done(.unavailable) }
         } else if partition.leader != nil {
-            return .unavailable
+            return done(.unavailable)
         }
-        let state = snapshotter.ownerState(mark.configuration, partition.image)
-        return .manifest(partition.log.encodedManifest(applied: AppliedPosition(mark.position), ownerState: state))
+        snapshotter.encodeManifest(at: mark) { done($0.map { .manifest($0) } ?? .unavailable) }
     }
 
     /// Reads the first batches of a range of offsets for a repair.

@@ -86,8 +86,13 @@ extension Partition: StateMachine {
         switch content {
         case .batch, .openingBatch, .marker: violated("batches must be appended together, not entry by entry")
         case .producers(let command): producers.replay(command)
-        case .abortIndex: AbortIndexer.replayIndexing(in: state)
-        case .retention(let command): retention.replay(command)
+        case .abortIndex:
+            let starts = state.image.transactions.aborted.lazy.map { $0.firstOffset...$0.firstOffset }
+            guard state.loadPages(for: starts, of: entry) else { return false }
+            AbortIndexer.replayIndexing(in: state)
+        case .retention(let command):
+            if case .advanceLogStart(let offset) = command, !state.loadPages(for: [offset...offset], of: entry) { return false }
+            retention.replay(command)
         case .compaction(let command): if command.replay(in: state) { snapshotOnlyThrough = entry.index }
         case .feature(let content): return content.command.replay(entry, in: state)
         }

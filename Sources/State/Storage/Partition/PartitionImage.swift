@@ -75,7 +75,17 @@ extension PartitionImage {
         transactions.encode(into: &buffer, at: level)
         var bytes = PagedBytes(buffer)
         features.encode(into: &bytes, at: level)
+        // ``indexAborted(nextAt:)`` looks at the object of each.
+        bytes.keepInMemory(transactions.aborted.lazy.map(\.firstOffset))
         return bytes
+    }
+
+    /// A copy that ``encoded(at:)`` can encode although the log has evicted pages. Blocks.
+    /// - Throws: `UnreadablePage`.
+    func withPagesInMemory() throws -> PartitionImage {
+        var copy = self
+        for slot in SectionSlot.allCases where features[slot]?.hasPages == true { copy.features[slot] = try features[slot]?.withPagesInMemory() }
+        return copy
     }
 
     /// The later formats only add coordinator epochs and places for features. A partition that has neither keeps the format without them.

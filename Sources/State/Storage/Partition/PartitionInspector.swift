@@ -8,9 +8,11 @@ package struct PartitionInspector {
     let partition: PartitionView
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
-    package var replicatedState: ByteBuffer {
+    /// nil while a page cannot be read. Blocks.
+    package var replicatedState: ByteBuffer? {
+        guard case .success(let image) = Result(catching: partition.image.withPagesInMemory) else { return nil }
         // Without the coordinator epochs: a replica that restarted below their feature level has lost some.
-        var buffer = partition.image.encoded(at: FeatureLevel.coordinatorEpochs.previous)
+        var buffer = image.encoded(at: FeatureLevel.coordinatorEpochs.previous)
         // Not the local start: a follower with a full disk moves that by itself.
         buffer.writeInteger(partition.logStart)
         buffer.writeInteger(partition.log.endOffset)

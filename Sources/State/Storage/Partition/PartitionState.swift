@@ -2,7 +2,7 @@ import DequeModule
 package import Environment
 import KafkaRecords
 import NIOCore
-import Raft
+package import Raft
 package import RecordLog
 package import Replication
 import Synchronization
@@ -57,6 +57,7 @@ package final class PartitionState {
         self.limits = limits
         self.sections = sections
         deriveRules()
+        if image.features.hasPages { log.evictPages(of: image.encodedInPages(at: .checkpointPages)) }
     }
 
     /// For log lines.
@@ -170,6 +171,29 @@ package final class PartitionState {
 
     /// Any part may raise the level.
     package func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
+
+    // MARK: - Evicted pages
+
+    /// Loads the parts of the archive's section that an entry needs. Most are in memory already.
+    /// - Returns: false if the entry must wait, or if the replica has halted.
+    package func loadPages(for offsets: some Sequence<ClosedRange<Int64>>, of entry: LogEntry) -> Bool {
+        guard let section = image.features[.archive], section.hasPages else { return true }
+        do {
+            for range in offsets { try section.loadPages(for: range) }
+            return true
+        } catch {
+            if (error as? UnreadablePage)?.isShortage != true { replica.halt(at: entry.index, because: "\(error)", isCausedByEntry: false) }
+            return false
+        }
+    }
+
+    /// The next checkpoint verifies the pages. If one is lost, it fails, and the replica goes offline until a restart replaces its manifest.
+    package func noteUnreadablePage(_ error: any Error) {
+        // A shortage of descriptors has its own problem.
+        guard (error as? UnreadablePage)?.isShortage != true, !log.suspectsPageFiles else { return }
+        environment.log(.error, "\(name): \(error)")
+        log.noteManifestLost()
+    }
 
     // MARK: - Offsets
 

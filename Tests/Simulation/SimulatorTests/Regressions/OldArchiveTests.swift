@@ -29,6 +29,8 @@ import TieredStorage
         try cluster.awaitManifest(end: objects)
         try cluster.dropLocalCopies()
         _ = try cluster.checkpoint()
+        let list = try #require(cluster.replica(on: 1)).state.archive.segments
+        #expect(list.pages(upTo: .max).count { !list.needsRead(for: $0.baseOffset) } <= 6, "old pages are only on the disk")
         var cost = Cost()
         func measure(until isDone: () throws -> Bool) throws { cost.longestTurns.append(try cluster.longestTurn(until: isDone)) }
 
@@ -74,6 +76,35 @@ import TieredStorage
         let large = try cost(objects: 480)
         #expect(zip(small.longestTurns, large.longestTurns).allSatisfy { 2 * $1 <= 3 * max($0, 4) }, "\(small), \(large)")
         #expect(2 * large.checkpointBytes <= 3 * small.checkpointBytes, "\(small), \(large)")
+    }
+
+    /// Node 3 gets a snapshot from evicted pages, and later loses both files of all its own.
+    @Test(.slow) func aReplicaThatLosesItsPagesGoesOfflineAndARestartRepairsIt() throws {
+        let cluster = try ScriptedCluster.archiving(nodes: 3)
+        try cluster.createPartition(on: [1, 2, 3])
+        cluster.kill(3)
+        try cluster.appendRecords(20)
+        try cluster.awaitManifest(end: 20)
+        try cluster.dropLocalCopies()
+        _ = try cluster.checkpoint()
+        try #require(cluster.replica(on: 1)?.state.archive.segments.needsRead(for: 8) == true)
+        cluster.start(3)
+        try cluster.appendRecords(1)
+        try cluster.run(until: "node 3 has caught up") { cluster.replica(on: 3)?.state.archive.endOffset == 21 }
+        try cluster.appendRecords(1)
+        try cluster.run(until: "node 3 has pages") { cluster.replica(on: 3)?.state.archive.endOffset == 22 }
+        _ = try cluster.checkpoint(on: 3)
+
+        let (disk, directory) = (cluster.world.nodes[2].disk, "partitions/\(cluster.partition)")
+        for name in try disk.list(directory) where name.contains(".page") { try disk.remove("\(directory)/\(name)") }
+        try cluster.deleteRecords(before: 9)
+        try cluster.run(until: "node 3 names the remedy") {
+            cluster.node(3)?.problems.all.contains { $0.text.contains(".page") && $0.remedy.contains("restart this node") } == true
+        }
+        cluster.kill(3)
+        cluster.start(3)
+        try cluster.run(until: "node 3 is repaired") { cluster.replica(on: 3)?.logStart == 9 && cluster.node(3)?.problems.all.isEmpty == true }
+        #expect(try cluster.replica(on: 3)?.state.archive.segments.objects().map(\.baseOffset) == Array(9..<22))
     }
 
     /// The coordinator is killed before each of its requests in turn.
@@ -137,13 +168,13 @@ extension ScriptedCluster {
     }
 
     /// - Returns: the size of the partition's manifest, and of the pages that the checkpoint has added.
-    fileprivate func checkpoint() throws -> Int64 {
-        let disk = world.nodes[0].disk
+    fileprivate func checkpoint(on id: Int = 1) throws -> Int64 {
+        let disk = world.nodes[id - 1].disk
         let directory = "partitions/\(partition)"
         let before = Set(try disk.list(directory))
-        let _: Void = try perform(on: 1) { core, done in done(core.replication.checkpoint([partition], always: true)) }
-        try run(until: "the checkpoint has ended") { core(1)?.replication.groupsToCheckpoint.contains(partition) == false }
-        let written = try disk.list(directory).filter { $0 == "manifest" || $0.hasSuffix(".page") && !before.contains($0) }
+        let _: Void = try perform(on: id) { core, done in done(core.replication.checkpoint([partition], always: true)) }
+        try run(until: "the checkpoint has ended") { core(id)?.replication.groupsToCheckpoint.contains(partition) == false }
+        let written = try disk.list(directory).filter { $0 == "manifest" || $0.contains(".page") && !before.contains($0) }
         return try written.reduce(0) { try $0 + disk.open("\(directory)/\($1)", .read).size() }
     }
 

@@ -34,7 +34,7 @@ import Testing
     }
 
     private func pages(of fixture: LogFixture) throws -> [String] {
-        try fixture.disk.list(LogFixture.directory).filter { $0.contains(".page") }.sorted()
+        try fixture.disk.list(LogFixture.directory).filter { $0.hasSuffix(".page") }.sorted()
     }
 
     /// The bytes that checkpoints write while the log grows and expires, and the most segments that one looks at.
@@ -120,24 +120,58 @@ import Testing
         }
     }
 
-    @Test(arguments: ["missing", "flipped", "bad block"]) func aDamagedPageIsALostManifestUntilACheckpointReplacesIt(fault: String) throws {
-        let fixture = try fixture(segments: 20)
-        let path = fixture.path(try #require(try pages(of: fixture).first))
+    private func damage(_ path: String, by fault: String, in fixture: LogFixture) throws {
         switch fault {
         case "missing": try fixture.disk.remove(path)
         case "flipped": fixture.disk.damage(path, at: 3, xor: 1)
         default: fixture.disk.failReads(of: 0..<1, in: path)
         }
+    }
+
+    /// A log whose only page is evicted.
+    private func fixtureWithEvictedPage() throws -> (LogFixture, page: CheckpointPage, owner: PagedBytes, path: String) {
+        let fixture = try fixture(segments: 1)
+        let page = CheckpointPage(ByteBuffer(string: "content"))
+        var owner = PagedBytes()
+        owner.append(page, evictable: 5..<9)
+        try checkpoint(fixture, owner: owner)
+        try #require(!page.isInMemory)
+        return (fixture, page, owner, fixture.path(try #require(try pages(of: fixture).first)))
+    }
+
+    @Test(arguments: ["missing", "flipped", "bad block"], ["", ".copy"])
+    func eitherFileOfAPageServesUntilACheckpointReplacesTheOther(fault: String, suffix: String) throws {
+        let (fixture, page, owner, path) = try fixtureWithEvictedPage()
+        try damage(path + suffix, by: fault, in: fixture)
+        let opened = try PartitionLog.open(fixture.disk.clone(), directory: LogFixture.directory, configuration: LogConfiguration())
+        #expect(try String(buffer: page.read()) == "content" && String(buffer: opened.ownerState) == "content")
         let check = try #require(fixture.log.manifestCheck)
         #expect(throws: RecordLogError.self) { try check() }
-        let error = #expect(throws: RecordLogError.self) {
-            try PartitionLog.open(fixture.disk.clone(), directory: LogFixture.directory, configuration: LogConfiguration())
-        }
-        #expect(error?.isManifestLoss == true)
         fixture.log.noteManifestLost()
-        try checkpoint(fixture)
+        try checkpoint(fixture, owner: owner)
         try check()
-        #expect(try fixture.reopen().log.segmentCount == 20)
+    }
+
+    @Test(arguments: ["missing", "flipped", "bad block"]) func withoutBothFilesOfAPageTheManifestIsLost(fault: String) throws {
+        let (fixture, page, owner, path) = try fixtureWithEvictedPage()
+        for file in [path, path + ".copy"] { try damage(file, by: fault, in: fixture) }
+        #expect(throws: UnreadablePage.self) { try page.read() }
+        fixture.log.noteManifestLost()
+        #expect(try !checkpoint(fixture, owner: owner).isDurable && !fixture.log.isDamaged)
+        let error = #expect(throws: RecordLogError.self) { try fixture.reopen() }
+        #expect(error?.isManifestLoss == true)
+    }
+
+    @Test func anEvictedPageOutlivesItsFilesAndComesBackWhenItIsNeeded() throws {
+        let (fixture, page, owner, _) = try fixtureWithEvictedPage()
+        var needed = owner
+        needed.keepInMemory([4, 8])
+        try checkpoint(fixture, owner: needed)
+        #expect(page.isInMemory)
+        try checkpoint(fixture, owner: owner)
+        #expect(!page.isInMemory)
+        try checkpoint(fixture)
+        #expect(try pages(of: fixture).isEmpty && String(buffer: page.read()) == "content")
     }
 
     @Test func aFullDiskThatTakesNoPageStillDeletesSegments() throws {

@@ -21,7 +21,10 @@ struct ArchivedTimeSearch {
 
     /// - Parameter offset: the objects that end at or below it have no such record.
     func findRecord(atOrAfter timestamp: Int64, from offset: Int64 = .min, done: @escaping Completion) {
-        let next = objects.first(from: offset, inPagesWhere: { $0.maxTimestamp >= timestamp }, where: { $0.maxTimestamp >= timestamp })
+        let next = partition.lookUp { _ in
+            try objects.first(from: offset, inPagesWhere: { $0.maxTimestamp >= timestamp }, where: { $0.maxTimestamp >= timestamp })
+        }
+        guard let next else { return done(.failure(.unreadableList)) }
         guard let segment = next, segment.baseOffset < localStart else { return done(.success(nil)) }
         search(segment, { search throws(RecordLogError) in try search.firstRecord(atOrAfter: timestamp) }) { found in
             // The object's largest timestamp may be that of a deleted record.
@@ -31,8 +34,9 @@ struct ArchivedTimeSearch {
 
     /// - Parameter previous: the object that was searched last.
     func findNewestRecord(besides best: FoundRecord?, after previous: ArchivedSegment? = nil, done: @escaping Completion) {
-        guard let segment = objects.newest(below: localStart, after: previous),
-            best.map({ ($0.timestamp, segment.baseOffset) < (segment.maxTimestamp, $0.offset) }) ?? true
+        let next = partition.lookUp { _ in try objects.newest(below: localStart, after: previous) }
+        guard let next else { return done(.failure(.unreadableList)) }
+        guard let segment = next, best.map({ ($0.timestamp, segment.baseOffset) < (segment.maxTimestamp, $0.offset) }) ?? true
         else { return done(.success(best)) }
         search(segment, { search throws(RecordLogError) in try search.recordWithMaxTimestamp() }) { found in
             guard case .success(let record) = found else { return done(found) }

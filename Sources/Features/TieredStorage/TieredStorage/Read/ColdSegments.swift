@@ -88,7 +88,7 @@ package final class ColdSegments {
         let hasReadQuarter = offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4
         var last = segment
         for _ in 0..<(cache.hasPredecessor(of: copy, in: partition.group) ? Self.readAheadMax : hasReadQuarter ? 1 : 0) {
-            guard last.endOffset < partition.log.startOffset, let next = partition.archive.segment(after: last) else { return }
+            guard last.endOffset < partition.log.startOffset, case let next?? = partition.lookUp({ try $0.segment(after: last) }) else { return }
             let key = Key(group: partition.group, segment: next)
             if downloads[key] == nil, cache.entry(of: key, at: next.baseOffset) == nil {
                 guard next.size <= min(share(at: partition.environment.clock.now), cache.bytesMax) else { return }
@@ -170,7 +170,7 @@ package final class ColdSegments {
     private func noteFailure(of key: Key, in partition: PartitionState, _ error: StorageError, isDefect: Bool) {
         let segment = key.segment
         let now = partition.environment.clock.now
-        let isListed = partition.archive.has(segment)
+        let isListed = partition.lookUp { try $0.has(segment) } == true
         failures = failures.filter { $0.value.until + Self.failureMemory > now }
         var failure = Failure(error: error, until: now + Self.failurePause, defects: isDefect ? (failures[key]?.defects ?? 0) + 1 : 0)
         if failure.defects >= Self.defectsMax, isListed {
@@ -264,5 +264,10 @@ extension ColdSegment {
 
 extension StorageError {
     /// Maps an object store error to `archiveUnavailable`. Any other error means that the object is corrupt.
-    package init(ofArchive error: any Error) { self = error is ObjectStoreError ? .archiveUnavailable("\(error)") : .corrupt("\(error)") }
+    package init(ofArchive error: any Error) {
+        self = error is ObjectStoreError || error is UnreadablePage ? .archiveUnavailable("\(error)") : .corrupt("\(error)")
+    }
+
+    /// ``PartitionState/lookUp(_:)`` has failed.
+    static let unreadableList = StorageError.archiveUnavailable("the list of archived objects cannot be read")
 }

@@ -96,9 +96,10 @@ enum ArchivingCommand: FeatureCommand {
             partition.update(Section.self) { $0.append(segment, logStart: logStart, pageObjects: pageObjects) }
             partition.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
-            let replaced = Array(partition.archive.names(within: segment.baseOffset..<segment.endOffset))
+            guard partition.loadPages(for: [segment.baseOffset...segment.endOffset - 1], of: entry) else { return false }
+            let replaced = partition.archive.segments.loadedObjects(within: segment.baseOffset..<segment.endOffset).map(\.name)
             partition.update(Section.self) { $0.replace(by: segment) }
-            if partition.archive.segment(holding: segment.endOffset - 1) == segment {
+            if partition.archive.segments.loadedObject(holding: segment.endOffset - 1) == segment {
                 partition.leadingArchiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
             }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
@@ -106,7 +107,7 @@ enum ArchivingCommand: FeatureCommand {
             partition.update(Section.self) { $0.noteCleaned(upTo: offset) }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
-            let objects = partition.archive.names(within: 0..<Int64.max)
+            let objects = partition.archive.names(upTo: .max)
             partition.update(Section.self) { $0.removeAll() }
             LocalLog(partition).advanceLogStart(to: log.startOffset)
             partition.leadingArchiver?.handle(.archiveLeft(objects))

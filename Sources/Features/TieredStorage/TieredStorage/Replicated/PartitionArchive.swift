@@ -6,6 +6,8 @@ package import RecordLog
 package import Storage
 
 /// The list of a partition's segments in tiered storage. It is part of the replicated state, so every replica can find them.
+///
+/// Lookups throw `UnreadablePage`: see ``ObjectList``.
 package struct PartitionArchive: Hashable, Sendable {
     /// Sorted by offset, without gaps.
     package private(set) var segments = ObjectList()
@@ -37,9 +39,10 @@ package struct PartitionArchive: Hashable, Sendable {
     }
 
     /// Replaces a run of segments with their compacted version. The first ones, or all of them, may have been deleted meanwhile.
+    /// The segment's offsets must be loaded.
     mutating func replace(by segment: ArchivedSegment) {
-        guard let first = segments.object(holding: segment.baseOffset), first.baseOffset >= segment.baseOffset,
-            segments.object(holding: segment.endOffset - 1)?.endOffset == segment.endOffset
+        guard let first = segments.loadedObject(holding: segment.baseOffset), first.baseOffset >= segment.baseOffset,
+            segments.loadedObject(holding: segment.endOffset - 1)?.endOffset == segment.endOffset
         else { return }
         segments.replace(by: segment)
     }
@@ -52,7 +55,7 @@ package struct PartitionArchive: Hashable, Sendable {
         cleanedUpTo = 0
     }
 
-    package func has(_ segment: ArchivedSegment) -> Bool { self.segment(holding: segment.baseOffset) == segment }
+    package func has(_ segment: ArchivedSegment) throws -> Bool { try self.segment(holding: segment.baseOffset) == segment }
 
     /// Removes the segments that are entirely below an offset.
     /// - Returns: whether any segment was removed.
@@ -67,23 +70,27 @@ package struct PartitionArchive: Hashable, Sendable {
     }
 
     /// The segment that contains an offset, or else the first segment after it.
-    package func segment(holding offset: Int64) -> ArchivedSegment? { segments.object(holding: offset) }
+    package func segment(holding offset: Int64) throws -> ArchivedSegment? { try segments.object(holding: offset) }
 
-    /// The names of the segments that lie entirely within a range of offsets. It looks at each only when it gets there.
-    func names(within offsets: Range<Int64>) -> AnyIterator<ArchivedName> {
-        let objects = segments.objects(from: offsets.lowerBound).lazy.drop { $0.baseOffset < offsets.lowerBound }
-        return AnyIterator(objects.prefix { $0.endOffset <= offsets.upperBound }.map(\.name).makeIterator())
+    /// The names of the segments that end at or below an offset.
+    func names(upTo end: Int64) -> ObjectLedger.Names {
+        var offset = Int64.min
+        return { [segments] count in
+            let objects = try segments.objects(from: offset, upTo: end, countMax: count)
+            offset = objects.last?.endOffset ?? offset
+            return objects.map(\.name)
+        }
     }
 
-    package func segment(after segment: ArchivedSegment) -> ArchivedSegment? { self.segment(holding: segment.endOffset) }
+    package func segment(after segment: ArchivedSegment) throws -> ArchivedSegment? { try self.segment(holding: segment.endOffset) }
 
     /// Whether an object of this partition is obsolete, judging by its name: it was deleted or replaced, or another leader uploaded the
     /// same records.
     /// - Parameter epoch: the caller's leader epoch. A later leader may have uploaded objects that this node does not know of.
-    package func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) -> Bool {
+    package func isVoid(_ object: ArchivedName, logStart: Int64, seenBy epoch: Int32) throws -> Bool {
         if object.endOffset <= logStart { return true }
         guard object.epoch <= epoch, object.baseOffset < endOffset ?? logStart else { return false }
-        return segment(holding: object.baseOffset)?.name != object
+        return try segment(holding: object.baseOffset)?.name != object
     }
 }
 
@@ -98,7 +105,14 @@ extension PartitionArchive: FeatureSection {
     package var hasPages: Bool { segments.hasPages }
     package var archivedOffsets: Range<Int64>? { endOffset.map { min(startOffset, $0)..<$0 } }
 
-    package func archivedObjectEnd(at offset: Int64) -> Int64? { segment(holding: offset)?.endOffset }
+    package func archivedObjectEnd(at offset: Int64) -> Int64? { segments.loadedObject(holding: offset)?.endOffset }
+    package func loadPages(for offsets: ClosedRange<Int64>) throws { try segments.load(offsets) }
+
+    package func withPagesInMemory() throws -> PartitionArchive {
+        var copy = self
+        copy.segments = try segments.inMemory()
+        return copy
+    }
 
     package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {
         rules.isToBeRestored = !isRestored && settings.archive?.isRestored == true
@@ -106,7 +120,7 @@ extension PartitionArchive: FeatureSection {
 
     package static func deleteRecords(below offset: Int64, in partition: PartitionState) {
         guard !partition.archive.segments.isEmpty else { return }
-        let deleted = partition.leadingArchiver.map { _ in partition.archive.names(within: 0..<max(0, offset)) }
+        let deleted = partition.leadingArchiver.map { _ in partition.archive.names(upTo: offset) }
         var hasRemoved = false
         partition.update(Self.self) { hasRemoved = $0.removeBelow(offset) }
         if hasRemoved, let deleted { partition.leadingArchiver?.handle(.objectsDeleted(deleted)) }
@@ -134,7 +148,7 @@ extension PartitionArchive {
         bytes.rest.writeInteger(startOffset)
         bytes.rest.writeInteger(UInt32(segments.count))
         guard level < FeatureLevel.checkpointPages || segments.isEmpty else { return segments.encode(into: &bytes) }
-        for segment in segments { segment.encode(into: &bytes.rest, compacted: compacted) }
+        for segment in segments.allLoaded { segment.encode(into: &bytes.rest, compacted: compacted) }
     }
 
     package init?(reading buffer: inout ByteBuffer, at level: FeatureLevel) {

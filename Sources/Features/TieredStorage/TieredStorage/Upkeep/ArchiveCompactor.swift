@@ -47,24 +47,26 @@ package final class ArchiveCompactor {
             stableOffset = pending.stableOffset
             pending = (partition.lastStableOffset, partition.highWatermark)
         }
-        let objects = partition.archive.segments
-        let cleanedUpTo = partition.archive.cleanedUpTo
+        return partition.lookUp { try dirt(in: $0, compaction, at: now) }.flatMap { compaction.urgency($0, at: now) }
+    }
+
+    private func dirt(in archive: PartitionArchive, _ compaction: CompactionSettings, at now: WallTime) throws -> PartitionLog.Dirt {
+        let objects = archive.segments
         var dirt = PartitionLog.Dirt()
-        dirt.cleanBytes = objects.size(upTo: cleanedUpTo)
-        let end = cleanableEnd(compaction, at: now)
-        dirt.dirtyBytes = objects.size(upTo: end) - dirt.cleanBytes
-        let timed = objects.first(from: cleanedUpTo, inPagesWhere: { $0.maxTimestamp >= 0 }, where: { $0.maxTimestamp >= 0 })
+        dirt.cleanBytes = try objects.size(upTo: archive.cleanedUpTo)
+        let end = try cleanableEnd(of: archive, compaction, at: now)
+        dirt.dirtyBytes = try objects.size(upTo: end) - dirt.cleanBytes
+        let timed = try objects.first(from: archive.cleanedUpTo, inPagesWhere: { $0.maxTimestamp >= 0 }, where: { $0.maxTimestamp >= 0 })
         if let timed, timed.endOffset <= end { dirt.since = timed.maxTimestamp }
-        return compaction.urgency(dirt, at: now)
+        return dirt
     }
 
     /// The end of the objects that may be compacted, including those that already are.
-    private func cleanableEnd(_ compaction: CompactionSettings, at now: WallTime) -> Int64 {
+    private func cleanableEnd(of archive: PartitionArchive, _ compaction: CompactionSettings, at now: WallTime) throws -> Int64 {
         let youngest = compaction.youngest(at: now)
-        let archive = partition.archive
         let limit = min(stableOffset, recoveryLimit)
         let corrections = partition.environment.clock.corrections
-        let kept = archive.segments.first(from: archive.cleanedUpTo) { page in
+        let kept = try archive.segments.first(from: archive.cleanedUpTo) { page in
             !page.isTimed || page.endOffset > limit || corrections.latestActualTime(upTo: page.maxTimestamp) >= youngest
         } where: { segment in
             let newest = segment.maxTimestamp >= 0 ? segment.maxTimestamp : partition.local.arrivalTime(below: segment.endOffset) ?? -1
@@ -75,11 +77,13 @@ package final class ArchiveCompactor {
 
     /// Begins a compaction. ``PartitionArchiver`` runs its steps whenever no upload is due.
     package func begin(at now: WallTime, _ budget: CompactionBudget) {
-        guard let compaction = partition.settings.compaction, let epoch = partition.leaderEpoch else { return }
+        guard let compaction = partition.settings.compaction, let epoch = partition.leaderEpoch,
+            let end = partition.lookUp({ try cleanableEnd(of: $0, compaction, at: now) })
+        else { return }
         var rules = partition.local.cleaningRules(compaction, at: now, budget)
         rules.segmentBytes = Int64(partition.limits.archive.objectBytesMax)
         cleaning = ArchiveCleaning(
-            partition.archive.segments, upTo: cleanableEnd(compaction, at: now), of: partition.settings.place,
+            partition.archive.segments, upTo: end, of: partition.settings.place,
             cleanedUpTo: partition.archive.cleanedUpTo, rules, epoch: epoch)
     }
 
@@ -123,7 +127,7 @@ package final class ArchiveCompactor {
         case .replaces(let segment):
             partition.proposeReplacement(segment) { [self] in
                 // If the entry was not logged, the old objects are still in use, and this compaction must not be logged as complete.
-                if !partition.archive.has(segment), segment.endOffset > partition.logStart { end() }
+                if partition.has(segment) != true, segment.endOffset > partition.logStart { end() }
                 done()
             }
         case .ended(let offset):

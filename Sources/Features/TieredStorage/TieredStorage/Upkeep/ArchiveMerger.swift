@@ -1,3 +1,4 @@
+import Algorithms
 import ArchiveFormat
 import Environment
 import NIOCore
@@ -66,22 +67,26 @@ final class ArchiveMerger {
             needsTimestamps: settings.retentionMilliseconds != nil)
     }
 
-    /// The objects that one search looks at. A new leader works through a long list in many searches.
-    private var window: [ArchivedSegment] {
-        guard partition.archive.segments.count >= rules.countMin else { return [] }
-        let count = 2 * Rules.countFactor * max(2, rules.countMin)
-        return Array(partition.archive.segments.objects(from: searchedBelow).prefix(count))
+    /// The objects that one search looks at; nil if they cannot be read. A new leader works through a long list in many searches.
+    private var window: [ArchivedSegment]? {
+        let least = max(2, rules.countMin)
+        guard partition.archive.segments.count >= least else { return [] }
+        // Each run has an object that is this small, and begins in its page or in the one before.
+        let smallMax = rules.bytesMax / Int64(least)
+        let pages = partition.archive.segments.pages(upTo: .max)
+        let large = pages[pages.partitioningIndex { $0.endOffset > searchedBelow }...].prefix { $0.sizeMin > smallMax }
+        let start = max(searchedBelow, large.last?.baseOffset ?? 0)
+        return partition.lookUp { try $0.segments.objects(from: start, countMax: 2 * Rules.countFactor * least) }
     }
 
-    private var nextRun: ArraySlice<ArchivedSegment>? { rules.firstRun(in: window[...]) }
+    private var nextRun: ArraySlice<ArchivedSegment>? { window.flatMap { rules.firstRun(in: $0[...]) } }
 
     func isDue(at now: Instant) -> Bool {
         guard partition.uploadsRecords, partition.settings.compaction == nil else {
             backoff.succeeded()
             return false
         }
-        guard now >= backoff.pausedUntil, searchedEnd != partition.archiveEnd else { return false }
-        let searched = window
+        guard now >= backoff.pausedUntil, searchedEnd != partition.archiveEnd, let searched = window else { return false }
         if rules.firstRun(in: searched[...]) != nil { return true }
         backoff.succeeded()
         if searched.last?.endOffset ?? .max >= partition.archiveEnd { searchedEnd = partition.archiveEnd }

@@ -16,23 +16,32 @@ package struct ArchiveRetention {
     /// Applies retention to the archive and the local log as if they were one log.
     /// - Returns: nil if nothing is to be deleted.
     func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let objects = partition.archive.segments
         let localStart = log.startOffset
-        let pages = objects.pages(upTo: localStart)
-        let rest = objects.objects(from: pages.last?.endOffset ?? .min).prefix { $0.endOffset <= localStart }
-        let archived = chain(pages.lazy.map(Self.span(ofPage:)), rest.lazy.map(Self.span(of:)))
-        let start = log.retentionCandidate(at: now, retention, after: archived, of: objects.size(upTo: localStart))
-        return start.flatMap { $0 > partition.logStart ? $0 : nil }
+        let start = partition.lookUp { archive -> Int64? in
+            let objects = archive.segments
+            var failure: (any Error)?
+            let pages = objects.pages(upTo: localStart)
+            let summaries = pages.lazy.map { page in
+                PartitionLog.Retention.Span(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1) {
+                    do {
+                        return failure == nil ? try page.objects().map(Self.span(of:)) : []
+                    } catch {
+                        failure = error
+                        return []
+                    }
+                }
+            }
+            let rest = try objects.objects(from: pages.last?.endOffset ?? .min, upTo: localStart).map(Self.span(of:))
+            let start = log.retentionCandidate(at: now, retention, after: chain(summaries, rest), of: try objects.size(upTo: localStart))
+            if let failure { throw failure }
+            return start
+        }
+        guard case let start?? = start, start > partition.logStart else { return nil }
+        return start
     }
 
     private static func span(of object: ArchivedSegment) -> PartitionLog.Retention.Span {
         .init(endOffset: object.endOffset, size: object.size, maxTimestamp: object.maxTimestamp, isEmpty: object.isEmpty)
-    }
-
-    private static func span(ofPage page: ObjectPage) -> PartitionLog.Retention.Span {
-        .init(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1) {
-            page.objects.map(span(of:))
-        }
     }
 
     /// Deletes local copies of archived records only, and all of them if the disk is nearly full.

@@ -80,11 +80,13 @@ final class ArchiveTidier {
 
     /// Queues the objects and the manifest's files that need not be kept any longer.
     func collectObsolete(epoch: Int32, isRewriting: Bool) {
-        if !isRewriting { ledger.judgeStrays(by: partition.archive, logStart: partition.logStart, leaderEpoch: epoch) }
+        if !isRewriting { partition.lookUp { try ledger.judgeStrays(by: $0, logStart: partition.logStart, leaderEpoch: epoch) } }
         // Objects that the store refuses to delete must not hold up the backlog.
         if obsolete.count < ledger.deletedPerTurn || obsolete.last?.hasFailed == true { ledger.advanceBacklog() }
         let place = partition.settings.place
-        var names = release(ledger.takeObsolete()).map { place.name(of: $0) }
+        let released = partition.lookUp { try release(ledger.takeObsolete(), from: $0) }
+        if released == nil { ledger.requestListing() }
+        var names = (released ?? []).map { place.name(of: $0) }
         if !manifestFiles.isEmpty, manifest.isCurrent, let written = manifest.written {
             let writer = PartitionManifestWriter(place, ownerEpoch: written.scope.ownerEpoch, pageObjects: 1)
             let unused = manifestFiles.filter {
@@ -124,21 +126,21 @@ final class ArchiveTidier {
 
     /// Takes objects that have become obsolete.
     /// - Returns: those of them, and of the earlier ones, that need not be kept any longer.
-    private func release(_ objects: [ArchivedName]) -> [ArchivedName] {
+    private func release(_ objects: [ArchivedName], from archive: PartitionArchive) throws -> [ArchivedName] {
         guard let outcome = manifest.written?.outcome else { return objects }
         let now = partition.environment.clock.now
-        let archive = partition.archive
         let logStart = hasLeft ? .max : partition.logStart
         var released: [ArchivedName] = []
         for object in objects where !keepsInherited || object.epoch > outcome.ages.inheritedEpoch {
-            let isAged = archive.segment(holding: object.baseOffset).map { $0.epoch < outcome.agedEpoch } ?? false
+            let isAged = try archive.segment(holding: object.baseOffset).map { $0.epoch < outcome.agedEpoch } ?? false
             if object.endOffset <= logStart || isAged {
                 released.append(object)
             } else {
                 replaced.keep(object, until: now + partition.limits.archive.keepReplaced)
             }
         }
-        return (released + replaced.release(at: now, logStart: logStart)).filter { archive.segment(holding: $0.baseOffset)?.name != $0 }
+        released += replaced.release(at: now, logStart: logStart)
+        return try released.filter { try archive.segment(holding: $0.baseOffset)?.name != $0 }
     }
 
     /// The objects that the next job may delete.
@@ -158,7 +160,7 @@ final class ArchiveTidier {
 
     func run(in store: any ObjectStore, _ fence: RemovalFence, epoch: Int32, done: @escaping () -> Void) {
         isRunning = true
-        let finish = { [self] (failure: ObjectStoreError?) in
+        let finish = { [self] (failure: (any Error)?) in
             isRunning = false
             if let failure, partition.leaderEpoch == epoch {
                 backoff.failed("cannot delete obsolete objects: \(failure)", in: partition)
@@ -194,18 +196,18 @@ final class ArchiveTidier {
         }
     }
 
-    private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping (ObjectStoreError?) -> Void) {
+    private func list(_ store: any ObjectStore, _ epoch: Int32, _ done: @escaping ((any Error)?) -> Void) {
         let place = partition.settings.place
         let archive = partition.archive
         let logStart = partition.logStart
         let outcome = manifest.written?.outcome
         ledger.beginListing()
         listedAt = partition.environment.clock.now
-        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<Listing, ObjectStoreError> in
-            do throws(ObjectStoreError) {
+        partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> Result<Listing, any Error> in
+            do {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
                 let files = outcome != nil ? try store.names(PartitionManifest.prefix(of: place)) : []
-                let (kept, deleted) = Self.strays(among: objects, of: archive).partitioned { $0.endOffset <= logStart }
+                let (kept, deleted) = Self.strays(among: objects, of: try archive.segments.objects()).partitioned { $0.endOffset <= logStart }
                 // The manifest reports a page that it stops using.
                 return .success(Listing(deleted: deleted, strays: kept, manifestFiles: files.filter { outcome?.uses($0) != true }))
             } catch {
@@ -215,7 +217,11 @@ final class ArchiveTidier {
             guard partition.leaderEpoch == epoch else { return done(nil) }
             switch listing {
             case .success(let listing):
-                ledger.noteDeleted(AnyIterator(listing.deleted.makeIterator()))
+                var deleted = listing.deleted[...]
+                ledger.noteDeleted { count in
+                    defer { deleted = deleted.dropFirst(count) }
+                    return Array(deleted.prefix(count))
+                }
                 for stray in listing.strays { ledger.noteStray(stray) }
                 manifestFiles = listing.manifestFiles
                 done(nil)
@@ -230,10 +236,10 @@ final class ArchiveTidier {
     ///
     /// Such an object may be the only copy. A cluster that was recovered from a backup still has the objects in its log that were merged or
     /// compacted after the backup, and does not know the ones that replaced them.
-    private static func strays(among objects: [ArchivedName], of archive: PartitionArchive) -> [ArchivedName] {
+    private static func strays(among objects: [ArchivedName], of segments: [ArchivedSegment]) -> [ArchivedName] {
         let listed = Set(objects)
-        let logged = Set(archive.segments.lazy.map(\.name))
-        let missing = archive.segments.filter { !listed.contains($0.name) }
+        let logged = Set(segments.lazy.map(\.name))
+        let missing = segments.filter { !listed.contains($0.name) }
         return objects.filter { object in
             let next = missing.partitioningIndex { $0.endOffset > object.baseOffset }
             let overlapsMissing = next < missing.count && missing[next].baseOffset < object.endOffset

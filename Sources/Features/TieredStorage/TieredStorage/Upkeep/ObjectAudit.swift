@@ -51,7 +51,7 @@ package final class ObjectAudit {
     /// - Returns: what it says about them; nil if there is none.
     package func reportAbsentObjects() -> String? {
         // Retention or compaction may have removed an object since.
-        absent.removeAll { partition.archive.segment(holding: $0.baseOffset)?.name != $0 }
+        absent = partition.lookUp { archive in try absent.filter { try archive.segment(holding: $0.baseOffset)?.name == $0 } } ?? absent
         trouble = absent.first.map { first in
             "\(partition.name) lacks \(absent.count) of its archived objects, beginning with " + partition.settings.place.name(of: first)
         }

@@ -7,10 +7,13 @@ import Storage
 /// Replay and the jobs that write objects report them here. ``ManifestUpdater`` records that they are gone, and ``ArchiveTidier`` then
 /// deletes them.
 final class ObjectLedger {
+    /// Returns the next names, and fewer than it is asked for only at the end. Throws `UnreadablePage`.
+    typealias Names = (_ count: Int) throws -> [ArchivedName]
+
     /// Objects that have left the list, or will never be in it.
     private var obsolete: [ArchivedName] = []
     /// Obsolete objects that are too many for one turn.
-    private var backlog = Deque<AnyIterator<ArchivedName>>()
+    private var backlog = Deque<Names>()
     /// Objects that are not logged, but may still be.
     private var strays: Set<ArchivedName> = []
     /// How often objects have become obsolete. The manifest is written after each time, and before they are deleted.
@@ -33,19 +36,29 @@ final class ObjectLedger {
     }
 
     /// Like ``noteObsolete(_:)``, for any number of objects whose records are deleted.
-    func noteDeleted(_ objects: AnyIterator<ArchivedName>) {
-        let first = Array(objects.prefix(deletedPerTurn))
+    func noteDeleted(_ names: @escaping Names) {
+        let first = next(of: names)
         noteObsolete(first)
-        if first.count == deletedPerTurn { backlog.append(objects) }
+        if first.count == deletedPerTurn { backlog.append(names) }
     }
 
     /// Makes some more of the deleted objects available to ``takeObsolete()``.
     func advanceBacklog() {
-        while let objects = backlog.first {
-            let next = Array(objects.prefix(deletedPerTurn))
-            obsolete += next
-            if next.count < deletedPerTurn { backlog.removeFirst() }
-            if !next.isEmpty { return }
+        while let names = backlog.first {
+            let part = next(of: names)
+            obsolete += part
+            if part.count < deletedPerTurn { backlog.removeFirst() }
+            if !part.isEmpty { return }
+        }
+    }
+
+    private func next(of names: Names) -> [ArchivedName] {
+        do {
+            return try names(deletedPerTurn)
+        } catch {
+            // A listing finds the rest.
+            needsListing = true
+            return []
         }
     }
 
@@ -62,19 +75,21 @@ final class ObjectLedger {
     func noteStray(_ object: ArchivedName) { strays.insert(object) }
 
     /// Forgets the strays that have been logged since, and makes those obsolete that never will be.
-    func judgeStrays(by archive: PartitionArchive, logStart: Int64, leaderEpoch: Int32) {
+    /// - Throws: `UnreadablePage`. Nothing has changed then.
+    func judgeStrays(by archive: PartitionArchive, logStart: Int64, leaderEpoch: Int32) throws {
         guard !strays.isEmpty else { return }
         var void: [ArchivedName] = []
-        strays = strays.filter { stray in
-            if archive.segment(holding: stray.baseOffset)?.name == stray { return false }
+        let sorted = strays.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) }
+        let undecided = try sorted.filter { stray in
+            if try archive.segment(holding: stray.baseOffset)?.name == stray { return false }
             // The first object of an archive may begin below the log start offset, and this leader may still log it.
             let mayBeFirst = archive.segments.isEmpty && stray.epoch == leaderEpoch && stray.endOffset > logStart
-            guard !mayBeFirst, archive.isVoid(stray, logStart: logStart, seenBy: leaderEpoch) else { return true }
+            guard !mayBeFirst, try archive.isVoid(stray, logStart: logStart, seenBy: leaderEpoch) else { return true }
             void.append(stray)
             return false
         }
-        noteObsolete(
-            void.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) })
+        strays = Set(undecided)
+        noteObsolete(void)
     }
 
     func requestListing() { needsListing = true }

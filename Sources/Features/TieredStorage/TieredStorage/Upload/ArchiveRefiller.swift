@@ -96,7 +96,11 @@ final class ArchiveRefiller {
     func run(in store: any ObjectStore, epoch: Int32, generation: UInt32, done: @escaping () -> Void) {
         while let gap = gaps.first {
             let from = max(gap.absent.baseOffset, partition.logStart)
-            if !partition.archive.has(gap.absent) {
+            guard let isListed = partition.has(gap.absent) else {
+                backoff.failed("cannot read its list of objects", in: partition)
+                break
+            }
+            if !isListed {
                 finishFirst(isLost: false)
             } else if from >= partition.log.startOffset {
                 return upload(gap.absent, from: from, to: store, epoch, generation, done)
@@ -119,7 +123,7 @@ final class ArchiveRefiller {
     private func propose(_ segment: ArchivedSegment, for absent: ArchivedSegment, _ done: @escaping () -> Void) {
         partition.proposeReplacement(segment) { [self] in
             // The leadership is being transferred, or the disk is full.
-            if partition.archive.has(absent) { backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval }
+            if partition.has(absent) != false { backoff.pausedUntil = partition.environment.clock.now + PartitionArchiver.interval }
             done()
         }
     }

@@ -214,7 +214,7 @@ final class ArchiveUploads {
     private func end(_ upload: Upload, _ epoch: Int32) {
         running.removeFirst()
         if partition.leaderEpoch == epoch, let segment = upload.segment {
-            if !partition.archive.has(segment) {
+            if partition.has(segment) != true {
                 // Even an attempt that seemed to fail may have left an object.
                 ledger.noteStray(segment.name)
                 if partition.settings.archive == nil { ledger.requestListing() }

@@ -82,7 +82,7 @@ final class ManifestUpdater {
         guard partition.isLeading, partition.usesManifest else { return 0 }
         let segments = partition.archive.segments
         guard let end = written?.extent.end else { return max(refiller.waitingBytes, segments.last?.size ?? 0) }
-        return segments.size - segments.size(upTo: end)
+        return partition.lookUp { _ in try segments.size - segments.size(upTo: end) } ?? 0
     }
 
     func retryNow() { backoff.pausedUntil = .origin }
@@ -174,7 +174,7 @@ final class ManifestUpdater {
         rewrittenOffsets = []
         if !isUncertain, !checksPages, let outcome = written?.outcome {
             return {
-                let change = outcome.change(to: objects, of: summary, rewritten: rewritten)
+                let change = try outcome.change(to: objects, of: summary, rewritten: rewritten)
                 return try writer.write(change, sequence: stamp.sequence, fences: fences, to: store).map { .written($0) } ?? .replaced
             }
         }
@@ -186,7 +186,7 @@ final class ManifestUpdater {
         let copyEpochMin = settings.copyEpochMin
         return {
             var manifest = summary
-            manifest.segments = Array(objects)
+            manifest.segments = try objects.objects()
             let stored = try writer.read(from: store)
             if !stored.isWritten(beforeEpoch: copyEpochMin),
                 try stored.isAhead(of: manifest, stamp: stamp, logEnd: logEnd, epochs: epochs, in: store)

@@ -19,6 +19,9 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel)
     /// Whether the section is better stored in the format of `FeatureLevel.checkpointPages`.
     var hasPages: Bool { get }
+    /// A copy that can be encoded without its log. Blocks.
+    /// - Throws: `UnreadablePage`.
+    func withPagesInMemory() throws -> Self
     /// The oldest format of the image that holds the content; nil if the other sections may decide.
     var formatLevel: FeatureLevel? { get }
     /// The memory that counts for ``EmbeddedEngine/observeFollowerBytes(_:)``.
@@ -43,9 +46,12 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
 
     /// Only for the archive's section: the archived records; nil if none. The partition's log then starts where they do.
     var archivedOffsets: Range<Int64>? { get }
-    /// Only for the archive's section: the end of the object that holds an offset.
+    /// Only for the archive's section: loads what it knows about these offsets, for the replay of one entry.
+    /// - Throws: `UnreadablePage`.
+    func loadPages(for offsets: ClosedRange<Int64>) throws
+    /// Only for the archive's section: the end of the object that holds an offset, which must be loaded.
     func archivedObjectEnd(at offset: Int64) -> Int64?
-    /// Called during replay, before the log start offset advances.
+    /// Called during replay, before the log start offset advances. The offset is loaded.
     static func deleteRecords(below offset: Int64, in partition: PartitionState)
 }
 
@@ -54,6 +60,8 @@ extension FeatureSection {
     package var byteCount: Int { 0 }
     package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) { encode(into: &bytes.rest, at: level) }
     package var hasPages: Bool { false }
+    package func withPagesInMemory() throws -> Self { self }
+    package func loadPages(for offsets: ClosedRange<Int64>) throws {}
     package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {}
     package func followsRole(settings: PartitionSettings) -> Bool { false }
     package static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? { nil }

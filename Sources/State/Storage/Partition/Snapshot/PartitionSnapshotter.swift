@@ -19,7 +19,8 @@ struct PartitionSnapshotter {
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
         do throws(RecordLogError) {
             let image = partition.image
-            let level = partition.replica.featureLevel
+            // Just after a start, the node may not know yet that the cluster has reached the level of its pages.
+            let level = max(partition.replica.featureLevel, partition.log.hasPageFiles ? .checkpointPages : .first)
             let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
                 Self.ownerState(mark.configuration, image, at: level)
             }
@@ -70,7 +71,36 @@ struct PartitionSnapshotter {
     /// See ``StateMachine/captureSnapshot()``.
     func captureHead() -> (@Sendable () -> ByteBuffer)? {
         guard partition.image.features.hasPages else { return nil }
-        return { [head, level = headLevel] in head.encoded(at: level) }
+        return { [head, level = headLevel, environment = partition.environment, name = partition.name] in
+            do {
+                var whole = head
+                whole.image = try head.image.withPagesInMemory()
+                return whole.encoded(at: level)
+            } catch {
+                environment.log(.error, "\(name): cannot send a snapshot: \(error)")
+                // The member is told to try again, or to try another replica.
+                return ByteBuffer()
+            }
+        }
+    }
+
+    /// Encodes the manifest for a replica that has lost its own.
+    /// - Parameter done: called on this core, with nil if a page cannot be read.
+    func encodeManifest(at mark: SnapshotMark, done: @escaping (ByteBuffer?) -> Void) {
+        let encode = partition.log.captureManifest(applied: AppliedPosition(mark.position))
+        let image = partition.image
+        guard image.features.hasPages else { return done(encode(ownerState(mark.configuration, image))) }
+        let level = partition.replica.featureLevel
+        partition.replica.runOnWorker {
+            Result { encode(Self.ownerState(mark.configuration, try image.withPagesInMemory(), at: level).joined) }
+        } done: { [partition] result in
+            switch result {
+            case .success(let bytes): done(bytes)
+            case .failure(let error):
+                partition.noteUnreadablePage(error)
+                done(nil)
+            }
+        }
     }
 
     /// A member may get the parts of a head from several replicas, whose pages differ. A head therefore has the format without pages.

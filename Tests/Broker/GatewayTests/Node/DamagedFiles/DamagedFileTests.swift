@@ -105,7 +105,8 @@ private let table: [Row] = [
     Row(name: "a shard's directory", prefix: "coordinators/1", faults: [.unreadable, .unwritable]),
 
     Row(name: "a manifest", prefix: partition + "/manifest", alone: [.acceptLoss], onAll: [.acceptLoss]),
-    Row(name: "a page of a manifest", prefix: partition, suffix: ".page", alone: [.acceptLoss], onAll: [.acceptLoss]),
+    Row(name: "a page of a manifest", prefix: partition, suffix: ".page"),
+    Row(name: "the copy of a page", prefix: partition, suffix: ".page.copy"),
     Row(name: "a segment", prefix: partition, suffix: ".log", text: "first", alone: [.restoreFile], onAll: [.restoreFile]),
     Row(name: "an index", prefix: partition, suffix: ".index"),
     Row(name: "an index of aborted transactions", prefix: partition, suffix: ".txnindex"),
