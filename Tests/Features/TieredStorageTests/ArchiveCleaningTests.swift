@@ -95,7 +95,9 @@ struct ArchiveCleaningTests {
             let image = try #require(RestoredPartition(decoding: restored.encoded)).snapshot.image
             #expect(image.archive.startOffset == 0 && image.archive.endOffset == end && restored.batches.readableBytes == 0)
             var (found, count, isInTransaction) = ([String: String](), 0, false)
-            for batch in try image.archive.segments.allLoaded.flatMap({ try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches) }) {
+            for batch in try image.archive.segments.allLoaded.flatMap({
+                try RecordBatch.all(in: ArchiveObject($0, of: place, in: store).batches)
+            }) {
                 let header = batch.header
                 if !(header.isControl && isInTransaction) { count += Int(header.recordCount) }
                 if header.isTransactional { isInTransaction = !header.isControl }

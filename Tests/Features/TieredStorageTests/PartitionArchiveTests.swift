@@ -52,7 +52,9 @@ struct PartitionArchiveTests {
         archive.removeBelow(22)
         archive.replace(by: segment(5, 20, 2))
         archive.replace(by: segment(5, 30, 2))
-        #expect(try archive.segments.allLoaded == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22 && archive.has(segment(5, 30, 2)))
+        #expect(
+            try archive.segments.allLoaded == [segment(5, 30, 2), segment(30, 40)] && archive.startOffset == 22
+                && archive.has(segment(5, 30, 2)))
     }
 
     @Test func isReadAsFeatureLevel8WroteIt() {
@@ -86,7 +88,8 @@ struct PartitionArchiveTests {
         }
         let paged = image(pageObjects: 3)
         let released = image(pageObjects: 100).encoded(at: .checkpointPages.previous)
-        #expect(paged.encoded(at: .checkpointPages.previous) == released && image(pageObjects: 100).encoded(at: .checkpointPages) == released)
+        #expect(
+            paged.encoded(at: .checkpointPages.previous) == released && image(pageObjects: 100).encoded(at: .checkpointPages) == released)
         let packed = paged.encoded(at: .checkpointPages)
         #expect(packed.readableBytes < released.readableBytes / 2)
         let decoded = try #require(PartitionImage(decoding: packed, sections: [PartitionArchive.self]))

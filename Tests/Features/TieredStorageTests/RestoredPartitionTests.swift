@@ -136,7 +136,10 @@ import Testing
         #expect(try ArchivedPartition(place, ownerEpoch: 1, in: store).millisecondsAfter(2) == 9000 - 1003)
         try store.remove(place.name(of: segments[1]))
         #expect(throws: StorageError.corrupt("\(place.name(of: segments[1])) is missing from the archive")) { try restore(from: store) }
-        #expect(try restore(from: store, RestoreScan.Rules(skipsGaps: true)).snapshot.image.archive.segments.allLoaded.elementsEqual([segments[2]]))
+        #expect(
+            try restore(from: store, RestoreScan.Rules(skipsGaps: true)).snapshot.image.archive.segments.allLoaded.elementsEqual([
+                segments[2]
+            ]))
     }
 
     @Test func aPartitionWithoutObjectsKeepsItsOffset() throws {

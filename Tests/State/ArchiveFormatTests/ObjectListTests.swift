@@ -44,7 +44,9 @@ import Testing
             try #require(try list.objects() == model && list.count == model.count && list.last == model.last)
             let later = model.filter { $0.endOffset > offset }
             #expect(try list.object(holding: offset) == later.first && list.objects(from: offset) == later)
-            #expect(try list.objects(from: offset, upTo: offset + 9, countMax: 4) == Array(later.filter { $0.endOffset <= offset + 9 }.prefix(4)))
+            #expect(
+                try list.objects(from: offset, upTo: offset + 9, countMax: 4)
+                    == Array(later.filter { $0.endOffset <= offset + 9 }.prefix(4)))
             #expect(list.size == model.reduce(0) { $0 + $1.size })
             #expect(try list.size - list.size(upTo: offset) == later.reduce(0) { $0 + $1.size })
             let found = try list.first(from: offset, inPagesWhere: { $0.maxTimestamp >= 5 }, where: { $0.maxTimestamp >= 5 })
@@ -85,7 +87,9 @@ import Testing
             #expect(ObjectList(reading: &short) == nil)
             for value: UInt8 in [0, 1, 0x7F, 0x80, 0xFF] {
                 var changed = ByteBuffer(bytes: bytes[..<place] + [value] + bytes[(place + 1)...])
-                if let list = ObjectList(reading: &changed) { #expect(list.allLoaded.allSatisfy { $0.baseOffset < $0.endOffset && $0.size > 0 }) }
+                if let list = ObjectList(reading: &changed) {
+                    #expect(list.allLoaded.allSatisfy { $0.baseOffset < $0.endOffset && $0.size > 0 })
+                }
             }
         }
     }

@@ -352,7 +352,8 @@ final class OffsetExporter: CoreService {
         // A request that seemed to fail may have taken effect.
         if let first = exports.first, first.file != nil { shards[first.shard]?.copies[first.name] = .unknown }
         for export in exports where export.file == nil { shards[export.shard]?.needsSweep = true }
-        let left: [(shard: RaftGroupID, group: String)] = exports.compactMap { export in export.file.map { (export.shard, $0.group) } } + round
+        let left: [(shard: RaftGroupID, group: String)] =
+            exports.compactMap { export in export.file.map { (export.shard, $0.group) } } + round
         // If a shard has another leader by now, that leader copies all groups anyway.
         for (shard, group) in left { context.gateway.coordinators[shard]?.logic.offsets.copyAgain(group) }
         round = []

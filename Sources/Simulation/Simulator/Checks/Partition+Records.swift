@@ -10,7 +10,9 @@ extension Partition {
     /// Whole committed batches from `offset`, from the disk or the archive, whatever the replica's role. Blocks.
     func replicatedRecords(from offset: Int64, bytesMax: Int) throws(StorageError) -> RecordData {
         let found: ArchivedSegment?
-        do { found = offset < inspector.localStart ? try state.archive.segment(holding: offset) : nil } catch { throw StorageError(ofArchive: error) }
+        do { found = offset < inspector.localStart ? try state.archive.segment(holding: offset) : nil } catch {
+            throw StorageError(ofArchive: error)
+        }
         guard let segment = found, let store = state.environment.archive else {
             return try inspector.localRecords(from: offset, bytesMax: bytesMax)
         }

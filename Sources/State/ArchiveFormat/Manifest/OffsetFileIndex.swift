@@ -41,7 +41,9 @@ package struct OffsetFileIndex: Sendable {
 
     /// The files that the shard's leaders may have written. Blocks.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
-    package func possibleNames(in store: any ObjectStore) throws -> Set<String> { try pendingNames(in: store).union(names(in: store) ?? []) }
+    package func possibleNames(in store: any ObjectStore) throws -> Set<String> {
+        try pendingNames(in: store).union(names(in: store) ?? [])
+    }
 
     /// Call it before files are created or deleted. Blocks.
     /// - Parameter created: may include files that exist.
@@ -82,7 +84,9 @@ package struct OffsetFileIndex: Sendable {
     }
 
     /// A lost list only leaves files in the archive.
-    private func pendingNames(in store: any ObjectStore) throws -> Set<String> { try pending.flatMap { Self.names(try $0.read(in: store)) } ?? [] }
+    private func pendingNames(in store: any ObjectStore) throws -> Set<String> {
+        try pending.flatMap { Self.names(try $0.read(in: store)) } ?? []
+    }
 
     private func updatePending(at now: WallTime, in store: any ObjectStore, _ change: (inout Set<String>) -> Void) throws {
         guard let pending else { return }

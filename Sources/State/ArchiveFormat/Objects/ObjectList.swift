@@ -59,10 +59,14 @@ package struct ObjectList: Sendable {
     }
 
     /// The object that contains an offset, or else the first one after it.
-    package func object(holding offset: Int64) throws -> ArchivedSegment? { try objects(inPage: pageNumber(for: offset)).after(offset).first }
+    package func object(holding offset: Int64) throws -> ArchivedSegment? {
+        try objects(inPage: pageNumber(for: offset)).after(offset).first
+    }
 
     /// Like ``object(holding:)``, after ``load(_:)``.
-    package func loadedObject(holding offset: Int64) -> ArchivedSegment? { loadedObjects(inPage: pageNumber(for: offset)).after(offset).first }
+    package func loadedObject(holding offset: Int64) -> ArchivedSegment? {
+        loadedObjects(inPage: pageNumber(for: offset)).after(offset).first
+    }
 
     /// The objects that end after an offset, and at or below `end`.
     package func objects(from offset: Int64 = .min, upTo end: Int64 = .max, countMax: Int = .max) throws -> [ArchivedSegment] {
@@ -100,7 +104,9 @@ package struct ObjectList: Sendable {
     /// Goes through the objects that begin below an offset, by largest timestamp, descending, and then by offset.
     /// - Parameter previous: the last result; nil to begin.
     package func newest(below offset: Int64, after previous: ArchivedSegment?) throws -> ArchivedSegment? {
-        func precedes(_ a: ArchivedSegment, _ b: ArchivedSegment) -> Bool { (b.maxTimestamp, a.baseOffset) < (a.maxTimestamp, b.baseOffset) }
+        func precedes(_ a: ArchivedSegment, _ b: ArchivedSegment) -> Bool {
+            (b.maxTimestamp, a.baseOffset) < (a.maxTimestamp, b.baseOffset)
+        }
         var best: ArchivedSegment?
         func consider(_ objects: [ArchivedSegment]) {
             for object in objects where object.baseOffset < offset && previous.map({ precedes($0, object) }) ?? true {

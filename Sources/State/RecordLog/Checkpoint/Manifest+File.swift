@@ -90,7 +90,8 @@ extension Manifest {
         let reader = try checked(bytes, file: file)
         var rest = reader
         guard try version(&rest, upTo: pagedVersion, file: file) == pagedVersion else { return (try Manifest(reader, file: file), [:]) }
-        var pages = PageFiles.Reader(directory: PageDirectory(disk: disk, path: directory), bytesMax: fileBytesMax, needsCopies: needsCopies)
+        var pages = PageFiles.Reader(
+            directory: PageDirectory(disk: disk, path: directory), bytesMax: fileBytesMax, needsCopies: needsCopies)
         try pages.read(ByteBuffer(bytes: rest.readBytes(rest.left) ?? []), of: file)
         return (try Manifest(ByteReader(verified: pages.content), file: file), pages.used)
     }

@@ -72,7 +72,9 @@ struct PageFiles: Sendable {
     /// segments.
     /// - Parameter tableEntries: the average length of a table.
     /// - Returns: the encoded items.
-    mutating func write(_ content: PagedBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError) -> ByteBuffer {
+    mutating func write(_ content: PagedBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError)
+        -> ByteBuffer
+    {
         var items: [Item] = []
         for part in content.parts {
             let page = part.page
@@ -114,7 +116,9 @@ struct PageFiles: Sendable {
         let state = states[page.id]
         if state != .durable, !use.pages.contains(page.id) {
             let bytes: [UInt8]
-            do throws(UnreadablePage) { bytes = Array(try page.read().readableBytesView) } catch { throw error.diskError(in: directory.path) }
+            do throws(UnreadablePage) { bytes = Array(try page.read().readableBytesView) } catch {
+                throw error.diskError(in: directory.path)
+            }
             states[page.id] = state ?? .leftover
             do throws(DiskError) {
                 for path in directory.paths(of: page.id) { try Self.write(bytes, to: path, over: state, on: directory.disk) }

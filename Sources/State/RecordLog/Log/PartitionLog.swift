@@ -137,7 +137,8 @@ package final class PartitionLog {
     /// Limits the number of open sealed segments. A few are enough, because consumers of old data read them in sequence.
     func releaseAllBut(_ kept: Segment) {
         var open = 0
-        for segment in awakeSegments.reversed() where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {
+        for segment in awakeSegments.reversed()
+        where segment !== kept && segment !== segments.last && !segment.isDirty && segment.file != nil {
             open += 1
             if open >= Segment.sealedFilesOpenMax { segment.release() }
         }

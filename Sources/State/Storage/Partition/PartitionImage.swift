@@ -84,7 +84,9 @@ extension PartitionImage {
     /// - Throws: `UnreadablePage`.
     func withPagesInMemory() throws -> PartitionImage {
         var copy = self
-        for slot in SectionSlot.allCases where features[slot]?.hasPages == true { copy.features[slot] = try features[slot]?.withPagesInMemory() }
+        for slot in SectionSlot.allCases where features[slot]?.hasPages == true {
+            copy.features[slot] = try features[slot]?.withPagesInMemory()
+        }
         return copy
     }
 

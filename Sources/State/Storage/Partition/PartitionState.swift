@@ -187,7 +187,7 @@ package final class PartitionState {
         }
     }
 
-    /// The next checkpoint verifies the pages. If one is lost, it fails, and the replica goes offline until a restart replaces its manifest.
+    /// The next checkpoint verifies the pages. If one is lost, the replica goes offline until a restart replaces its manifest.
     package func noteUnreadablePage(_ error: any Error) {
         // A shortage of descriptors has its own problem.
         guard (error as? UnreadablePage)?.isShortage != true, !log.suspectsPageFiles else { return }

@@ -103,7 +103,9 @@ import TieredStorage
         }
         cluster.kill(3)
         cluster.start(3)
-        try cluster.run(until: "node 3 is repaired") { cluster.replica(on: 3)?.logStart == 9 && cluster.node(3)?.problems.all.isEmpty == true }
+        try cluster.run(until: "node 3 is repaired") {
+            cluster.replica(on: 3)?.logStart == 9 && cluster.node(3)?.problems.all.isEmpty == true
+        }
         #expect(try cluster.replica(on: 3)?.state.archive.segments.objects().map(\.baseOffset) == Array(9..<22))
     }
 

@@ -88,7 +88,9 @@ package final class ColdSegments {
         let hasReadQuarter = offset - segment.baseOffset >= (segment.endOffset - segment.baseOffset) / 4
         var last = segment
         for _ in 0..<(cache.hasPredecessor(of: copy, in: partition.group) ? Self.readAheadMax : hasReadQuarter ? 1 : 0) {
-            guard last.endOffset < partition.log.startOffset, case let next?? = partition.lookUp({ try $0.segment(after: last) }) else { return }
+            guard last.endOffset < partition.log.startOffset, case let next?? = partition.lookUp({ try $0.segment(after: last) }) else {
+                return
+            }
             let key = Key(group: partition.group, segment: next)
             if downloads[key] == nil, cache.entry(of: key, at: next.baseOffset) == nil {
                 guard next.size <= min(share(at: partition.environment.clock.now), cache.bytesMax) else { return }

@@ -22,7 +22,8 @@ package struct ArchiveRetention {
             var failure: (any Error)?
             let pages = objects.pages(upTo: localStart)
             let summaries = pages.lazy.map { page in
-                PartitionLog.Retention.Span(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1) {
+                PartitionLog.Retention.Span(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1)
+                {
                     do {
                         return failure == nil ? try page.objects().map(Self.span(of:)) : []
                     } catch {

@@ -207,7 +207,9 @@ final class ArchiveTidier {
             do {
                 let objects = try store.names(place.prefix).compactMap(place.parts(of:))
                 let files = outcome != nil ? try store.names(PartitionManifest.prefix(of: place)) : []
-                let (kept, deleted) = Self.strays(among: objects, of: try archive.segments.objects()).partitioned { $0.endOffset <= logStart }
+                let (kept, deleted) = Self.strays(among: objects, of: try archive.segments.objects()).partitioned {
+                    $0.endOffset <= logStart
+                }
                 // The manifest reports a page that it stops using.
                 return .success(Listing(deleted: deleted, strays: kept, manifestFiles: files.filter { outcome?.uses($0) != true }))
             } catch {

@@ -79,7 +79,9 @@ final class ObjectLedger {
     func judgeStrays(by archive: PartitionArchive, logStart: Int64, leaderEpoch: Int32) throws {
         guard !strays.isEmpty else { return }
         var void: [ArchivedName] = []
-        let sorted = strays.sorted { ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation) }
+        let sorted = strays.sorted {
+            ($0.baseOffset, $0.endOffset, $0.epoch, $0.generation) < ($1.baseOffset, $1.endOffset, $1.epoch, $1.generation)
+        }
         let undecided = try sorted.filter { stray in
             if try archive.segment(holding: stray.baseOffset)?.name == stray { return false }
             // The first object of an archive may begin below the log start offset, and this leader may still log it.
