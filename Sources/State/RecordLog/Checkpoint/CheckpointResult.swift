@@ -6,9 +6,11 @@ package struct CheckpointResult: Sendable {
     package let applied: AppliedPosition
     let cleanedUpTo: Int64
     let sizes: [(segment: SegmentID, size: Int64)]
+    var pageFiles: PageFiles
     /// Segments whose indexes were written.
     var indexed: [SegmentReader] = []
     var removed: [SegmentID] = []
+    var evictablePages: [CheckpointPage] = []
 
     /// The manifest is in place: the journal may forget the entries up to ``applied``.
     package internal(set) var isDurable = false

@@ -13,6 +13,7 @@ enum SegmentFiles {
     static let logSuffix = ".log"
     static let indexSuffix = ".index"
     static let abortIndexSuffix = ".txnindex"
+    private static let pageSuffixes = [".page", ".page.copy"]
 
     /// `00000000000000000042.log`, as in Kafka, so that names sort by offset. Generation 3 is `00000000000000000042.3.log`.
     static func log(_ segment: SegmentID) -> String { name(segment) + logSuffix }
@@ -25,6 +26,20 @@ enum SegmentFiles {
         guard let base = parts.first.flatMap({ Int64($0) }), let generation = parts.count > 1 ? UInt32(parts[1]) : 0 else { return nil }
         let id = SegmentID(baseOffset: base, generation: generation)
         return log(id) == name ? id : nil
+    }
+
+    /// `manifest.8d2f0c11a07be3a4-1c9e04f2.page`, and its copy.
+    static func pages(_ id: CheckpointPage.ID) -> [String] {
+        pageSuffixes.map { "\(manifest).\(String(id.hash, radix: 16))-\(String(id.checksum, radix: 16))\($0)" }
+    }
+
+    /// The inverse of ``pages(_:)``; nil for any other name.
+    static func id(ofPage name: String) -> CheckpointPage.ID? {
+        guard name.hasPrefix(manifest) else { return nil }
+        let parts = name.split { $0 == "." || $0 == "-" }
+        guard parts.count > 3, let hash = UInt64(parts[1], radix: 16), let checksum = UInt32(parts[2], radix: 16) else { return nil }
+        let id = CheckpointPage.ID(hash: hash, checksum: checksum)
+        return pages(id).contains(name) ? id : nil
     }
 
     /// The files that are derived from a segment's batches.
@@ -41,6 +56,8 @@ enum SegmentFiles {
 
     /// Whether this module creates files with such a name.
     static func isOurs(_ name: String) -> Bool {
-        name == manifest || name == manifestTemporary || [logSuffix, indexSuffix, abortIndexSuffix].contains(where: name.hasSuffix)
+        name == manifest || name == manifestTemporary
+            || id(ofPage: name.hasSuffix(".tmp") ? String(name.dropLast(4)) : name) != nil
+            || [logSuffix, indexSuffix, abortIndexSuffix].contains(where: name.hasSuffix)
     }
 }

@@ -8,9 +8,11 @@ package struct PartitionInspector {
     let partition: PartitionView
 
     /// All replicated state except the records. Two replicas that have applied the same entries return the same bytes.
-    package var replicatedState: ByteBuffer {
+    /// nil while a page cannot be read. Blocks.
+    package var replicatedState: ByteBuffer? {
+        guard case .success(let image) = Result(catching: partition.image.withPagesInMemory) else { return nil }
         // Without the coordinator epochs: a replica that restarted below their feature level has lost some.
-        var buffer = partition.image.encoded(at: FeatureLevel.coordinatorEpochs.previous)
+        var buffer = image.encoded(at: FeatureLevel.coordinatorEpochs.previous)
         // Not the local start: a follower with a full disk moves that by itself.
         buffer.writeInteger(partition.logStart)
         buffer.writeInteger(partition.log.endOffset)
@@ -23,6 +25,9 @@ package struct PartitionInspector {
 
     /// The first offset on this node's own disk.
     package var localStart: Int64 { partition.log.startOffset }
+
+    /// Whether the replica was opened from a checkpoint with page files, and has not written one since.
+    package var isOpenedFromPages: Bool { partition.log.hasPageFiles && partition.log.checkpointed == .none }
 
     /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { partition.isToBeRestored }

@@ -91,12 +91,15 @@ enum ArchivingCommand: FeatureCommand {
         switch self {
         case .noteArchived(let segment, let aborted):
             LocalLog(partition).keepAborted(aborted)
-            partition.update(Section.self) { [logStart = partition.logStart] in $0.append(segment, logStart: logStart) }
+            let logStart = partition.logStart
+            let pageObjects = partition.limits.archive.manifestPageObjects
+            partition.update(Section.self) { $0.append(segment, logStart: logStart, pageObjects: pageObjects) }
             partition.requireFeatureLevel(segment.featureLevel)
         case .replaceArchived(let segment):
-            let replaced = partition.archive.names(within: segment.baseOffset..<segment.endOffset)
+            guard partition.loadPages(for: [segment.baseOffset...segment.endOffset - 1], of: entry) else { return false }
+            let replaced = partition.archive.segments.loadedObjects(within: segment.baseOffset..<segment.endOffset).map(\.name)
             partition.update(Section.self) { $0.replace(by: segment) }
-            if partition.archive.segment(holding: segment.endOffset - 1) == segment {
+            if partition.archive.segments.loadedObject(holding: segment.endOffset - 1) == segment {
                 partition.leadingArchiver?.handle(.objectsReplaced(replaced.filter { $0 != segment.name }, by: segment))
             }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
@@ -104,7 +107,7 @@ enum ArchivingCommand: FeatureCommand {
             partition.update(Section.self) { $0.noteCleaned(upTo: offset) }
             partition.requireFeatureLevel(FeatureLevel.compactedArchive)
         case .leaveArchive:
-            let objects = partition.archive.segments.map(\.name)
+            let objects = partition.archive.names(upTo: .max)
             partition.update(Section.self) { $0.removeAll() }
             LocalLog(partition).advanceLogStart(to: log.startOffset)
             partition.leadingArchiver?.handle(.archiveLeft(objects))

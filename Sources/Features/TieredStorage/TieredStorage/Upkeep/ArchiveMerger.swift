@@ -20,7 +20,7 @@ final class ArchiveMerger {
         var needsTimestamps: Bool
 
         /// A job reads its objects one after the other, so it takes at most this many times ``countMin``.
-        private static let countFactor = 8
+        static let countFactor = 8
 
         /// The first run that is long enough, as long as it can be.
         func firstRun(in segments: ArraySlice<ArchivedSegment>) -> ArraySlice<ArchivedSegment>? {
@@ -67,21 +67,30 @@ final class ArchiveMerger {
             needsTimestamps: settings.retentionMilliseconds != nil)
     }
 
-    private var nextRun: ArraySlice<ArchivedSegment>? {
-        let segments = partition.archive.segments
-        return rules.firstRun(in: segments[segments.partitioningIndex { $0.endOffset > searchedBelow }...])
+    /// The objects that one search looks at; nil if they cannot be read. A new leader works through a long list in many searches.
+    private var window: [ArchivedSegment]? {
+        let least = max(2, rules.countMin)
+        guard partition.archive.segments.count >= least else { return [] }
+        // Each run has an object that is this small, and begins in its page or in the one before.
+        let smallMax = rules.bytesMax / Int64(least)
+        let pages = partition.archive.segments.pages(upTo: .max)
+        let large = pages[pages.partitioningIndex { $0.endOffset > searchedBelow }...].prefix { $0.sizeMin > smallMax }
+        let start = max(searchedBelow, large.last?.baseOffset ?? 0)
+        return partition.lookUp { try $0.segments.objects(from: start, countMax: 2 * Rules.countFactor * least) }
     }
+
+    private var nextRun: ArraySlice<ArchivedSegment>? { window.flatMap { rules.firstRun(in: $0[...]) } }
 
     func isDue(at now: Instant) -> Bool {
         guard partition.uploadsRecords, partition.settings.compaction == nil else {
             backoff.succeeded()
             return false
         }
-        guard now >= backoff.pausedUntil, searchedEnd != partition.archiveEnd else { return false }
-        if nextRun != nil { return true }
+        guard now >= backoff.pausedUntil, searchedEnd != partition.archiveEnd, let searched = window else { return false }
+        if rules.firstRun(in: searched[...]) != nil { return true }
         backoff.succeeded()
-        searchedEnd = partition.archiveEnd
-        searchedBelow = max(searchedBelow, partition.archive.segments.suffix(rules.countMin).first?.baseOffset ?? 0)
+        if searched.last?.endOffset ?? .max >= partition.archiveEnd { searchedEnd = partition.archiveEnd }
+        searchedBelow = max(searchedBelow, searched.suffix(rules.countMin).first?.baseOffset ?? 0)
         return false
     }
 

@@ -1,3 +1,4 @@
+import Algorithms
 import ArchiveFormat
 package import Environment
 import RecordLog
@@ -15,10 +16,33 @@ package struct ArchiveRetention {
     /// Applies retention to the archive and the local log as if they were one log.
     /// - Returns: nil if nothing is to be deleted.
     func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
-        let archived = partition.archive.segments.prefix { $0.endOffset <= log.startOffset }.map {
-            PartitionLog.Retention.Span(endOffset: $0.endOffset, size: $0.size, maxTimestamp: $0.maxTimestamp, isEmpty: $0.isEmpty)
+        let localStart = log.startOffset
+        let start = partition.lookUp { archive -> Int64? in
+            let objects = archive.segments
+            var failure: (any Error)?
+            let pages = objects.pages(upTo: localStart)
+            let summaries = pages.lazy.map { page in
+                PartitionLog.Retention.Span(endOffset: page.endOffset, size: page.size, maxTimestamp: page.isTimed ? page.maxTimestamp : -1)
+                {
+                    do {
+                        return failure == nil ? try page.objects().map(Self.span(of:)) : []
+                    } catch {
+                        failure = error
+                        return []
+                    }
+                }
+            }
+            let rest = try objects.objects(from: pages.last?.endOffset ?? .min, upTo: localStart).map(Self.span(of:))
+            let start = log.retentionCandidate(at: now, retention, after: chain(summaries, rest), of: try objects.size(upTo: localStart))
+            if let failure { throw failure }
+            return start
         }
-        return log.retentionCandidate(at: now, retention, after: archived).flatMap { $0 > partition.logStart ? $0 : nil }
+        guard case let start?? = start, start > partition.logStart else { return nil }
+        return start
+    }
+
+    private static func span(of object: ArchivedSegment) -> PartitionLog.Retention.Span {
+        .init(endOffset: object.endOffset, size: object.size, maxTimestamp: object.maxTimestamp, isEmpty: object.isEmpty)
     }
 
     /// Deletes local copies of archived records only, and all of them if the disk is nearly full.

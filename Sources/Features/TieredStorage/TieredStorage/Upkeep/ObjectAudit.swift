@@ -16,7 +16,7 @@ package final class ObjectAudit {
     init(_ partition: ArchiveSource) { self.partition = partition }
 
     /// The objects that must exist; empty if the partition only reads those of another topic, whose owner may delete them.
-    package var objects: [ArchivedName] { partition.mayChangeArchive ? partition.archive.segments.map(\.name) : [] }
+    package var objects: ObjectList { partition.mayChangeArchive ? partition.archive.segments : ObjectList() }
 
     /// When the last audit ended, and whether it reached the store. The first call of a leadership counts as one that did not.
     package func lastAudit(at now: Instant) -> (at: Instant, isComplete: Bool) {
@@ -51,7 +51,7 @@ package final class ObjectAudit {
     /// - Returns: what it says about them; nil if there is none.
     package func reportAbsentObjects() -> String? {
         // Retention or compaction may have removed an object since.
-        absent.removeAll { partition.archive.segment(holding: $0.baseOffset)?.name != $0 }
+        absent = partition.lookUp { archive in try absent.filter { try archive.segment(holding: $0.baseOffset)?.name == $0 } } ?? absent
         trouble = absent.first.map { first in
             "\(partition.name) lacks \(absent.count) of its archived objects, beginning with " + partition.settings.place.name(of: first)
         }

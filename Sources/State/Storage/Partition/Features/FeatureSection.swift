@@ -2,6 +2,7 @@ package import Environment
 package import KafkaRecords
 package import NIOCore
 package import Raft
+package import RecordLog
 
 /// A feature's part of a partition's replicated state. It implements only the requirements that it needs.
 package protocol FeatureSection: PartitionSection, Hashable, Sendable {
@@ -14,6 +15,13 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     /// nil if the bytes are invalid.
     init?(reading bytes: inout ByteBuffer, at level: FeatureLevel)
     func encode(into buffer: inout ByteBuffer, at level: FeatureLevel)
+    /// Writes the same bytes as ``encode(into:at:)``. A section with a long list puts the parts that rarely change into pages.
+    func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel)
+    /// Whether the section is better stored in the format of `FeatureLevel.checkpointPages`.
+    var hasPages: Bool { get }
+    /// A copy that can be encoded without its log. Blocks.
+    /// - Throws: `UnreadablePage`.
+    func withPagesInMemory() throws -> Self
     /// The oldest format of the image that holds the content; nil if the other sections may decide.
     var formatLevel: FeatureLevel? { get }
     /// The memory that counts for ``EmbeddedEngine/observeFollowerBytes(_:)``.
@@ -38,15 +46,22 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
 
     /// Only for the archive's section: the archived records; nil if none. The partition's log then starts where they do.
     var archivedOffsets: Range<Int64>? { get }
-    /// Only for the archive's section: the end of the object that holds an offset.
+    /// Only for the archive's section: loads what it knows about these offsets, for the replay of one entry.
+    /// - Throws: `UnreadablePage`.
+    func loadPages(for offsets: ClosedRange<Int64>) throws
+    /// Only for the archive's section: the end of the object that holds an offset, which must be loaded.
     func archivedObjectEnd(at offset: Int64) -> Int64?
-    /// Called during replay, before the log start offset advances.
+    /// Called during replay, before the log start offset advances. The offset is loaded.
     static func deleteRecords(below offset: Int64, in partition: PartitionState)
 }
 
 extension FeatureSection {
     package static var state: ReplicatedState { slot.state }
     package var byteCount: Int { 0 }
+    package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) { encode(into: &bytes.rest, at: level) }
+    package var hasPages: Bool { false }
+    package func withPagesInMemory() throws -> Self { self }
+    package func loadPages(for offsets: ClosedRange<Int64>) throws {}
     package func restrict(_ rules: inout AdmissionRules, settings: PartitionSettings) {}
     package func followsRole(settings: PartitionSettings) -> Bool { false }
     package static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? { nil }

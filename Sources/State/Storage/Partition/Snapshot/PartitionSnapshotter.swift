@@ -19,8 +19,9 @@ struct PartitionSnapshotter {
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
         do throws(RecordLogError) {
             let image = partition.image
-            let level = partition.replica.featureLevel
-            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position)) {
+            // Just after a start, the node may not know yet that the cluster has reached the level of its pages.
+            let level = max(partition.replica.featureLevel, partition.log.hasPageFiles ? .checkpointPages : .first)
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
                 Self.ownerState(mark.configuration, image, at: level)
             }
             return Self.steps(of: job)
@@ -52,24 +53,63 @@ struct PartitionSnapshotter {
 
     /// What the log's manifest stores for the partition: the members and the image. ``Partition/decodeOwnerState(_:sections:)`` reads it.
     func ownerState(_ configuration: Configuration, _ image: PartitionImage) -> ByteBuffer {
-        Self.ownerState(configuration, image, at: partition.replica.featureLevel)
+        Self.ownerState(configuration, image, at: partition.replica.featureLevel).joined
     }
 
-    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> ByteBuffer {
-        var buffer = ByteBuffer()
-        configuration.encode(into: &buffer)
-        buffer.writeImmutableBuffer(image.encoded(at: level))
-        return buffer
+    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> PagedBytes {
+        var bytes = PagedBytes()
+        configuration.encode(into: &bytes.rest)
+        bytes.append(contentsOf: image.encodedInPages(at: level))
+        return bytes
     }
 
     // MARK: - Sending
 
     /// The snapshot without its records.
-    func encodeHead() -> ByteBuffer {
+    func encodeHead() -> ByteBuffer { head.encoded(at: headLevel) }
+
+    /// See ``StateMachine/captureSnapshot()``.
+    func captureHead() -> (@Sendable () -> ByteBuffer)? {
+        guard partition.image.features.hasPages else { return nil }
+        return { [head, level = headLevel, environment = partition.environment, name = partition.name] in
+            do {
+                var whole = head
+                whole.image = try head.image.withPagesInMemory()
+                return whole.encoded(at: level)
+            } catch {
+                environment.log(.error, "\(name): cannot send a snapshot: \(error)")
+                // The member is told to try again, or to try another replica.
+                return ByteBuffer()
+            }
+        }
+    }
+
+    /// Encodes the manifest for a replica that has lost its own.
+    /// - Parameter done: called on this core, with nil if a page cannot be read.
+    func encodeManifest(at mark: SnapshotMark, done: @escaping (ByteBuffer?) -> Void) {
+        let encode = partition.log.captureManifest(applied: AppliedPosition(mark.position))
+        let image = partition.image
+        guard image.features.hasPages else { return done(encode(ownerState(mark.configuration, image))) }
+        let level = partition.replica.featureLevel
+        partition.replica.runOnWorker {
+            Result { encode(Self.ownerState(mark.configuration, try image.withPagesInMemory(), at: level).joined) }
+        } done: { [partition] result in
+            switch result {
+            case .success(let bytes): done(bytes)
+            case .failure(let error):
+                partition.noteUnreadablePage(error)
+                done(nil)
+            }
+        }
+    }
+
+    /// A member may get the parts of a head from several replicas, whose pages differ. A head therefore has the format without pages.
+    private var headLevel: FeatureLevel { min(partition.replica.featureLevel, FeatureLevel.checkpointPages.previous) }
+
+    private var head: PartitionSnapshot {
         PartitionSnapshot(
             startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image
         )
-        .encoded(at: partition.replica.featureLevel)
     }
 
     /// See ``StateMachine/snapshotRecords(_:bytesMax:)``.
