@@ -104,6 +104,7 @@ layers["Base"] = [
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
     module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
+    .target(name: "CStepCounter", path: "Tests/Base/CStepCounter"),
     tests("EnvironmentTests", ["Environment"]),
 ]
 
@@ -173,6 +174,7 @@ layers["Broker"] = [
     module("Node", ["AdminHandlers", "FeatureInterfaces", "PeerProtocol", "PrometheusText"], exclude: readme),
     module("NodeFixtures", ["AllFeatures", "SimulatedDisk"], path: "Tests/Broker/NodeFixtures"),
     executable("request-costs", ["NodeFixtures"], path: "Tests/Broker/RequestCosts"),
+    tests("AccumulatedStateTests", ["NodeFixtures", "CStepCounter"]),
     tests("ClusterHealthTests", ["ClusterHealth"]),
     tests("GatewayTests", ["NodeFixtures"], exclude: ["Released/format-1.json"]),
 ]

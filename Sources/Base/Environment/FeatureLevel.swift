@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(18)
+    public static let known = first...FeatureLevel(19)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -136,4 +136,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let memberAddresses = FeatureLevel(18)
     /// A fixed voter of each transaction shard lists it for Java, whoever leads it.
     public static let shardHomes = FeatureLevel(18)
+    /// A partition's checkpoints keep long lists in page files, and its list of archived objects is packed.
+    public static let checkpointPages = FeatureLevel(19)
 }

@@ -27,7 +27,11 @@ final class TransactionMachine: StateMachine {
 
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) { shard.finishCheckpoint(mark, outcome) }
 
+    func noteDamagedCheckpoint() { shard.noteDamagedCheckpoint() }
+
     func snapshot(at mark: SnapshotMark) -> ByteBuffer { shard.snapshot(at: mark) }
+
+    func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { shard.captureSnapshot() }
 
     func receiveSnapshot(
         _ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?

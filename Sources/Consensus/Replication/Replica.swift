@@ -98,6 +98,8 @@ public final class Replica {
     /// The last applied entry, and the configuration at that entry.
     public var appliedMark: SnapshotMark? { raft.mark(at: raft.applied) }
     public var hasCheckpoint: Bool { checkpointed.index > .zero }
+    /// The last entry that a durable checkpoint covers.
+    public var checkpointedIndex: LogIndex { checkpointed.index }
     public var configuration: Configuration { peek { $0.configuration } }
     /// The cluster's feature level, as far as this node knows. It selects the version of records and images (``FormatVersions``).
     public var featureLevel: FeatureLevel { core.featureLevel }
@@ -246,6 +248,12 @@ extension Replica {
     public func ownedByCore(_ callback: @escaping () -> Void) -> () -> Void {
         let ticket = core.callbacks.issue { (_: Bool) in callback() }
         return { [unowned core] in core.callbacks.redeem(ticket)?(true) }
+    }
+
+    /// Runs the callback on this core, after the work that is waiting. The replica may have been removed by then.
+    public func runInNextTurn(_ callback: @escaping () -> Void) {
+        let ticket = core.callbacks.issue { (_: Bool) in callback() }
+        core.inbox.post { $0.callbacks.redeem(ticket)?(true) }
     }
 
     /// Runs blocking disk work on a worker thread, by default the one for reads. `done` receives the result on this core, even if the

@@ -32,12 +32,19 @@ public protocol StateMachine: AnyObject {
     /// Called when the checkpoint's work has run. The checkpoint is valid if `outcome.isDurable`.
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome)
 
+    /// The checkpoint on the disk is damaged, so the next one must not build on it.
+    func noteDamagedCheckpoint()
+
     /// Encodes the current state for a lagging member. This is the snapshot's head: all of the state except stored records.
     ///
     /// The same state must give the same bytes. Other releases read them, so they start with a version.
     /// - Parameter mark: the last applied entry and the configuration at that entry. It is sent separately, so the bytes need not include
     ///   it.
     func snapshot(at mark: SnapshotMark) -> ByteBuffer
+
+    /// Like ``snapshot(at:)``, for a state that may be too large to encode in one turn.
+    /// - Returns: what encodes the state on a worker thread; nil if ``snapshot(at:)`` is quick.
+    func captureSnapshot() -> (@Sendable () -> ByteBuffer)?
 
     /// The snapshot's records: complete batches from `range.lowerBound` on that end within `range`, and at least one if any exists. A
     /// compacted log may have gaps between the batches.
@@ -99,6 +106,8 @@ extension StateMachine {
     /// A machine without records.
     public func noteSkippedEntry() {}
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
+    public func noteDamagedCheckpoint() {}
+    public func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { nil }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { nil }
     public var isDamaged: Bool { false }

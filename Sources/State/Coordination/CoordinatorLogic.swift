@@ -22,11 +22,18 @@ public protocol CoordinatorLogic: AnyObject {
     /// state that was not logged.
     func resign(_ error: CoordinatorError)
 
+    /// The tables that ``resign(_:)`` drops and that may be large. The shard has a worker thread free them.
+    var largeTables: any Sendable { get }
+
     /// The latest time at which ``timePassed(topics:_:)`` must be called; nil if there is no deadline. Must be cheap: it is read often.
     var nextDeadline: Instant? { get }
 
     /// Handles session timeouts, rebalance timeouts and expiry. The work per call is bounded, and ``nextDeadline`` reflects what remains.
     func timePassed(topics: any TopicView, _ decision: inout Decision<Image.Record, Effect>)
+}
+
+extension CoordinatorLogic {
+    public var largeTables: any Sendable { image }
 }
 
 /// The cluster's topics as this node knows them. It may lag behind the controller.

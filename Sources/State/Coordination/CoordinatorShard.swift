@@ -132,6 +132,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @usableFromInline let environment: any NodeEnvironment
     @usableFromInline let cluster: any ClusterContext
     @usableFromInline let performer: any EffectPerformer<Logic>
+    @usableFromInline let checkpoints: ShardCheckpoints
     @usableFromInline var leadership: Leadership?
     /// The index of the last entry applied to ``image``.
     @usableFromInline var replayed = LogIndex.zero
@@ -173,6 +174,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         self.cluster = cluster
         self.performer = performer
         self.environment = environment
+        checkpoints = ShardCheckpoints(directory: Self.directory(of: group), magic: Self.magic)
     }
 
     @inlinable public var isLeading: Bool { leadership != nil }
@@ -385,6 +387,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
             }
         }
         for record in records { committed.replay(record) }
+        if entry.kind == .normal { checkpoints.noteApplied(entry.payload) }
         return true
     }
 
@@ -418,7 +421,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
         let lost = leadership
         leadership = nil
         for (_, answer, _) in lost?.waiting ?? [] { answer(.outcomeUnknown) }
-        if lost != nil { logic.resign(.outcomeUnknown) }
+        if lost != nil { environment.freeInBackground(logic.largeTables) { logic.resign(.outcomeUnknown) } }
         deadline = nil
         guard case .leader(let term) = role, !isStopping else { return }
         leadership = Leadership(term: term, lastProposed: replayed)
@@ -438,28 +441,29 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
-        Checkpoint(work: { [image, level = replica.featureLevel, disk = environment.disk, group] in
-            var writer = EntryWriter(featureLevel: level)
-            image.encode(into: &writer)
-            let checkpoint = ImageCheckpoint(mark: mark, image: writer.buffer)
-            return CheckpointOutcome { () throws(DiskError) in
-                try checkpoint.write(to: disk, directory: Self.directory(of: group), magic: Self.magic)
-                try disk.syncDirectory(CoordinatorEntry.directory)
-            }
-        })
+        checkpoints.begin(mark, at: replica.featureLevel, on: environment.disk, encodeImage: captureImage())
     }
 
     @inlinable
-    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) {}
+    public func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome) { checkpoints.finish(outcome) }
+
+    @inlinable public func noteDamagedCheckpoint() { checkpoints.requireImage() }
+
+    /// - Returns: what encodes the committed image as it is now, on any thread.
+    @inlinable
+    func captureImage() -> @Sendable () -> ByteBuffer {
+        { [image, level = replica.featureLevel] in
+            var writer = EntryWriter(featureLevel: level)
+            image.encode(into: &writer)
+            return writer.buffer
+        }
+    }
 
     // MARK: - Snapshots
 
-    @inlinable
-    public func snapshot(at mark: SnapshotMark) -> ByteBuffer {
-        var writer = EntryWriter(featureLevel: replica.featureLevel)
-        image.encode(into: &writer)
-        return writer.buffer
-    }
+    @inlinable public func snapshot(at mark: SnapshotMark) -> ByteBuffer { captureImage()() }
+
+    @inlinable public func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { captureImage() }
 
     @inlinable
     public func receiveSnapshot(
@@ -472,14 +476,14 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
             let disk = environment.disk
             let directory = Self.directory(of: group)
             let magic = Self.magic
+            // Even a failed installation may replace the files.
+            checkpoints.requireImage()
             return ImageIntake(
                 mark,
-                write: { () throws(DiskError) in
-                    try checkpoint.write(to: disk, directory: directory, magic: magic)
-                    try disk.syncDirectory(CoordinatorEntry.directory)
-                },
+                write: { () throws(DiskError) in try ShardCheckpoints.write(checkpoint, to: disk, directory: directory, magic: magic) },
                 adopt: { [unowned self] in
-                    committed = next
+                    checkpoints.requireImage()
+                    environment.freeInBackground(committed) { committed = next }
                     replayed = mark.index
                 })
         } catch {
@@ -495,9 +499,15 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     ) throws(ImageCheckpointError) -> (mark: SnapshotMark, image: Logic.Image)? {
         let directory = directory(of: group)
         guard let checkpoint = try ImageCheckpoint.read(from: disk, directory: directory, magic: magic) else { return nil }
+        let changes = try ShardCheckpoints.readChanges(after: checkpoint.mark, from: disk, directory: directory)
         do throws(EntryCodingError) {
             var reader = EntryReader(checkpoint.image)
-            return (checkpoint.mark, try Logic.Image(from: &reader))
+            var image = try Logic.Image(from: &reader)
+            for entry in changes.entries {
+                let level = try CoordinatorEntry.read(entry, as: Record.self) { image.replay($0) }
+                image.featureLevel = max(image.featureLevel, level)
+            }
+            return (changes.mark, image)
         } catch {
             throw .unreadable(ImageCheckpoint.path(directory), error)
         }

@@ -2,7 +2,7 @@ package import Environment
 import KafkaProtocol
 
 /// The estimated memory of one consumer group or transactional id.
-public protocol Footprint {
+public protocol Footprint: Sendable {
     /// An empty footprint.
     init()
     var bytes: Int { get }
@@ -14,7 +14,7 @@ public protocol Footprint {
 /// Each name is charged to the first user that makes it grow, and users divide both limits by `FairShare`. Only the leader counts. Owners
 /// are not replicated: after an election a name has none until it grows again. Confined to the shard's core.
 public final class ShardMemory<Size: Footprint> {
-    private struct Entry {
+    private struct Entry: Sendable {
         var size = Size()
         var owner: String?
     }
@@ -42,6 +42,9 @@ public final class ShardMemory<Size: Footprint> {
     }
 
     deinit { removeAll() }
+
+    /// See ``CoordinatorLogic/largeTables``.
+    package var table: any Sendable { entries }
 
     /// Nil: nothing is kept under the name.
     public subscript(_ name: String) -> Size? { entries[name]?.size }

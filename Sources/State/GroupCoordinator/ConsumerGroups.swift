@@ -35,7 +35,7 @@ package final class ConsumerGroups: CoordinatorLogic {
 
     /// The groups that records have named since this was last set. Nothing is tracked while it is nil, which it becomes again when this
     /// node stops leading or rolls a decision back.
-    package var changedGroups: Set<Name>? {
+    package var changedGroups: SortedNameTable<Void>? {
         get { state.changedGroups }
         set { state.changedGroups = newValue }
     }
@@ -80,6 +80,8 @@ package final class ConsumerGroups: CoordinatorLogic {
         streams.lead(adoption)
         offsets.lead(at: now)
     }
+
+    package var largeTables: any Sendable { (state.image, memory.table, state.tallies) }
 
     package func resign(_ error: CoordinatorError) {
         classic.table.failParked(error)

@@ -11,7 +11,7 @@ final class GroupShardState {
     /// The groups whose offsets are yet to be copied to tiered storage. Nil if this node does not lead, or does not export offsets.
     var uncopied: UncopiedGroups?
     /// See ``ConsumerGroups/changedGroups``.
-    var changedGroups: Set<Name>?
+    var changedGroups: SortedNameTable<Void>?
     var settings: GroupSettings
     var random: SeededRandom
     let limits: GroupLimits
@@ -75,9 +75,9 @@ final class GroupShardState {
     /// Must run before the change is replayed, like ``noteUncopied(_:of:)``.
     private func noteChanged(_ change: GroupRecord.Change, of group: String) {
         if case .transactionEnded(let transaction, _, _) = change {
-            for group in image.transactional.groups(of: transaction.producerID) { changedGroups?.insert(Name(group)) }
+            for group in image.transactional.groups(of: transaction.producerID) { changedGroups?[group] = () }
         } else {
-            changedGroups?.insert(Name(group))
+            changedGroups?[group] = ()
         }
     }
 

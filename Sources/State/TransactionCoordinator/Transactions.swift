@@ -126,6 +126,8 @@ package final class Transactions: CoordinatorLogic {
         uncounted = cursor.peek(in: image.transactions) == nil ? nil : cursor
     }
 
+    package var largeTables: any Sendable { (image, memory.table) }
+
     package func resign(_ error: CoordinatorError) {
         let unanswered = waiting.inOrder.flatMap(\.value)
         waiting = NameTable()

@@ -168,6 +168,7 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     package let replayWitness: (any ReplayWitness)?
     package let reads = HeldLane()
     package let journal = HeldLane()
+    package let background = HeldLane()
     private let time: Mutex<Instant>
     private let wakeCount = Mutex(0)
     private let randomCount = Mutex(UInt64(0))
@@ -190,7 +191,7 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
     package var disk: any Disk { simulatedDisk }
     package var cores: any CoreHost { TwoCores(environment: self) }
     package var journalLane: any Lane { journal }
-    package var backgroundLane: any Lane { AtOnce() }
+    package var backgroundLane: any Lane { background }
     package var readLane: any Lane { reads }
     /// Another each time it is asked for, or all topics would have the same id.
     package func random(for part: String) -> SeededRandom {
@@ -218,10 +219,6 @@ package final class NodeFixtureEnvironment: NodeEnvironment {
         let environment: NodeFixtureEnvironment
         var coreCount: Int { 2 }
         func wake(core: Int) { environment.wakeCount.withLock { $0 += 1 } }
-    }
-
-    private struct AtOnce: Lane {
-        func run(_ job: @escaping @Sendable () -> Void) { job() }
     }
 }
 

@@ -135,7 +135,7 @@ import Testing
         for producer: Int64 in 1...40 { try mirror.source.append(batch(producer: producer)) }
         try mirror.enter(.copying)
         try mirror.run(for: .seconds(2))
-        let remembered = try mirror.partition.copiedLog?.producerStates ?? [:]
+        let remembered = try #require(try mirror.partition.copiedLog).producerStates
         #expect(remembered.count <= 16 && remembered[40] != nil)
     }
 

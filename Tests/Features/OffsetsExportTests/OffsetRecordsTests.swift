@@ -123,7 +123,6 @@ struct OffsetRecordsTests {
     /// What a new feed makes the writer append, one record in each response.
     private func list(_ image: GroupsImage, into contents: inout ShardContents, responsesMax: Int = .max) -> [OffsetsTopicRecord] {
         var feed = ShardFeed()
-        feed.beginRound(with: image.groups.names)
         var appended: [OffsetsTopicRecord] = []
         var count = 0
         repeat {

@@ -62,7 +62,7 @@ import Testing
         let restored = try #require(RestoredPartition(decoding: made.encoded))
         let image = restored.snapshot.image
         #expect(restored.snapshot.startOffset == 17 && restored.snapshot.endOffset == 17 && restored.snapshot.logStart == 10)
-        #expect(image.archive.isRestored && image.archive.segments.map(\.endOffset) == [15, 17] && image.producers.byID.isEmpty)
+        #expect(image.archive.isRestored && image.archive.segments.map(\.endOffset) == [15, 17] && image.producers.count == 0)
         // Those of 5 and 7 had no outcome: in a new cluster they get one.
         let markers = try RecordBatch.all(in: restored.batches)
         #expect(markers.map(\.header.baseOffset) == [17, 18] && markers.map(\.header.producerID) == [5, 7])

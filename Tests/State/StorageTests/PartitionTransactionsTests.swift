@@ -59,7 +59,7 @@ import Testing
             PartitionImage(decoding: image.encoded(at: FeatureLevel(1))) == image,
             "what is new is kept also where the level is not known yet")
         image.producers.replay(.expireProducers(before: .max))
-        #expect(Set(image.producers.byID.keys) == Set(all.filter { $0.end == nil }.map(\.producer)), "who has a transaction open stays")
+        #expect(Set(image.producers.all.map(\.id)) == Set(all.filter { $0.end == nil }.map(\.producer)), "who has a transaction open stays")
     }
 
     private func marker(_ commits: Bool, _ producer: Int64, _ offset: Int64) throws -> RecordBatchHeader {

@@ -11,7 +11,7 @@ public struct RecordLogLimits: Sendable {
     /// Idempotent producers whose last batches a partition remembers in order to detect duplicates. Unless this is set, those beyond
     /// 10,000 need free memory. At the limit it forgets the eighth of them that wrote least recently, and reports that.
     /// Setting: operational.
-    public var producersMax = 50_000 {
+    public var producersMax = Int(Int32.max) {
         didSet { producersAssured = producersMax }
     }
     /// The producers that a partition may remember however little memory is left.

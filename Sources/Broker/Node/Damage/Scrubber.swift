@@ -3,6 +3,7 @@ import Coordination
 import Environment
 import Gateway
 import GroupCoordinator
+import Raft
 import Replication
 import Storage
 import Synchronization
@@ -99,8 +100,9 @@ final class Scrubber {
         guard let replica = context.replication.replica(group), replica.hasCheckpoint else { return rest(after: 0) }
         let disk = context.environment.disk
         let isTransactions = context.gateway.transactions[group] != nil
+        let covered = replica.checkpointedIndex
         replica.runOnWorker(on: context.environment.backgroundLane) {
-            Self.checkpointFailure(of: group, isTransactions: isTransactions, on: disk)
+            Self.checkpointFailure(of: group, through: covered, isTransactions: isTransactions, on: disk)
         } done: { [weak self] failure in
             guard let self else { return }
             if let failure, context.replication.replica(group) === replica {
@@ -136,6 +138,7 @@ final class Scrubber {
 
     private func rewriteCheckpoint(of group: RaftGroupID) {
         rewrittenCount += 1
+        context.replication.replica(group)?.machine.noteDamagedCheckpoint()
         context.replication.checkpoint([group], always: true)
     }
 
@@ -147,17 +150,20 @@ final class Scrubber {
 
     /// Blocks.
     /// - Returns: nil if the checkpoint of the metadata or of a coordinator shard is intact, or cannot be opened now.
-    private static func checkpointFailure(of group: RaftGroupID, isTransactions: Bool, on disk: any Disk) -> String? {
+    private static func checkpointFailure(
+        of group: RaftGroupID, through covered: LogIndex, isTransactions: Bool, on disk: any Disk
+    ) -> String? {
         do throws(ImageCheckpointError) {
-            let exists =
+            let mark =
                 if group == .metadata {
-                    try MetadataCheckpoint.read(from: disk, directory: MetadataMachine.directory) != nil
+                    try MetadataCheckpoint.read(from: disk, directory: MetadataMachine.directory)?.mark
                 } else if isTransactions {
-                    try CoordinatorShard<Transactions>.readCheckpoint(of: group, from: disk) != nil
+                    try CoordinatorShard<Transactions>.readCheckpoint(of: group, from: disk)?.mark
                 } else {
-                    try CoordinatorShard<ConsumerGroups>.readCheckpoint(of: group, from: disk) != nil
+                    try CoordinatorShard<ConsumerGroups>.readCheckpoint(of: group, from: disk)?.mark
                 }
-            return exists ? nil : "missing"
+            guard let mark else { return "missing" }
+            return mark.index < covered ? "incomplete" : nil
         } catch {
             if case .disk(let error) = error { return error.isShortage ? nil : "unreadable (\(error))" }
             return "damaged"

@@ -209,21 +209,23 @@ final class PartitionHost: CoreService {
         let ordered = topic.partitions.partitioningIndex { $0.group >= group }
         let isInOrder = topic.partitions.dropFirst(ordered).first?.group == group
         settings.index = Int32(isInOrder ? ordered : topic.partitions.firstIndex { $0.group == group } ?? ordered)
-        guard let opened = try openLog(of: record, settings, journaled) else { return }
+        guard let (opened, tables) = try openLog(of: record, settings, journaled) else { return }
         var configuration = Configuration(voters: image.firstVoters(of: record))
         var partitionImage = PartitionImage()
         if opened.ownerState.readableBytes > 0 {
-            guard let state = Partition.decodeOwnerState(opened.ownerState, sections: sections) else {
+            guard let state = Partition.decodeOwnerState(tables.ownerState, sections: sections) else {
                 let cause = "the manifest in \(directory) was written by a newer Martlet; upgrade this node"
                 return offline.keepClosed(group, with: settings, journaled, cause: cause)
             }
             (configuration, partitionImage) = state
+            tables.complete(&partitionImage)
         }
         let partition = Partition(
             group: group, log: opened.log, image: partitionImage, directory: directory, settings: settings, sections: sections,
             environment: context.environment, limits: context.limits)
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
+        partition.continueTables(in: tables.file)
         if let tailShare { partition.limitTail(to: tailShare) }
         partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.restoredAt)
         context.engine.insert(partition)
@@ -258,7 +260,7 @@ final class PartitionHost: CoreService {
     /// - Throws: only if the node lacks descriptors or space.
     private func openLog(
         of record: PartitionRecord, _ settings: PartitionSettings, _ journaled: RecoveredGroup
-    ) throws(StartError) -> PartitionLog.Opened? {
+    ) throws(StartError) -> (PartitionLog.Opened, TableFile.Opened)? {
         let group = record.group
         let directory = Self.directory(of: group)
         // The journal may then lack the first records of a live replica, or the removal of a deleted one.
@@ -273,10 +275,11 @@ final class PartitionHost: CoreService {
                 context.environment.log(.info, "\(directory) is left over from an earlier replica of \(settings.topicName)")
                 return nil
             }
+            let tables = try TableFile.open(opened.ownerState, in: directory, on: context.environment.disk, sections: sections)
             opened.log.openSegments = openSegments
             opened.log.manifestReserve = context.shares.manifestReserve
             if hasLostHistory || !journaled.unreadable.isEmpty { WritePlanner(opened.log).preserveInheritedBytes() }
-            return opened
+            return (opened, tables)
         } catch {
             if error.isShortage || error.isManifestLoss, isNew, record.replicas != [context.nodeID] {
                 context.environment.log(.warning, "cannot open a new replica of \(settings.topicName) yet: \(error)")

@@ -19,6 +19,8 @@ final class SnapshotServer {
     private let pieceBytesMax: Int
     /// At most one for each Raft group and node.
     private var runs: [RaftGroupID: [NodeID: Run]] = [:]
+    /// For each Raft group whose head a worker thread is encoding, the newest request of each node.
+    private var awaitingHead: [RaftGroupID: [(request: SnapshotMessage, index: LogIndex)]] = [:]
     /// The number of disk reads in progress.
     private var reads = 0
 
@@ -41,12 +43,13 @@ final class SnapshotServer {
         case .echo:
             heads.keep(replica.group, at: now)
             // The response would tell the member that its piece is lost.
-            if self[runOf: message]?.isReading != true { reply(.gone, to: message) }
+            let awaitsHead = awaitingHead[replica.group]?.contains { $0.request.from == message.from } ?? false
+            if self[runOf: message]?.isReading != true, !awaitsHead { reply(.gone, to: message) }
         case .nextRecords:
             guard self[runOf: message]?.number == message.number else { return }
             self[runOf: message]?.piecesOwed += 1
             servePiece(to: message, bytesMax: pieceBytesMax)
-        case .head(let index): reply(head(of: replica, atLeast: index, at: now), to: message)
+        case .head(let index): serveHead(of: replica, atLeast: index, to: message, at: now)
         case .headPart(let position, let from):
             reply(heads.part(of: replica.group, at: position, from: from, now: now) ?? .gone, to: message)
         case .records(let from, let upTo):
@@ -75,13 +78,29 @@ final class SnapshotServer {
         core.outbound.add(message, on: lane)
     }
 
-    private func head(of replica: Replica, atLeast index: LogIndex, at now: Instant) -> SnapshotMessage.Answer {
-        if let known = heads.firstPart(of: replica.group, atLeast: index, now: now) { return known }
+    private func serveHead(of replica: Replica, atLeast index: LogIndex, to request: SnapshotMessage, at now: Instant) {
+        let group = replica.group
+        if let known = heads.firstPart(of: group, atLeast: index, now: now) { return reply(known, to: request) }
+        if let waiting = awaitingHead[group] {
+            awaitingHead[group] = waiting.filter { $0.request.from != request.from } + [(request, index)]
+            return
+        }
         // An empty log has no snapshot to serve: members learn the membership only from committed entries.
         guard let mark = replica.raft.mark(at: replica.raft.applied), mark.index >= max(index, LogIndex.zero.next), heads.makePlace()
-        else { return .behind }
-        heads.insert(replica.machine.snapshot(at: mark), of: replica.group, at: mark, now: now)
-        return heads.firstPart(of: replica.group, atLeast: index, now: now) ?? .behind
+        else { return reply(.behind, to: request) }
+        awaitingHead[group] = [(request, index)]
+        guard let encode = replica.machine.captureSnapshot() else {
+            return finishHead(replica.machine.snapshot(at: mark), of: replica, at: mark, now: now)
+        }
+        replica.runOnWorker(encode) { [unowned self] in finishHead($0, of: replica, at: mark, now: core.environment.clock.now) }
+    }
+
+    private func finishHead(_ head: ByteBuffer, of replica: Replica, at mark: SnapshotMark, now: Instant) {
+        let group = replica.group
+        if core.replicas[group] === replica, heads.makePlace() { heads.insert(head, of: group, at: mark, now: now) }
+        for (request, index) in awaitingHead.removeValue(forKey: group) ?? [] {
+            reply(heads.firstPart(of: group, atLeast: index, now: now) ?? .behind, to: request)
+        }
     }
 
     /// Serves the run's next piece, if one is owed. A piece begins where the last one ended, so a run reads one at a time.

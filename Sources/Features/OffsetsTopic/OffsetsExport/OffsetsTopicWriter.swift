@@ -152,7 +152,7 @@ final class OffsetsTopicWriter {
                 unwritten.append(record)
                 unwrittenBytes += record.byteCount
             }
-            if changes.hasMore { waiting.append(shard) }
+            if changes.hasMore || contents[shard]?.isSweeping == true { waiting.append(shard) }
         }
         proceed()
     }

@@ -9,17 +9,22 @@ import PeerCalls
 /// What one coordinator shard has sent to the topic's writer, and what it has yet to send.
 struct ShardFeed {
     /// It shares its memory with the shard's image, except for the groups that have changed since they were sent.
-    private var sent = NameTable<GroupImage>()
-    /// The groups that this round has yet to compare with ``sent``.
-    private var due: ArraySlice<String> = []
+    private(set) var sent = SortedNameTable<GroupImage>()
+    /// The changed groups that this round has yet to compare with ``sent``.
+    private var due = SortedNameTable<Void>()
+    /// How far the first round has come, which compares all groups.
+    private var listing: NameCursor? = NameCursor()
     /// What is left of the group that was compared last, and of its current part.
     private var parts: ArraySlice<OffsetRecords.Part> = []
     private var outbox: ArraySlice<OffsetsTopicRecord> = []
 
-    var hasMore: Bool { !due.isEmpty || !parts.isEmpty || !outbox.isEmpty }
+    /// A comparison counts as this many bytes, because it takes time even if it finds no change.
+    private static let comparisonBytes = 512
+
+    var hasMore: Bool { listing != nil || !due.isEmpty || !parts.isEmpty || !outbox.isEmpty }
 
     /// - Parameter groups: those that may have changed.
-    mutating func beginRound(with groups: [String]) { due = groups[...] }
+    mutating func beginRound(with groups: SortedNameTable<Void>) { due = groups }
 
     /// Takes the round's next records.
     /// - Parameter allowance: the bytes that may still be sent. The last record may exceed it.
@@ -34,13 +39,21 @@ struct ShardFeed {
             outbox = parts.popFirst()?()[...] ?? []
             guard outbox.isEmpty, parts.isEmpty else { continue }
             parts = []
-            guard let name = due.popFirst() else { break }
+            guard let name = takeName(in: image) else { break }
+            allowance -= Self.comparisonBytes
             let group = image.groups[name]
             parts = OffsetRecords.changes(of: name, from: sent[name], to: group)[...]
             sent[name] = group
         }
-        if due.isEmpty { due = [] }
         return records
+    }
+
+    private mutating func takeName(in image: GroupsImage) -> String? {
+        if let name = listing?.next(in: image.groups) { return name }
+        listing = nil
+        guard let name = due.name(after: nil) else { return nil }
+        due[name] = nil
+        return name
     }
 }
 
@@ -101,10 +114,12 @@ final class ShardFeeds {
     private func takeChanges(after cursor: GroupChangesCursor, from groups: ConsumerGroups, within allowance: inout Int) -> GroupChanges {
         var session = sessions.removeValue(forKey: cursor.shard) ?? Session()
         let beginsListing = cursor.token == 0 || cursor.token != session.token || groups.changedGroups == nil
-        if beginsListing { session.feed = ShardFeed() }
-        if !session.feed.hasMore {
-            session.feed.beginRound(with: beginsListing ? groups.image.groups.names : (groups.changedGroups ?? []).sorted().map(\.text))
-            groups.changedGroups = []
+        if beginsListing {
+            context.environment.freeInBackground(session.feed.sent) { session.feed = ShardFeed() }
+            groups.changedGroups = [:]
+        } else if !session.feed.hasMore {
+            session.feed.beginRound(with: groups.changedGroups ?? [:])
+            groups.changedGroups = [:]
         }
         let records = session.feed.takeRecords(from: groups.image, within: &allowance)
         session.token = random.next()
@@ -122,9 +137,9 @@ final class ShardFeeds {
     }
 
     private func dropIdleSessions() {
-        for (shard, session) in sessions {
-            if session.isIdle {
-                sessions[shard] = nil
+        for shard in sessions.keys.sorted() {
+            if sessions[shard]?.isIdle == true {
+                context.environment.freeInBackground(sessions[shard]?.feed.sent) { sessions[shard] = nil }
                 context.gateway.coordinators[shard]?.logic.changedGroups = nil
             } else {
                 sessions[shard]?.isIdle = true

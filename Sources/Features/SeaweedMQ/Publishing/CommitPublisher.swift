@@ -47,16 +47,22 @@ final class CommitPublisher: CoreService {
         targets = current
         returning.reportFailures(isUsed: !current.isEmpty, at: now)
         let permissions = PublishingPermissions(context: context)
-        let allowed = current.filter { permissions.problem(of: $0.key) == nil }
-        let commits = allowed.isEmpty ? [] : collectCommits(for: allowed)
-        guard !commits.isEmpty else {
+        let metadata = context.gateway.metadata
+        let allowed = current.filter { permissions.problem(of: $0.key) == nil && !Self.isMirror($0.key, in: metadata) }
+        guard !allowed.isEmpty else {
             endRound(failure: nil)
             return current.isEmpty ? nil : nextRound
         }
         nextRound = nil
+        let images = context.gateway.coordinators.all.filter(\.isLeading).map(\.image)
+        let catalog = context.gateway.cluster.groupCatalog
         watch.noteWork(on: Self.subject)
         _ = context.gateway.runtime.ask { respond in
-            publisher.copy(commits, done: respond)
+            // A worker thread visits the groups, because they may be many.
+            context.environment.readLane.run { [publisher] in
+                let commits = Self.collectCommits(in: images, for: allowed, catalog: catalog)
+                if commits.isEmpty { respond(nil) } else { publisher.copy(commits, done: respond) }
+            }
             return {}
         } done: { [weak self] (failure: String?) in
             self?.endRound(failure: failure)
@@ -81,12 +87,12 @@ final class CommitPublisher: CoreService {
         image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
     }
 
-    private func collectCommits(for targets: [String: String]) -> [PublishedCommit] {
+    private static func collectCommits(in images: [GroupsImage], for targets: [String: String], catalog: any GroupCatalog) -> [PublishedCommit] {
         var commits: [PublishedCommit] = []
-        for shard in context.gateway.coordinators.all where shard.isLeading {
-            for (name, group) in shard.image.groups.inOrder where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {
-                for topic in group.offsets.withoutDeletedTopics(in: context.gateway.cluster.groupCatalog).topics {
-                    guard let target = targets[topic.name], !Self.isMirror(topic.name, in: context.gateway.metadata) else { continue }
+        for image in images {
+            for (name, group) in image.groups where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {
+                for topic in group.offsets.withoutDeletedTopics(in: catalog).topics {
+                    guard let target = targets[topic.name] else { continue }
                     for entry in topic.partitions where entry.offset.offset >= 0 {
                         var commit = PublishedCommit(group: name, topic: target, partition: entry.partition, offset: entry.offset.offset)
                         commit.metadata = entry.offset.metadata

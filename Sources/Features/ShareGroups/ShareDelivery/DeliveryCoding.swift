@@ -61,8 +61,8 @@ extension DeliveryTable {
     package func encode(into buffer: inout ByteBuffer) {
         var writer = DeliveryWriter()
         writer.write(Int64(count))
-        for (group, state) in states.sorted(by: { $0.key < $1.key }) {
-            writer.write(group)
+        for (group, state) in states {
+            writer.write(Name(group))
             for number in [state.epoch, state.end, state.floor, Int64(state.unfinished.runCount)] { writer.write(number) }
             for run in state.unfinished.runs { writer.write(run.range, run.value) }
             writer.write(Int64(state.failed.runCount))
@@ -92,7 +92,7 @@ extension DeliveryTable {
             let flags = reader.number(in: 0...Self.deadLetterWriteFlag | Self.backlogsFlag)
             if flags & Self.deadLetterWriteFlag != 0 { state.deadLetterWrite = reader.deadLetterWrite() }
             if flags & Self.backlogsFlag != 0 { state.backlogs = reader.backlogs() }
-            states[group] = state
+            update(group.text) { $0 = state }
         }
         guard reader.isValid else { return nil }
         bytes = reader.bytes

@@ -207,42 +207,56 @@ package struct DeliveryCommand: Equatable, Sendable {
 
 /// The delivery state of all share groups in one partition.
 package struct DeliveryTable: Hashable, Sendable {
-    var states: [Name: DeliveryState] = [:]
+    package private(set) var states = SortedNameTable<DeliveryState>()
+    package private(set) var byteCount = 0
+    private var groupsWithStoredBacklogs = 0
 
     package init() {}
 
     package var isEmpty: Bool { states.isEmpty }
     package var count: Int { states.count }
-    package var byteCount: Int { states.values.reduce(0) { $0 + $1.byteCount } }
-    package var hasStoredBacklogs: Bool { states.values.contains { $0.hasStoredBacklogs } }
-    package var groups: [Name] { states.keys.sorted() }
-    package subscript(group: Name) -> DeliveryState? { states[group] }
+    package var hasStoredBacklogs: Bool { groupsWithStoredBacklogs > 0 }
+    package subscript(group: Name) -> DeliveryState? { states[group.text] }
 
     /// On a mirror, a group may start at an offset that only the source has reached.
-    package func hasStart(past logEnd: Int64) -> Bool { states.values.contains { $0.end > logEnd } }
+    package func hasStart(past logEnd: Int64) -> Bool { states.contains { $0.value.end > logEnd } }
 
     /// Gives a start offset to the groups that have none.
     package mutating func startRemaining(at offset: Int64) {
-        for (group, state) in states where !state.hasStarted { states[group]?.apply(.start(offset)) }
+        for (group, state) in states where !state.hasStarted { update(group) { $0?.apply(.start(offset)) } }
     }
 
     package mutating func lowerStarts(to logEnd: Int64) {
-        for (group, state) in states where state.end > logEnd { states[group]?.end = logEnd }
+        for (group, state) in states where state.end > logEnd { update(group) { $0?.end = logEnd } }
     }
 
     package mutating func replay(_ command: DeliveryCommand) {
-        let group = command.group
         let epoch = command.epoch
-        let stored = states[group]?.epoch
-        switch command.action {
-        case .create(let offset): if stored == nil { states[group] = DeliveryState(epoch: epoch, end: offset) }
-        case .reset(let offset):
-            guard stored ?? .min < epoch else { return }
-            var state = DeliveryState(epoch: epoch, end: offset)
-            if let old = states[group], state.hasStarted { state.keepDeadLetters(of: old) }
-            states[group] = state
-        case .delete: if stored ?? .min <= epoch { states[group] = nil }
-        default: if stored == epoch { states[group]?.apply(command.action) }
+        update(command.group.text) { state in
+            let stored = state?.epoch
+            switch command.action {
+            case .create(let offset): if stored == nil { state = DeliveryState(epoch: epoch, end: offset) }
+            case .reset(let offset):
+                guard stored ?? .min < epoch else { return }
+                var new = DeliveryState(epoch: epoch, end: offset)
+                if let old = state, new.hasStarted { new.keepDeadLetters(of: old) }
+                state = new
+            case .delete: if stored ?? .min <= epoch { state = nil }
+            default: if stored == epoch { state?.apply(command.action) }
+            }
         }
+    }
+
+    /// Changes a state in place, and keeps the totals.
+    package mutating func update(_ group: String, _ change: (inout DeliveryState?) -> Void) {
+        func changeAndCount(_ state: inout DeliveryState?) -> (bytes: Int, backlogs: Int) {
+            let bytes = state?.byteCount ?? 0
+            let backlogs = state?.hasStoredBacklogs == true ? 1 : 0
+            change(&state)
+            return ((state?.byteCount ?? 0) - bytes, (state?.hasStoredBacklogs == true ? 1 : 0) - backlogs)
+        }
+        let growth = changeAndCount(&states[group])
+        byteCount += growth.bytes
+        groupsWithStoredBacklogs += growth.backlogs
     }
 }

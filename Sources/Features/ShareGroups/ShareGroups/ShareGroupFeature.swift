@@ -1,6 +1,7 @@
 package import ClusterMetadata
 package import Environment
 package import Gateway
+import KafkaProtocol
 package import Node
 package import PeerCalls
 import Replication
@@ -91,20 +92,20 @@ package struct ShareGroupFeature: NodeFeature {
         table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions, on: cores) { respond($0?.map(\.start)) }
         }
         table.add(ShareStatesCall.self) { call, _, respond in
-            findShareStates(in: call.partitions, on: cores) { states in
-                cores.environment.readLane.run { respond(states.map(DeliverySnapshots.snapshots)) }
-            }
+            findShareStates(in: call.partitions, on: cores) { respond($0.map(DeliverySnapshots.snapshots)) }
         }
     }
 
+    /// A worker thread lists the states.
     private static func findShareStates(
         in partitions: [RaftGroupID], on cores: CoreInboxes,
         respond: @escaping @Sendable ([(start: ShareStart, state: DeliveryState)]?) -> Void
     ) {
         cores.gather { core, deliver in
-            deliver(core.gateway.shareLeaders.states(in: partitions.filter(core.context.owns)))
-        } done: { (found: [[(start: ShareStart, state: DeliveryState)]?]) in
-            respond(found.contains { $0 == nil } ? nil : found.flatMap { $0 ?? [] })
+            deliver(core.gateway.shareLeaders.tables(of: partitions.filter(core.context.owns)))
+        } done: { (found: [[(partition: RaftGroupID, table: DeliveryTable)]?]) in
+            guard !found.contains(where: { $0 == nil }) else { return respond(nil) }
+            cores.environment.readLane.run { respond(found.flatMap { $0 ?? [] }.flatMap { DeliverySnapshots.states(of: $1, in: $0) }) }
         }
     }
 }
@@ -130,18 +131,18 @@ private final class ShareReporter: FeatureObserver {
         return nil
     }
 
-    func inspect(_ partition: Partition) { leaders.noticeDeletedRecords(in: partition.group) }
+    func inspect(_ partition: Partition) { leaders.inspect(partition.group) }
 
-    var metrics: (any Sendable)? { ShareCoreMetrics(partitions: leaders.reports) }
+    var metrics: (any Sendable)? { ShareCoreMetrics(partitions: leaders.reportTables) }
 }
 
 private struct ShareCoreMetrics {
-    var partitions: [SharePartitionReport]
+    var partitions: [SortedNameTable<SharePartitionReport>]
 }
 
 extension CoreReport {
     /// One report for each share group in each partition that this core leads.
-    var shares: [SharePartitionReport] { metrics(ShareCoreMetrics.self)?.partitions ?? [] }
+    var shares: [SharePartitionReport] { metrics(ShareCoreMetrics.self)?.partitions.flatMap { $0.map(\.value) } ?? [] }
 }
 
 extension GatewayCore {

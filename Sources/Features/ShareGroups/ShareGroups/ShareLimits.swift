@@ -4,7 +4,7 @@ package import Environment
 package struct ShareLimits: FeatureLimits {
     /// Share groups that have state in one partition. A further group is not assigned the partition. Beyond 1,000, a further group also
     /// needs half of the memory of share groups to be free. Setting: operational.
-    package var partitionGroupsMax = 10_000
+    package var partitionGroupsMax = Int(Int32.max)
     /// Share sessions of one group on one node. A further one is rejected with `SHARE_SESSION_LIMIT_REACHED`. Setting: operational.
     package var groupSessionsMax = 5000
     /// Ranges of unfinished records of one share group in one partition. At the limit the group gets retries, but no new records.

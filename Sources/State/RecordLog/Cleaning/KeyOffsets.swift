@@ -1,6 +1,7 @@
-/// Maps each key to the offset of its newest record. It is an open-addressing hash table with a memory limit.
+/// Maps each key to the offset of its newest record, within a memory limit.
 ///
-/// A key is stored as a 128-bit hash that is seeded per process, so the chance of a collision is negligible.
+/// A key is stored as a 128-bit hash that is seeded per process, so the chance of a collision is negligible. The hashes are divided among
+/// open-addressing tables that grow one at a time and in small steps. A single table that doubles would need three times its size to grow.
 struct KeyOffsets {
     private struct Slot {
         var first: UInt64 = 0
@@ -9,69 +10,76 @@ struct KeyOffsets {
         var offset: Int64 = -1
     }
 
-    private var slots: [Slot]
-    private(set) var count = 0
-    private let bytesMax: Int
+    private struct Table {
+        var slots = Array(repeating: Slot(), count: 16)
+        var count = 0
 
-    private static let slotsMin = 1024
+        /// The slot that holds a key, or the free slot where it would be inserted.
+        func place(_ first: UInt64, _ second: UInt64) -> Int {
+            slots.withUnsafeBufferPointer { slots in
+                var number = Int(first.multipliedFullWidth(by: UInt64(slots.count)).high)
+                while slots[number].offset >= 0, slots[number].first != first || slots[number].second != second {
+                    number = number + 1 == slots.count ? 0 : number + 1
+                }
+                return number
+            }
+        }
 
-    /// - Parameter bytesMax: the memory limit. It covers both the old and the new array while the table grows.
-    init(bytesMax: Int) {
-        self.bytesMax = bytesMax
-        slots = Array(repeating: Slot(), count: Self.slotsMin)
-    }
+        /// - Returns: whether the key is new.
+        mutating func store(_ slot: Slot) -> Bool {
+            let number = place(slot.first, slot.second)
+            let isNew = slots[number].offset < 0
+            slots[number] = slot
+            guard isNew else { return false }
+            count += 1
+            // A load factor of at most 3/4 keeps probe sequences short.
+            if count * 4 > slots.count * 3 { grow() }
+            return true
+        }
 
-    /// Stores a record's offset. Records must be passed in offset order.
-    /// - Returns: false if the key is new and the table is full.
-    mutating func note(_ key: UnsafeRawBufferPointer, at offset: Int64) -> Bool {
-        // A load factor of at most 3/4 keeps probe sequences short.
-        if count >= slots.count / 4 * 3, !grow() { return replace(key, offset) }
-        let (first, second) = Self.hash(key)
-        let number = place(first, second)
-        if slots[number].offset < 0 { count += 1 }
-        slots[number] = Slot(first: first, second: second, offset: offset)
-        return true
-    }
-
-    /// The offset of the key's newest record, or nil if the key is not in the table.
-    func newest(_ key: UnsafeRawBufferPointer) -> Int64? {
-        let (first, second) = Self.hash(key)
-        let offset = slots[place(first, second)].offset
-        return offset < 0 ? nil : offset
-    }
-
-    /// Updates an existing key, which is possible even in a full table.
-    private mutating func replace(_ key: UnsafeRawBufferPointer, _ offset: Int64) -> Bool {
-        let (first, second) = Self.hash(key)
-        let number = place(first, second)
-        guard slots[number].offset >= 0 else { return false }
-        slots[number].offset = offset
-        return true
-    }
-
-    /// The slot that holds a key, or the free slot where it would be inserted.
-    private func place(_ first: UInt64, _ second: UInt64) -> Int {
-        let mask = slots.count - 1
-        return slots.withUnsafeBufferPointer { slots in
-            var number = Int(truncatingIfNeeded: first) & mask
-            while slots[number].offset >= 0, slots[number].first != first || slots[number].second != second { number = (number + 1) & mask }
-            return number
+        private mutating func grow() {
+            let old = slots
+            slots = Array(repeating: Slot(), count: old.count + old.count / 4)
+            for slot in old where slot.offset >= 0 { slots[place(slot.first, slot.second)] = slot }
         }
     }
 
-    private mutating func grow() -> Bool {
-        guard slots.count * 3 * MemoryLayout<Slot>.stride <= bytesMax else { return false }
-        let old = slots
-        slots = Array(repeating: Slot(), count: old.count * 2)
-        for slot in old where slot.offset >= 0 { slots[place(slot.first, slot.second)] = slot }
+    /// A table that has just grown has 40 bytes for each key. The rest covers the blocks that growing leaves to the allocator.
+    static let bytesPerKey = 50
+    /// However low the limit is.
+    private static let countMin = 768
+    private static let tableCount = 64
+
+    private var tables = Array(repeating: Table(), count: tableCount)
+    private(set) var count = 0
+    private let countMax: Int
+
+    init(bytesMax: Int) { countMax = max(Self.countMin, bytesMax / Self.bytesPerKey) }
+
+    var byteCount: Int { tables.reduce(0) { $0 + $1.slots.capacity * MemoryLayout<Slot>.stride } }
+
+    /// Stores a record's offset. Records must be passed in offset order.
+    /// - Returns: false if the key is new and the limit is reached.
+    mutating func note(_ key: UnsafeRawBufferPointer, at offset: Int64) -> Bool {
+        guard count < countMax || newest(key) != nil else { return false }
+        let (table, first, second) = Self.hash(key)
+        if tables[table].store(Slot(first: first, second: second, offset: offset)) { count += 1 }
         return true
     }
 
-    private static func hash(_ key: UnsafeRawBufferPointer) -> (UInt64, UInt64) {
-        var first = Hasher()
-        first.combine(bytes: key)
-        var second = first
-        second.combine(0 as UInt8)
-        return (UInt64(bitPattern: Int64(first.finalize())), UInt64(bitPattern: Int64(second.finalize())))
+    /// The offset of the key's newest record, or nil if the key is not stored.
+    func newest(_ key: UnsafeRawBufferPointer) -> Int64? {
+        let (table, first, second) = Self.hash(key)
+        let offset = tables[table].slots[tables[table].place(first, second)].offset
+        return offset < 0 ? nil : offset
+    }
+
+    private static func hash(_ key: UnsafeRawBufferPointer) -> (table: Int, UInt64, UInt64) {
+        var hasher = Hasher()
+        hasher.combine(bytes: key)
+        let first = hasher.finalize()
+        hasher.combine(0 as UInt8)
+        let second = hasher.finalize()
+        return (second & (tableCount - 1), UInt64(bitPattern: Int64(first)), UInt64(bitPattern: Int64(second)))
     }
 }

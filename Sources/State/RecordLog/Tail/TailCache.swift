@@ -7,7 +7,7 @@ struct TailCache {
     private var pieces: [TailPiece] = []
     /// The index of the first live piece. The array is compacted when more than half of it has been evicted.
     private var head = 0
-    /// Bytes held.
+    /// The memory of the pieces' buffers. A buffer can be twice as large as its batches.
     private(set) var byteCount = 0
 
     /// Adjacent pieces are merged up to this size, so that many small appends do not produce responses with many buffers.
@@ -19,7 +19,7 @@ struct TailCache {
     var startOffset: Int64? { head < pieces.count ? pieces[head].baseOffset : nil }
 
     mutating func append(_ piece: TailPiece) {
-        byteCount += piece.bytes.readableBytes
+        byteCount += piece.bytes.storageCapacity
         pieces.append(piece)
         if piece.bytes.readableBytes < Self.keptBytesMin { unite() }
     }
@@ -28,7 +28,7 @@ struct TailCache {
     mutating func trim(to bytesMax: Int) {
         guard byteCount > bytesMax else { return }
         while byteCount > bytesMax, head < pieces.count {
-            byteCount -= pieces[head].bytes.readableBytes
+            byteCount -= pieces[head].bytes.storageCapacity
             pieces[head].bytes = ByteBuffer()
             head += 1
         }
@@ -46,7 +46,7 @@ struct TailCache {
         var gone = 0
         for piece in pieces[head...] {
             if piece.endOffset > offset { break }
-            gone += piece.bytes.readableBytes
+            gone += piece.bytes.storageCapacity
         }
         trim(to: byteCount - gone)
     }
@@ -102,6 +102,7 @@ struct TailCache {
             bytes.reserveCapacity(before.bytes.readableBytes + size)
             bytes.writeImmutableBuffer(before.bytes)
             bytes.writeImmutableBuffer(last.bytes)
+            byteCount += bytes.storageCapacity - before.bytes.storageCapacity - last.bytes.storageCapacity
             pieces.removeLast()
             pieces[pieces.count - 1].endOffset = last.endOffset
             pieces[pieces.count - 1].bytes = bytes

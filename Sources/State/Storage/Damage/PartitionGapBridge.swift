@@ -94,7 +94,7 @@ struct PartitionGapBridge {
     }
 
     private init(_ producers: ProducerTable) {
-        for (id, state) in producers.byID {
+        for (id, state) in producers.all {
             outcomes[id] = state.outcomes
             guard state.transactionStart != nil else { continue }
             open[id] = OpenTransaction(number: state.transactionNumber, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence)

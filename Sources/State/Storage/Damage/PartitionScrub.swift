@@ -79,8 +79,13 @@ package final class PartitionScrub {
     private func checkManifest(_ done: @escaping (Outcome) -> Void) {
         place = partition.log.scrubStart
         guard let check = partition.log.manifestCheck else { return done(.read(bytes: 0)) }
+        let tables = partition.tableFile
+        let disk = partition.environment.disk
         partition.replica.runOnWorker(on: partition.environment.backgroundLane) { () -> Result<Void, RecordLogError> in
-            Result(catching: check)
+            Result { () throws(RecordLogError) in
+                try check()
+                try tables?.verify(on: disk)
+            }
         } done: { [self] result in
             guard case .failure(let error) = result, !error.isShortage, !partition.isRemoved else { return done(.read(bytes: 0)) }
             log("\(error); the manifest is written again")

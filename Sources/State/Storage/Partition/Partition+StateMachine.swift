@@ -179,6 +179,10 @@ extension Partition: StateMachine {
 
     package func snapshot(at mark: SnapshotMark) -> ByteBuffer { snapshotter.encodeHead() }
 
+    package func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { snapshotter.captureHead() }
+
+    package func noteDamagedCheckpoint() { state.tableFile?.noteDamage() }
+
     package func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords {
         snapshotter.records(in: range, bytesMax: bytesMax)
     }

@@ -110,6 +110,9 @@ package final class Partition {
         lostTermMax = restoredAt.map(Term.init(afterLossAt:)) ?? .zero
     }
 
+    /// Continues the file from which the image has got its tables. Call it before the replica is added to its core.
+    package func continueTables(in file: TableFile?) { state.tableFile = file }
+
     /// Limits how many bytes of the newest records the partition keeps in memory.
     package func limitTail(to bytes: Int) {
         state.log.configuration.limits.tailBytesMax = bytes

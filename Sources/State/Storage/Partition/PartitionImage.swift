@@ -87,7 +87,7 @@ extension PartitionImage {
         guard let version = bytes.readInteger(as: Int16.self), let level = Self.versions.level(of: Int(version)),
             let compaction = CompactionProgress(reading: &bytes, at: level),
             let (producers, arrivals) = ProducerTable.read(&bytes, at: level),
-            let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.states.compactMap(\.transactionStart)),
+            let transactions = PartitionTransactions(reading: &bytes, at: level, open: producers.open.compactMap(\.state.transactionStart)),
             let features = FeatureSections(reading: &bytes, at: level, as: sections),
             bytes.readableBytes == 0
         else { return nil }

@@ -36,6 +36,8 @@ package final class PartitionState {
     weak var intake: PartitionIntake?
     /// Shared by all partitions of the core; nil if no feature provides it.
     package internal(set) var logArchive: (any LogArchive)?
+    /// Nil unless the partition has had large tables.
+    var tableFile: TableFile?
     /// Set by the engine.
     var observer: PartitionObserver?
     private var countedBytes = 0
@@ -115,8 +117,20 @@ package final class PartitionState {
     }
 
     func replay(_ command: ProducerCommand, _: PartitionProducers.WriteKey) {
+        let wasSwept = image.producers.isSwept
         image.producers.replay(command)
         countProducers()
+        if wasSwept { sweepProducersLater() }
+    }
+
+    private func sweepProducersLater() {
+        guard !image.producers.isSwept else { return }
+        replica.runInNextTurn { [self] in
+            guard !isRemoved else { return }
+            image.producers.sweep()
+            countProducers()
+            sweepProducersLater()
+        }
     }
 
     func indexAborted(nextAt offset: Int64, _: AbortIndexer.WriteKey) { image.indexAborted(nextAt: offset) }
@@ -170,6 +184,8 @@ package final class PartitionState {
 
     /// Any part may raise the level.
     package func requireFeatureLevel(_ level: FeatureLevel) { image.requireFeatureLevel(level) }
+
+    package var committedProducers: ProducerTable { image.producers }
 
     // MARK: - Offsets
 

@@ -16,6 +16,7 @@ struct PartitionView: Equatable {
     var environment: any NodeEnvironment { state.environment }
     var replica: Replica { state.replica }
     var log: PartitionLog { state.log }
+    var tableFile: TableFile? { state.tableFile }
     var logArchive: (any LogArchive)? { state.logArchive }
     // These three are large, so they are borrowed instead of copied.
     var limits: Limits { _read { yield state.limits } }

@@ -35,6 +35,13 @@ struct MemoryReturnTests {
         #expect(returns(sizes: [10, 300, 300, 300, 350, 350, 100, 250, 250], kept: 300) == [2, 8])
     }
 
+    @Test func memoryThatExpiredTablesHaveFreedGoesBackWithinFiveMinutes() {
+        let sizes = Array(repeating: 300, count: 130)
+        #expect(returns(sizes: sizes, kept: 300) == [1, 61, 121])
+        #expect(returns(sizes: sizes, kept: 300, busyUntil: 130).isEmpty)
+        #expect(returns(sizes: Array(repeating: 90, count: 130), kept: 90).isEmpty)
+    }
+
     @Test func theUsageOfThisProcessIsKnown() throws {
         let usage = try #require(ProcessUsage.current())
         #expect(usage.anonymousBytes > 0 && usage.processorTime > .zero)

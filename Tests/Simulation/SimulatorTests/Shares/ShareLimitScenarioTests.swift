@@ -83,6 +83,7 @@ import Testing
         #expect(leaders.limitUsages.compactMap(\.problem?.kind) == [.limitReached])
         #expect(try ScriptedWorker(cluster).fetch() == [0])
 
+        try cluster.run(until: "all groups are inspected") { leaders.reports.contains { $0.fetchedAt != nil } }
         var cores: [CoreReport] = []
         let reported = Mutex<[CoreReport]>([])
         cluster.node(1)?.report { reports in reported.withLock { $0 = reports } }
@@ -101,11 +102,11 @@ import Testing
         try cluster.createQueue(records: 1)
         let leaders = try #require(cluster.core(1)?.gateway.shareLeaders)
         for number in 1000..<1600 { _ = try cluster.share(.initialize(epoch: 1, startOffset: 0), of: "abandoned-\(number)") }
-        let count = leaders.reports.count
+        let count = leaders.leaderCount
         leaders.roleChanged(of: cluster.partition)
-        #expect(leaders.reports.count == 500)
+        #expect(leaders.leaderCount < count)
         #expect(leaders[Name("abandoned-1599"), cluster.partition] != nil)
-        try cluster.run(until: "all groups have started") { leaders.reports.count == count }
+        try cluster.run(until: "all groups have started") { leaders.leaderCount == count }
         #expect(try ScriptedWorker(cluster).fetch() == [0])
     }
 

@@ -314,11 +314,10 @@ final class MirrorLeader: PartitionSource {
         } else if log.isMirror {
             describeCopy(progress, in: &report)
         }
-        for (id, state) in log.producerStates where id < WriteBack.producerIDMin {
-            report.highestProducerID = max(report.highestProducerID, id)
-            if state.transactionStart != nil { report.openTransactions += 1 }
-            if state.transactionStart != nil || state.markerOffset >= 0 { report.transactionalProducers += 1 }
-        }
+        let producers = log.producerStates.census(below: WriteBack.producerIDMin)
+        if let id = producers.highestID { report.highestProducerID = max(report.highestProducerID, id) }
+        report.openTransactions += producers.open
+        report.transactionalProducers += producers.transactional
         return report
     }
 

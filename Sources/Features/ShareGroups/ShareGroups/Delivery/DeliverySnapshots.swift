@@ -1,3 +1,5 @@
+import Environment
+import KafkaProtocol
 import NIOCore
 import PeerCalls
 import ShareDelivery
@@ -6,6 +8,11 @@ import ShareDelivery
 enum DeliverySnapshots {
     /// The ranges that one node reports, which keeps its response to a few megabytes. The largest states are cut to fit.
     private static let rangesMax = 500_000
+
+    /// The groups that have a start offset.
+    static func states(of table: DeliveryTable, in partition: RaftGroupID) -> [(start: ShareStart, state: DeliveryState)] {
+        table.states.filter(\.value.hasStarted).map { (ShareStart(group: $0, partition: partition, offset: $1.startOffset), $1) }
+    }
 
     /// Encodes the states in the partitions that a node leads. It may take a while.
     static func snapshots(of states: [(start: ShareStart, state: DeliveryState)]) -> [ShareSnapshot] {

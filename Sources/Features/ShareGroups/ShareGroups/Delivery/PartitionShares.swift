@@ -1,4 +1,5 @@
 package import Environment
+import KafkaProtocol
 import NIOCore
 package import Raft
 import RecordLog
@@ -14,6 +15,7 @@ package struct PartitionShares {
 
     /// The committed state.
     package var table: DeliveryTable { partition.section(DeliverySection.self).table }
+    var producers: ProducerTable { partition.committedProducers }
     package var topic: String { partition.settings.topicName }
     package var index: Int32 { Int32(partition.settings.index) }
     package var offsets: Range<Int64> { partition.logStart..<partition.highWatermark }
@@ -79,9 +81,9 @@ struct ShareCommand: FeatureCommand {
     var delaysHousekeeping: Bool { false }
 
     func replay(_ entry: LogEntry, in partition: PartitionState) -> Bool {
-        let before = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
+        let before = partition.section(DeliverySection.self).table.byteCount
         partition.update(DeliverySection.self) { $0.table.replay(command) }
-        let after = partition.section(DeliverySection.self).table[command.group]?.byteCount ?? 0
+        let after = partition.section(DeliverySection.self).table.byteCount
         partition.countFollowerBytes(change: after - before)
         partition.requireFeatureLevel(FeatureLevel.shareGroups)
         return true
@@ -142,6 +144,34 @@ struct DeliverySection: FeatureSection {
     /// Always logged, because the entries that create a share group's state may not be applied yet.
     static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? {
         partition.replica.featureLevel >= FeatureLevel.recoveryNotices ? ShareRecoveryCommand(startOffset: partition.logStart) : nil
+    }
+}
+
+extension DeliverySection: TableSection {
+    var rowCount: Int { table.count }
+
+    func encodeChanges(since old: DeliverySection, into buffer: inout ByteBuffer) {
+        let changes = TableChanges(from: old.table.states.lazy.map { ($0.name, $0.value) }, to: table.states.lazy.map { ($0.name, $0.value) })
+        buffer.writeInteger(UInt32(changes.removed.count))
+        for name in changes.removed.flatMap({ [$0.first, $0.last] }) {
+            buffer.writeInteger(UInt32(name.utf8.count))
+            buffer.writeString(name)
+        }
+        var changed = DeliveryTable()
+        for (group, state) in changes.changed { changed.update(group) { $0 = state } }
+        changed.encode(into: &buffer)
+    }
+
+    mutating func applyChanges(reading bytes: inout ByteBuffer) -> Bool {
+        func readName() -> String? { bytes.readLengthPrefixedSlice(as: UInt32.self).map { String(buffer: $0) } }
+        guard let runCount = bytes.readInteger(as: UInt32.self) else { return false }
+        for _ in 0..<runCount {
+            guard let first = readName(), let last = readName() else { return false }
+            for group in table.states.names(from: first, through: last) { table.update(group) { $0 = nil } }
+        }
+        guard let changed = DeliveryTable(reading: &bytes) else { return false }
+        for (group, state) in changed.states { table.update(group) { $0 = state } }
+        return true
     }
 }
 

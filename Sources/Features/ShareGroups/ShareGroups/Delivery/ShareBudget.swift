@@ -16,8 +16,8 @@ final class ShareBudget: Sendable {
             self.budget = budget
             self.group = group
             total = budget.groups.withLock { groups in
-                let known = groups[group] ?? (total: GroupTotal(), charges: 0)
-                groups[group] = (known.total, known.charges + 1)
+                let known = groups[group.text] ?? (total: GroupTotal(), charges: 0)
+                groups[group.text] = (known.total, known.charges + 1)
                 return known.total
             }
         }
@@ -37,8 +37,8 @@ final class ShareBudget: Sendable {
         func end() {
             set(0)
             budget.groups.withLock { [group] groups in
-                groups[group]?.charges -= 1
-                if groups[group]?.charges == 0 { groups[group] = nil }
+                groups[group.text]?.charges -= 1
+                if groups[group.text]?.charges == 0 { groups[group.text] = nil }
             }
         }
     }
@@ -59,7 +59,7 @@ final class ShareBudget: Sendable {
     private let used = Atomic<Int>(0)
     private let usedByFollowers = Atomic<Int>(0)
     /// What the partitions that this node leads use for each group.
-    private let groups = Mutex<[Name: (total: GroupTotal, charges: Int)]>([:])
+    private let groups = Mutex(SortedNameTable<(total: GroupTotal, charges: Int)>())
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 

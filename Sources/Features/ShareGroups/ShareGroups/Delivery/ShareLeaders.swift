@@ -3,7 +3,7 @@ package import Coordination
 package import Environment
 package import Gateway
 import KafkaProtocol
-package import PeerCalls
+import PeerCalls
 import RecordLog
 import Replication
 package import ShareDelivery
@@ -23,9 +23,11 @@ package final class ShareLeaders: CorePart {
     let peerClient: any PeerClient
     private(set) var pauses = MemberPauses()
 
-    private var byPartition: [RaftGroupID: [Name: SharePartitionLeader]] = [:]
-    /// The groups that a new leader of the partition has yet to start.
-    private var unstarted: [RaftGroupID: ArraySlice<Name>] = [:]
+    /// Only the partitions that have share groups.
+    private var byPartition: [RaftGroupID: LedShares] = [:]
+    /// Starts, inspects and stops the leaders, of which most may be abandoned.
+    private let passes: SharePasses
+    package private(set) var leaderCount = 0
     /// How often fetches have asked a partition.
     package private(set) var claimCount = 0
 
@@ -43,6 +45,7 @@ package final class ShareLeaders: CorePart {
         self.deadLetterTargets = deadLetterTargets
         self.liveCluster = liveCluster
         self.peerClient = peerClient
+        passes = SharePasses(runtime: runtime)
         engine.embedded?.observeFollowerBytes { [budget] in budget.addFollowerBytes($0) }
         engine.embedded?.observeRoles(for: DeliverySection.slot) { [weak self] in self?.roleChanged(of: $0) }
     }
@@ -54,8 +57,9 @@ package final class ShareLeaders: CorePart {
 
     /// A group that is asked for does not wait for its turn in a takeover.
     subscript(group: Name, partition: RaftGroupID) -> SharePartitionLeader? {
-        if unstarted[partition] != nil { startLeader(of: group, in: partition) }
-        return byPartition[partition]?[group]
+        guard let led = byPartition[partition] else { return nil }
+        if led.isStarting { startLeader(of: group, in: partition) }
+        return led.leaders[group.text]
     }
 
     /// Why ``subscript(_:_:)`` has returned nil.
@@ -67,45 +71,60 @@ package final class ShareLeaders: CorePart {
     /// Makes the group's leader match its committed state. Call it when the state was created, replaced or deleted.
     func reconcile(_ group: Name, in partition: RaftGroupID) {
         guard let shares = engine.shares(of: partition) else { return }
-        if byPartition[partition]?[group]?.epoch != shares.table[group]?.epoch { restartLeader(of: group, in: partition) }
+        if byPartition[partition]?.leaders[group.text]?.epoch != shares.table[group]?.epoch { restartLeader(of: group, in: partition) }
     }
 
     /// For a change of the state that the leader's dispatcher has not planned.
     func restartLeader(of group: Name, in partition: RaftGroupID) {
-        let leader = byPartition[partition]?.removeValue(forKey: group)
-        if byPartition[partition]?.isEmpty ?? false { byPartition[partition] = nil }
-        leader?.stop()
+        if let led = byPartition[partition], let leader = led.leaders[group.text].take() {
+            leaderCount -= 1
+            led.reports[group.text] = nil
+            if led.leaders.isEmpty, !led.isStarting { byPartition[partition] = nil }
+            leader.stop()
+        }
         startLeader(of: group, in: partition)
     }
 
     /// Does nothing if the group has a leader, or no state.
     private func startLeader(of group: Name, in partition: RaftGroupID) {
-        guard byPartition[partition]?[group] == nil, let shares = engine.shares(of: partition), let state = shares.table[group] else {
-            return
-        }
-        let leader = SharePartitionLeader(group, state, in: shares, id: partition, host: self)
-        byPartition[partition, default: [:]][group] = leader
+        guard byPartition[partition]?.leaders[group.text] == nil, let shares = engine.shares(of: partition), let state = shares.table[group]
+        else { return }
+        let led = byPartition[partition] ?? LedShares()
+        byPartition[partition] = led
+        let leader = SharePartitionLeader(group, state, in: shares, id: partition, tenure: led.tenure, host: self)
+        led.leaders[group.text] = leader
+        leaderCount += 1
         leader.schedule()
     }
 
-    /// Stops the partition's leaders. If this node leads it now, new ones start over several turns.
+    /// Stops the partition's leaders. If this node leads it now, new ones start. Both may take several turns.
     func roleChanged(of partition: RaftGroupID) {
         stopLeaders(of: partition)
-        unstarted[partition] = engine.shares(of: partition).map { ArraySlice($0.table.groups) }
-        continueTakeover(of: partition)
-    }
-
-    private func continueTakeover(of partition: RaftGroupID) {
-        guard let groups = unstarted.removeValue(forKey: partition) else { return }
-        for group in groups.prefix(NameCursor.stepsPerTurn) { startLeader(of: group, in: partition) }
-        guard groups.count > NameCursor.stepsPerTurn else { return }
-        unstarted[partition] = groups.dropFirst(NameCursor.stepsPerTurn)
-        _ = runtime.setTimer(at: runtime.now + .milliseconds(1)) { [weak self] in self?.continueTakeover(of: partition) }
+        guard engine.shares(of: partition)?.table.isEmpty == false else { return }
+        let led = LedShares()
+        led.isStarting = true
+        byPartition[partition] = led
+        var cursor = NameCursor()
+        passes.run { [unowned self] in
+            guard !led.tenure.hasEnded, let shares = engine.shares(of: partition), let group = cursor.next(in: shares.table.states) else {
+                led.isStarting = false
+                return false
+            }
+            startLeader(of: Name(group), in: partition)
+            return true
+        }
     }
 
     private func stopLeaders(of partition: RaftGroupID) {
-        unstarted[partition] = nil
-        for leader in (byPartition.removeValue(forKey: partition) ?? [:]).values.sorted(by: { $0.group < $1.group }) { leader.stop() }
+        guard let led = byPartition.removeValue(forKey: partition) else { return }
+        led.tenure.hasEnded = true
+        leaderCount -= led.leaders.count
+        passes.run {
+            guard let group = led.leaders.name(after: nil) else { return false }
+            led.reports[group] = nil
+            led.leaders[group].take()?.stop()
+            return true
+        }
     }
 
     // MARK: - Requests of members
@@ -164,11 +183,11 @@ package final class ShareLeaders: CorePart {
         }
         let holding = leaders(of: group) { $0.dispatcher.hasLocks(of: id) }
         for leader in holding { leader.interruptFetches(of: id) }
-        return !holding.isEmpty || byPartition.contains { $0.key < call.partition && $0.value[group]?.isolator.phase(of: id) != nil }
+        return !holding.isEmpty || byPartition.contains { $0.key < call.partition && $0.value.leaders[group.text]?.isolator.phase(of: id) != nil }
     }
 
     private func leaders(of group: Name, where isWanted: (SharePartitionLeader) -> Bool = { _ in true }) -> [SharePartitionLeader] {
-        byPartition.values.compactMap { $0[group] }.filter(isWanted).sorted { $0.id < $1.id }
+        byPartition.values.compactMap { $0.leaders[group.text] }.filter(isWanted).sorted { $0.id < $1.id }
     }
 
     /// The partition that has had its turn comes last. Those without unfinished records have held nothing back.
@@ -180,10 +199,20 @@ package final class ShareLeaders: CorePart {
 
     // MARK: - Reports
 
-    /// Has the partition's groups report the unfinished records that its log has lost. Call it regularly.
-    package func noticeDeletedRecords(in partition: RaftGroupID) {
-        let affected = (byPartition[partition] ?? [:]).values.filter(\.hasDeletedRecords)
-        for leader in affected.sorted(by: { $0.group < $1.group }) { leader.schedule() }
+    /// Has the partition's groups report the unfinished records that its log has lost, and renews their stored metrics. Call it regularly.
+    package func inspect(_ partition: RaftGroupID) {
+        guard let led = byPartition[partition], !led.isInspecting else { return }
+        led.isInspecting = true
+        var cursor = NameCursor()
+        passes.run { [unowned self] in
+            guard !led.tenure.hasEnded, let group = cursor.next(in: led.leaders), let leader = led.leaders[group] else {
+                led.isInspecting = false
+                return false
+            }
+            leader.noticeDeletedRecords()
+            led.reports[group] = report(of: leader)
+            return true
+        }
     }
 
     private static let groupsLimit = StoredLimit(
@@ -192,36 +221,36 @@ package final class ShareLeaders: CorePart {
 
     /// The usage of the node's memory, and of the partition with the most groups that this core leads.
     var limitUsages: [LimitUsage] {
-        let fullest = byPartition.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value ?? [:]
+        let fullest = byPartition.max { ($0.value.leaders.count, $0.key) < ($1.value.leaders.count, $1.key) }?.value.leaders ?? [:]
         let memory = budget.usage(withCrowdOf: fullest.count)
-        guard let partition = fullest.values.first?.partition else { return [memory] }
+        guard let partition = fullest.first(where: { _ in true })?.value.partition else { return [memory] }
         let name = "partition \(partition.topic)-\(partition.index)"
         return [memory, Self.groupsLimit.usage(fullest.count, of: limits.partitionGroupsMax, in: name)]
     }
 
     /// nil unless this core leads all the partitions.
-    package func states(in partitions: [RaftGroupID]) -> [(start: ShareStart, state: DeliveryState)]? {
-        var starts: [(start: ShareStart, state: DeliveryState)] = []
-        for partition in partitions {
-            guard let table = engine.shares(of: partition)?.table else { return nil }
-            for group in table.groups {
-                guard let state = table[group], state.hasStarted else { continue }
-                starts.append((ShareStart(group: group.text, partition: partition, offset: state.startOffset), state))
-            }
-        }
-        return starts
+    func tables(of partitions: [RaftGroupID]) -> [(partition: RaftGroupID, table: DeliveryTable)]? {
+        let tables = partitions.compactMap { id in engine.shares(of: id).map { (partition: id, table: $0.table) } }
+        return tables.count == partitions.count ? tables : nil
     }
 
     package func checkInvariants(in partition: RaftGroupID, _ audit: inout InvariantAudit) {
-        for leader in (byPartition[partition] ?? [:]).values {
+        for (_, leader) in byPartition[partition]?.leaders ?? [:] {
             guard let state = engine.shares(of: partition)?.table[leader.group], state.epoch == leader.epoch else { continue }
             DeliveryInvariants.check(state, leader.dispatcher, &audit)
             DeliveryInvariants.checkReservations(leader.isolator.reservedOffsets, leader.dispatcher, &audit)
         }
     }
 
-    /// In no order.
-    package var reports: [SharePartitionReport] { byPartition.values.flatMap(\.values).map { report(of: $0) } }
+    /// One table for each partition, in no order. If the leaders are too many for one turn, the reports are those of the last inspection.
+    var reportTables: [SortedNameTable<SharePartitionReport>] {
+        if leaderCount <= NameCursor.stepsPerTurn {
+            for led in byPartition.values { for (group, leader) in led.leaders { led.reports[group] = report(of: leader) } }
+        }
+        return byPartition.values.map(\.reports)
+    }
+
+    package var reports: [SharePartitionReport] { reportTables.flatMap { $0.map(\.value) } }
 
     private func report(of leader: SharePartitionLeader) -> SharePartitionReport {
         let (figures, oldest) = leader.describe(from: 0, rangesMax: 0, maySearch: false)
@@ -231,6 +260,21 @@ package final class ShareLeaders: CorePart {
             oldestAge: oldest.timestamp().map { .milliseconds(max(0, now - $0)) }, tally: leader.dispatcher.tally,
             deleted: leader.deletions.total, bytes: leader.charge.bytes, fetchedAt: leader.fetchedAt)
     }
+}
+
+/// The share groups of one partition, for one leadership.
+private final class LedShares {
+    let tenure = ShareTenure()
+    var leaders = SortedNameTable<SharePartitionLeader>()
+    var reports = SortedNameTable<SharePartitionReport>()
+    /// Whether some groups have no leader yet.
+    var isStarting = false
+    var isInspecting = false
+}
+
+/// Tells all share groups of a partition at once that its leadership has ended.
+final class ShareTenure {
+    fileprivate(set) var hasEnded = false
 }
 
 /// The metrics of one share group in one partition.

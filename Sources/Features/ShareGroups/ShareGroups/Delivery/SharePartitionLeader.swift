@@ -22,11 +22,14 @@ final class SharePartitionLeader {
     let reader: ShareLogReader
     private(set) var settings: ShareDeliverySettings
     private(set) var dispatcher: Dispatcher
-    private(set) var isStopped = false
+    /// Also true while the leader waits for its ``stop()``, after the leadership has ended.
+    var isStopped: Bool { hasStopped || tenure.hasEnded }
     /// When a member last fetched; nil if none has.
     private(set) var fetchedAt: Instant?
 
     private unowned let host: ShareLeaders
+    private let tenure: ShareTenure
+    private var hasStopped = false
     private lazy var deadLetters = DeadLetterWriter(self, targets: host.deadLetterTargets)
     private lazy var stalls = ShareStallReporter(self, host: host)
     private(set) lazy var backlogWatchers = BacklogWatchers(self)
@@ -58,7 +61,8 @@ final class SharePartitionLeader {
     /// A group may have this much state, and queue this many records by key, even beyond its share of the budget.
     private static let little = (bytes: 64 << 10, keyedRecords: 2048)
 
-    init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, host: ShareLeaders) {
+    init(_ group: Name, _ state: DeliveryState, in partition: PartitionShares, id: RaftGroupID, tenure: ShareTenure, host: ShareLeaders) {
+        self.tenure = tenure
         self.group = group
         self.id = id
         epoch = state.epoch
@@ -85,7 +89,7 @@ final class SharePartitionLeader {
     private var time: DeliveryTime { DeliveryTime(host.runtime.now, host.runtime.environment.clock.wallTime) }
 
     func stop() {
-        isStopped = true
+        hasStopped = true
         if let timer { host.runtime.cancelTimer(timer.id) }
         if let dataWait { host.engine.cancelWait(dataWait, in: id) }
         charge.end()

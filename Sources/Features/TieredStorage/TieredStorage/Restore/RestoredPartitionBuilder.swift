@@ -61,7 +61,7 @@ struct RestoredPartitionBuilder: Sendable {
         var batches = ByteBuffer()
         for batch in kept { batches.writeImmutableBuffer(batch.bytes) }
         var offset = kept.last?.header.nextOffset ?? localStart
-        for (id, state) in image.producers.sortedByID where state.transactionStart != nil {
+        for (id, state) in image.producers.open {
             do throws(RecordsError) {
                 let marker = try RecordBatch.endOfTransaction(
                     .abort(coordinatorEpoch: 0), producerID: id, producerEpoch: state.epoch, timestamp: now, baseOffset: offset,

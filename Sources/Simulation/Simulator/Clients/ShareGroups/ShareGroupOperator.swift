@@ -6,7 +6,9 @@ import KafkaProtocol
 import Node
 import PeerCalls
 import Replication
+import ShareDelivery
 import ShareGroups
+import Storage
 import Synchronization
 
 /// Redrives the records of a share group, resets it, and turns its order per key off and on, all while its workers run.
@@ -89,8 +91,8 @@ final class ShareGroupOperator: SimulatedClient {
     /// A node that takes itself for the leader, and the epoch of the group's state there.
     private func leader(of partition: Int32, _ world: SimulatedWorld) -> (gateway: GatewayShared, epoch: Int64)? {
         for core in world.nodes.flatMap({ $0.alive?.cores ?? [] }) {
-            let states = core.gateway.shareLeaders.states(in: [topic.partitions[Int(partition)].group]) ?? []
-            if let own = states.first(where: { $0.start.group == group }) { return (core.gateway.shared, own.state.epoch) }
+            let table = core.engine.shares(of: topic.partitions[Int(partition)].group)?.table
+            if let own = table?[Name(group)], own.hasStarted { return (core.gateway.shared, own.epoch) }
         }
         return nil
     }

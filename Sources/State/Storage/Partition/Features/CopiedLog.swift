@@ -23,14 +23,14 @@ package struct CopiedLog {
     package var epochs: EpochTable { partition.log.epochs }
     /// `delete.retention.ms`; nil if the topic is not compacted.
     package var tombstoneMilliseconds: Int64? { partition.settings.compaction?.tombstones }
-    package var producerStates: [Int64: ProducerState] { partition.image.producers.byID }
+    package var producerStates: ProducerTable { partition.image.producers }
 
     package var hasOffsetPastEnd: Bool { partition.image.features.hasOffset(past: endOffset) }
 
     /// By their first offsets.
     package var openTransactions: [CopiedTransaction] {
         guard partition.image.transactions.firstOpen != nil else { return [] }
-        let open = producerStates.compactMap { id, state in
+        let open = producerStates.open.compactMap { id, state in
             state.transactionStart.map {
                 CopiedTransaction(producerID: id, producerEpoch: state.epoch, offset: $0, timestamp: state.lastTimestamp)
             }

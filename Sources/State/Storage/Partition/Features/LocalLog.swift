@@ -17,7 +17,7 @@ package struct LocalLog {
 
     /// The log end when the leadership began; 0 on a follower.
     package var inheritedEnd: Int64 { partition.leadership?.inheritedEnd ?? 0 }
-    package var hasTransactions: Bool { partition.image.producers.states.contains { $0.outcomes > 0 || $0.transactionStart != nil } }
+    package var hasTransactions: Bool { partition.image.producers.hasTransactions }
     /// The aborted transactions below this offset have moved from the image to index files.
     package var abortsIndexedBelow: Int64 { partition.image.transactions.indexedBelow }
 

@@ -18,6 +18,8 @@ package final class PartitionProducers {
         fileprivate var evictionLoggedAt: Instant?
         /// When to look for expired producers among those of earlier leaders.
         fileprivate var nextInheritedExpiry: Instant
+        /// Whether a worker thread is choosing producers to remove.
+        fileprivate var isChoosing = false
 
         init(end: Int64, at now: Instant) {
             ages = LogAges(end: end, at: now)
@@ -34,9 +36,12 @@ package final class PartitionProducers {
 
     private static let limit = StoredLimit(
         "partition_producers", counts: "producers", effect: "forgets producers and may write their retries twice",
-        remedy: "reuse producers, lower `producer.id.expiration.ms`, or set a higher `limits.record-log.producers-max`")
+        remedy: "reuse producers, lower `producer.id.expiration.ms`, or raise `limits.memory.bytes-max` "
+            + "(`limits.record-log.producers-max` if that is set)")
     /// The estimated memory of one producer.
     private static let producerBytes = 320
+    /// The default limit while each checkpoint writes all producers. `ManifestReserve` holds that many.
+    private static let producersInManifestMax = 50_000
     /// How long an eviction stays in the health verdict, and how often evictions are logged.
     private static let evictionReported: Duration = .seconds(600)
     /// Also the time that a new leader leaves all producers for their retries, whatever their timestamps are.
@@ -48,12 +53,14 @@ package final class PartitionProducers {
 
     init(_ partition: PartitionState) { self.partition = partition }
 
+    private var table: ProducerTable { partition.image.producers }
+
     /// The producer as it will be when everything in flight is committed.
     func pendingState(of id: Int64) -> ProducerState? { partition.leadership?.producers.pending[id] ?? partition.image.producers[id] }
 
-    /// The transactions that are open in the committed log, in no order.
+    /// The transactions that are open in the committed log.
     package var openTransactions: [(producerID: Int64, epoch: Int16, number: UInt64, offsets: ClosedRange<Int64>)] {
-        partition.image.producers.byID.compactMap { id, state in state.openOffsets.map { (id, state.epoch, state.transactionNumber, $0) } }
+        partition.image.producers.open.compactMap { id, state in state.openOffsets.map { (id, state.epoch, state.transactionNumber, $0) } }
     }
 
     /// The offsets of a producer's open transaction, counting batches and markers in flight; nil if it has none.
@@ -63,7 +70,7 @@ package final class PartitionProducers {
     func summaries() -> Result<[ProducerSummary], StorageError> {
         guard !partition.isRemoved else { return .failure(.notLeader(leader: nil)) }
         return .success(
-            partition.image.producers.sortedByID.map { id, state in
+            partition.image.producers.all.map { id, state in
                 ProducerSummary(
                     producerID: id, epoch: state.epoch, lastSequence: state.batches.last?.lastSequence ?? -1,
                     lastTimestamp: state.lastTimestamp, transactionStart: state.transactionStart,
@@ -232,28 +239,25 @@ package final class PartitionProducers {
     /// Proposes to forget the producers that have written nothing for this long (`producer.id.expiration.ms`), by the leader's clock.
     ///
     /// The log entry selects producers by their own timestamps. An idle producer therefore expires only if its records are older than those
-    /// of every active producer. Otherwise it stays until those are idle too, or until the partition has more than
-    /// ``RecordLogLimits/producersAssured``.
+    /// of every active producer. Otherwise it stays until those are idle too, or until the partition has more than one
+    /// turn may visit.
     package func expire(silentFor expiration: Duration) {
         let now = partition.environment.clock.now
         refusedBeginnings.forgetOld(at: now)
         batchesOfFormerLeaders.forgetOld(at: now)
-        guard let leadership = partition.leadership else { return }
+        guard let leadership = partition.leadership, table.isSwept else { return }
         guard partition.settings.expiresProducers else { return evictIfFull(leadership) }
         leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.producers.ages.end(atLeast: expiration, before: now)
-        if partition.image.producers.count > partition.limits.recordLog.producersAssured,
-            partition.replica.featureLevel >= FeatureLevel.evictionByOffset
-        {
+        if isLarge, partition.replica.featureLevel >= FeatureLevel.evictionByOffset {
             guard leadership.commands.areSettled else { return }
             // This avoids a pass over the producers in each round.
-            var expiredBelow = silentBelow
+            if silentBelow > leadership.producers.evictedBelow {
+                partition.proposeQuietly(ProducerCommand.evictProducers(below: silentBelow))
+            }
             if silentBelow < leadership.inheritedEnd, now >= leadership.producers.nextInheritedExpiry {
                 leadership.producers.nextInheritedExpiry = now + Self.inheritedExpiryInterval
-                expiredBelow = max(silentBelow, endOfInherited(olderThan: expiration, leadership))
-            }
-            if expiredBelow > leadership.producers.evictedBelow {
-                partition.proposeQuietly(ProducerCommand.evictProducers(below: expiredBelow))
+                expireInherited(olderThan: expiration, leadership)
             }
             return evictIfFull(leadership)
         }
@@ -276,16 +280,35 @@ package final class PartitionProducers {
         evictIfFull(leadership)
     }
 
-    /// The offset below which all producers wrote under earlier leaders and have timestamps of that age; 0 if there are none. This leader's
-    /// clock cannot tell their age, so it trusts the timestamps, as Kafka does. It spares the newest ``RecordLogLimits/producersAssured``.
-    private func endOfInherited(olderThan age: Duration, _ leadership: PartitionLeadership) -> Int64 {
-        guard let wall = partition.environment.clock.confirmedWallTime else { return 0 }
-        let states = partition.image.producers.states
+    private var isLarge: Bool { table.count > min(ProducerTable.stepsPerTurn, partition.limits.recordLog.producersAssured) }
+
+    /// Proposes the removal that a pass over all producers chooses. For a large table, a worker thread makes the pass over a copy. That is
+    /// safe for a removal by offset: a producer that writes meanwhile is past it.
+    private func proposeRemoval(_ leadership: PartitionLeadership, choose: @escaping @Sendable (ProducerTable) -> ProducerCommand?) {
+        let propose = { [partition] (command: ProducerCommand?) in
+            leadership.producers.isChoosing = false
+            if let command, partition.leadership === leadership { partition.proposeQuietly(command) }
+        }
+        guard table.count > ProducerTable.stepsPerTurn else { return propose(choose(table)) }
+        leadership.producers.isChoosing = true
+        partition.replica.runOnWorker({ [table] in choose(table) }, done: propose)
+    }
+
+    /// Removes producers that wrote only under earlier leaders and have timestamps of that age. This leader's clock cannot tell their age,
+    /// so it trusts the timestamps, as Kafka does. It spares the newest ``RecordLogLimits/producersAssured``.
+    private func expireInherited(olderThan age: Duration, _ leadership: PartitionLeadership) {
+        let assured = partition.limits.recordLog.producersAssured
+        guard table.count > assured, !leadership.producers.isChoosing, let wall = partition.environment.clock.confirmedWallTime else {
+            return
+        }
         let horizon = wall.milliseconds - age.nanosecondsSaturating / 1_000_000
-        let firstRecent = states.lazy.filter { $0.lastTimestamp >= horizon }.map(\.newestOffset).min() ?? .max
-        let end = min(firstRecent, leadership.inheritedEnd)
-        let expired = states.filter { $0.newestOffset < end && $0.transactionStart == nil }.map(\.newestOffset).sorted()
-        return expired.prefix(states.count - partition.limits.recordLog.producersAssured).last.map { $0 + 1 } ?? 0
+        proposeRemoval(leadership) { [inheritedEnd = leadership.inheritedEnd] table in
+            let states = Array(table.states)
+            let firstRecent = states.lazy.filter { $0.lastTimestamp >= horizon }.map(\.newestOffset).min() ?? .max
+            let end = min(firstRecent, inheritedEnd)
+            let expired = states.filter { $0.newestOffset < end && $0.transactionStart == nil }.map(\.newestOffset).sorted()
+            return expired.prefix(max(0, states.count - assured)).last.map { .evictProducers(below: $0 + 1) }
+        }
     }
 
     /// How many producers the partition may remember now. It leaves an eighth of the memory that the other replicas do not use, so the
@@ -296,7 +319,9 @@ package final class PartitionProducers {
         let budget = partition.limits.memory.producers / Self.producerBytes
         let others = partition.extraProducersOfOthers
         let spare = max(0, budget - others.led - min(others.followed, budget / 2))
-        return min(limits.producersMax, limits.producersAssured + spare - spare / 8)
+        let isInManifest = partition.replica.featureLevel < .checkpointPages
+        let most = isInManifest ? max(limits.producersAssured, Self.producersInManifestMax) : limits.producersMax
+        return min(most, limits.producersAssured + spare - spare / 8)
     }
 
     /// Nil unless this replica leads, and uses more of its capacity than `ratio`. A recent eviction counts as full use.
@@ -316,19 +341,17 @@ package final class PartitionProducers {
     func evictIfFull(_ leadership: PartitionLeadership) {
         let count = partition.image.producers.count
         guard count > partition.limits.recordLog.producersAssured, count > capacity, leadership.commands.areSettled else { return }
-        let idle = partition.image.producers.byID.filter { $0.value.transactionStart == nil }.map {
-            leadership.producers.pending[$0.key] ?? $0.value
-        }
-        guard !idle.isEmpty else { return }
+        guard table.isSwept, !leadership.producers.isChoosing, table.open.count < count else { return }
         if !hasEvictedRecently(leadership) {
             leadership.producers.evictionLoggedAt = partition.environment.clock.now
             partition.environment.log(
                 .warning, "\(partition.name) has \(count) producers, so it \(Self.limit.effect): \(Self.limit.remedy)")
         }
-        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset {
-            partition.proposeQuietly(ProducerCommand.evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1))
-        } else {
-            partition.proposeQuietly(ProducerCommand.evictingByTimestamp(oldestEighthOf: idle))
+        let isByOffset = partition.replica.featureLevel >= FeatureLevel.evictionByOffset
+        proposeRemoval(leadership) { [pending = leadership.producers.pending] table in
+            let idle: [ProducerState] = table.all.filter { $0.state.transactionStart == nil }.map { pending[$0.id] ?? $0.state }
+            guard isByOffset else { return .evictingByTimestamp(oldestEighthOf: idle) }
+            return .evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1)
         }
     }
 }

@@ -20,10 +20,16 @@ struct PartitionSnapshotter {
         do throws(RecordLogError) {
             let image = partition.image
             let level = partition.replica.featureLevel
-            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position)) {
-                Self.ownerState(mark.configuration, image, at: level)
+            if level >= .checkpointPages, partition.tableFile == nil, hasLargeTables {
+                partition.tableFile = TableFile(directory: partition.directory)
             }
-            return Self.steps(of: job)
+            let tables = partition.tableFile
+            let environment = partition.environment
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position)) {
+                let (reference, rest) = tables?.save(image, at: mark.position, in: environment) ?? (ByteBuffer(), image)
+                return Self.ownerState(mark.configuration, rest, at: level, after: reference)
+            }
+            return Self.steps(of: job, tables, on: environment.disk)
         } catch {
             if let failure = Self.lastingFailure(error) {
                 return Checkpoint(work: { CheckpointOutcome(isDurable: false, failure: failure) })
@@ -42,11 +48,19 @@ struct PartitionSnapshotter {
         }
     }
 
-    private static func steps(of job: CheckpointJob) -> Checkpoint {
+    private var hasLargeTables: Bool { LargeTables(of: partition.image).rowCount >= LargeTables.rowsMin }
+
+    private static func steps(of job: CheckpointJob, _ tables: TableFile?, on disk: any Disk) -> Checkpoint {
         Checkpoint(step: {
             var job = job
-            guard let result = job.advance() else { return .continues(steps(of: job)) }
-            return .finished(CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result))
+            guard let result = job.advance() else { return .continues(steps(of: job, tables, on: disk)) }
+            var outcome = CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
+            do throws(DiskError) {
+                if result.isDurable { try tables?.removeObsoleteFiles(on: disk) }
+            } catch {
+                outcome.failure = outcome.failure ?? error
+            }
+            return .finished(outcome)
         })
     }
 
@@ -55,8 +69,10 @@ struct PartitionSnapshotter {
         Self.ownerState(configuration, image, at: partition.replica.featureLevel)
     }
 
-    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> ByteBuffer {
-        var buffer = ByteBuffer()
+    private static func ownerState(
+        _ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel, after reference: ByteBuffer = ByteBuffer()
+    ) -> ByteBuffer {
+        var buffer = reference
         configuration.encode(into: &buffer)
         buffer.writeImmutableBuffer(image.encoded(at: level))
         return buffer
@@ -65,11 +81,18 @@ struct PartitionSnapshotter {
     // MARK: - Sending
 
     /// The snapshot without its records.
-    func encodeHead() -> ByteBuffer {
+    func encodeHead() -> ByteBuffer { head.encoded(at: partition.replica.featureLevel) }
+
+    /// See ``StateMachine/captureSnapshot()``.
+    func captureHead() -> (@Sendable () -> ByteBuffer)? {
+        guard hasLargeTables else { return nil }
+        return { [head, level = partition.replica.featureLevel] in head.encoded(at: level) }
+    }
+
+    private var head: PartitionSnapshot {
         PartitionSnapshot(
             startOffset: partition.log.startOffset, endOffset: partition.log.endOffset, epochs: partition.log.epochs, image: partition.image
         )
-        .encoded(at: partition.replica.featureLevel)
     }
 
     /// See ``StateMachine/snapshotRecords(_:bytesMax:)``.

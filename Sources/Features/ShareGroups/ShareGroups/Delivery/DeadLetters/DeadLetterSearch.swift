@@ -11,20 +11,17 @@ package struct DeadLetterSearch {
 
     /// Reads at most one part of the log, and only if the partition may have evicted the batch's producer.
     package func perform(_ call: DeadLetterSearchCall, done: @escaping (Result<DeadLetterFinding, ErrorCode>) -> Void) {
-        host.engine.producers(in: call.partition) { result in
-            guard case .success(let producers) = result, let log = host.engine.shares(of: call.partition)?.offsets else {
-                return done(.failure(.notLeaderOrFollower))
-            }
-            // Each epoch has one batch.
-            if let known = producers.first(where: { $0.producerID == call.producerID }) {
-                return done(.success(DeadLetterFinding(isWritten: known.epoch == call.producerEpoch, next: nil)))
-            }
-            // These producers never expire, and an eviction leaves most of them.
-            let mayHaveEvicted = producers.count >= host.localNode.limits.recordLog.producersAssured / 2
-            let start = max(call.start, log.lowerBound)
-            guard mayHaveEvicted, start < log.upperBound else { return done(.success(DeadLetterFinding(isWritten: false, next: nil))) }
-            read(from: start, for: call, done: done)
+        guard let shares = host.engine.shares(of: call.partition) else { return done(.failure(.notLeaderOrFollower)) }
+        // Each epoch has one batch.
+        if let known = shares.producers[call.producerID] {
+            return done(.success(DeadLetterFinding(isWritten: known.epoch == call.producerEpoch, next: nil)))
         }
+        // These producers never expire, and an eviction leaves most of them.
+        let mayHaveEvicted = shares.producers.count >= host.localNode.limits.recordLog.producersAssured / 2
+        let log = shares.offsets
+        let start = max(call.start, log.lowerBound)
+        guard mayHaveEvicted, start < log.upperBound else { return done(.success(DeadLetterFinding(isWritten: false, next: nil))) }
+        read(from: start, for: call, done: done)
     }
 
     private func read(from start: Int64, for call: DeadLetterSearchCall, done: @escaping (Result<DeadLetterFinding, ErrorCode>) -> Void) {

@@ -1,18 +1,28 @@
-/// Like ``NameTable``, for state that accumulates: no change takes time in proportion to the size, and a scan can stop and resume.
+/// What names an entry of a ``SortedTable``.
+@usableFromInline
+package protocol SortedTableKey: Sendable {
+    /// - Returns: a negative number if this key comes first, and 0 if the keys are equal.
+    func compareKey(with other: Self) -> Int
+}
+
+/// Like ``NameTable``, for state that accumulates.
+@usableFromInline package typealias SortedNameTable<Value> = SortedTable<String, Value>
+
+/// A dictionary for state that accumulates: no change takes time in proportion to the size, and a scan can stop and resume.
 ///
 /// The entries are sorted by name, in chunks. A copy shares its chunks with the original, so the first change after a copy duplicates one
 /// chunk and the list of chunks. The table never rehashes, and it returns memory as it shrinks.
 @usableFromInline
-package struct SortedNameTable<Value> {
+package struct SortedTable<Key: SortedTableKey, Value> {
     /// Never empty.
     @usableFromInline
     struct Chunk {
-        @usableFromInline var names: [String]
+        @usableFromInline var names: [Key]
         /// Optional, so that the subscript can yield an element in place. None is nil between two accesses.
         @usableFromInline var values: [Value?]
 
         @inlinable
-        init(names: [String], values: [Value?]) {
+        init(names: [Key], values: [Value?]) {
             self.names = names
             self.values = values
         }
@@ -32,7 +42,7 @@ package struct SortedNameTable<Value> {
     @inlinable package var isEmpty: Bool { entryCount == 0 }
 
     @inlinable
-    package subscript(_ name: String) -> Value? {
+    package subscript(_ name: Key) -> Value? {
         get {
             let place = place(of: name)
             return place.isFound ? chunks[place.chunk].values[place.index] : nil
@@ -51,7 +61,7 @@ package struct SortedNameTable<Value> {
     }
 
     @inlinable
-    package subscript(_ name: String, default makeDefault: @autoclosure () -> Value) -> Value {
+    package subscript(_ name: Key, default makeDefault: @autoclosure () -> Value) -> Value {
         get { self[name] ?? makeDefault() }
         _modify {
             let place = place(of: name)
@@ -65,7 +75,7 @@ package struct SortedNameTable<Value> {
     /// The first name after `previous`, which need not be in the table.
     /// - Parameter previous: nil for the first name of all.
     @inlinable
-    package func name(after previous: String?) -> String? {
+    package func name(after previous: Key?) -> Key? {
         guard let previous, !isEmpty else { return chunks.first?.names.first }
         let place = place(of: previous)
         let index = place.isFound ? place.index + 1 : place.index
@@ -73,28 +83,36 @@ package struct SortedNameTable<Value> {
         return place.chunk + 1 < chunks.count ? chunks[place.chunk + 1].names.first : nil
     }
 
+    /// The last name before `next`, which need not be in the table.
+    @inlinable
+    package func name(before next: Key) -> Key? {
+        let place = place(of: next)
+        if place.index > 0 { return chunks[place.chunk].names[place.index - 1] }
+        return place.chunk > 0 ? chunks[place.chunk - 1].names.last : nil
+    }
+
     /// The entries, sorted by name.
-    @inlinable package var inOrder: [(name: String, value: Value)] { Array(self) }
+    @inlinable package var inOrder: [(name: Key, value: Value)] { Array(self) }
 
     /// The names, sorted.
-    @inlinable package var names: [String] { chunks.flatMap { $0.names } }
+    @inlinable package var names: [Key] { chunks.flatMap { $0.names } }
 
     @inlinable
-    func place(of name: String) -> Place {
+    func place(of name: Key) -> Place {
         guard !chunks.isEmpty else { return (0, 0, false) }
         // The last chunk that begins at or before the name, or else the first.
         var chunk = 0
         var end = chunks.count
         while end - chunk > 1 {
             let middle = (chunk + end) / 2
-            if chunks[middle].names[0].compareBytes(with: name) <= 0 { chunk = middle } else { end = middle }
+            if chunks[middle].names[0].compareKey(with: name) <= 0 { chunk = middle } else { end = middle }
         }
         let (index, isFound) = name.search(in: chunks[chunk].names)
         return (chunk, index, isFound)
     }
 
     @inlinable
-    mutating func insert(_ name: String, _ value: Value, at place: Place) {
+    mutating func insert(_ name: Key, _ value: Value, at place: Place) {
         entryCount += 1
         guard !chunks.isEmpty else { return chunks.append(Chunk(names: [name], values: [value])) }
         chunks[place.chunk].names.insert(name, at: place.index)
@@ -129,7 +147,7 @@ package struct SortedNameTable<Value> {
 }
 
 /// Iterates in order of name.
-extension SortedNameTable: Sequence {
+extension SortedTable: Sequence {
     @usableFromInline
     package struct Iterator: IteratorProtocol {
         @usableFromInline let chunks: [Chunk]
@@ -139,7 +157,7 @@ extension SortedNameTable: Sequence {
         @inlinable init(_ chunks: [Chunk]) { self.chunks = chunks }
 
         @inlinable
-        package mutating func next() -> (name: String, value: Value)? {
+        package mutating func next() -> (name: Key, value: Value)? {
             guard chunk < chunks.count, let value = chunks[chunk].values[index] else { return nil }
             let name = chunks[chunk].names[index]
             index += 1
@@ -156,26 +174,30 @@ extension SortedNameTable: Sequence {
     @inlinable package func makeIterator() -> Iterator { Iterator(chunks) }
 }
 
-extension SortedNameTable: ExpressibleByDictionaryLiteral {
+extension SortedTable: ExpressibleByDictionaryLiteral {
     @usableFromInline
-    package init(dictionaryLiteral elements: (String, Value)...) {
+    package init(dictionaryLiteral elements: (Key, Value)...) {
         self.init()
         for (name, value) in elements { self[name] = value }
     }
 }
 
 /// Equal tables may differ in their chunks.
-extension SortedNameTable: Equatable where Value: Equatable {
+extension SortedTable: Equatable where Value: Equatable {
     @inlinable
     package static func == (one: Self, other: Self) -> Bool {
-        one.count == other.count && one.elementsEqual(other) { $0.name.hasSameBytes(as: $1.name) && $0.value == $1.value }
+        one.count == other.count && one.elementsEqual(other) { $0.name.compareKey(with: $1.name) == 0 && $0.value == $1.value }
     }
 }
 
-extension SortedNameTable: Sendable where Value: Sendable {}
-extension SortedNameTable.Chunk: Sendable where Value: Sendable {}
+extension SortedTable: Hashable where Value: Hashable {
+    @inlinable package func hash(into hasher: inout Hasher) { for (_, value) in self { hasher.combine(value) } }
+}
 
-extension String {
+extension SortedTable: Sendable where Value: Sendable {}
+extension SortedTable.Chunk: Sendable where Value: Sendable {}
+
+extension String: SortedTableKey {
     /// Orders by UTF-8 bytes.
     /// - Returns: a negative number if this string comes first, and 0 if the bytes are equal.
     @usableFromInline
@@ -199,14 +221,22 @@ extension String {
         }
     }
 
-    /// Where this string is in the sorted names, or would be inserted.
-    @usableFromInline
-    func search(in names: [String]) -> (index: Int, isFound: Bool) {
+    @inlinable package func compareKey(with other: String) -> Int { compareBytes(with: other) }
+}
+
+extension Int64: SortedTableKey {
+    @inlinable package func compareKey(with other: Int64) -> Int { self < other ? -1 : self == other ? 0 : 1 }
+}
+
+extension SortedTableKey {
+    /// Where this key is in the sorted names, or would be inserted.
+    @inlinable
+    func search(in names: [Self]) -> (index: Int, isFound: Bool) {
         var start = 0
         var end = names.count
         while start < end {
             let middle = (start + end) / 2
-            let order = names[middle].compareBytes(with: self)
+            let order = names[middle].compareKey(with: self)
             if order == 0 { return (middle, true) }
             if order < 0 { start = middle + 1 } else { end = middle }
         }

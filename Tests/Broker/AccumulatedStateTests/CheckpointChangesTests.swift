@@ -1,0 +1,163 @@
+import Coordination
+import Environment
+import Gateway
+import GroupCoordinator
+import KafkaProtocol
+import Node
+import NodeFixtures
+import Raft
+import Replication
+import ShareDelivery
+import SimulatedDisk
+import Storage
+import Synchronization
+import Testing
+import TransactionCoordinator
+
+/// Checkpoints that write only what has changed lose nothing.
+struct CheckpointChangesTests {
+    private static let kinds: [Leftover] = [.groups, .transactionalIDs, .producers, .shareGroups]
+
+    /// The files that hold changes.
+    private func files(of node: AgedNode) throws -> [String] {
+        let disk = node.fixture.environment.disk
+        return try ["coordinators", "partitions"].filter(disk.exists).flatMap { parent in
+            try disk.list(parent).flatMap { child in
+                try disk.list("\(parent)/\(child)").filter { $0 == "changes" || $0.hasPrefix("tables-") }.map { "\(parent)/\(child)/\($0)" }
+            }
+        }
+    }
+
+    /// Its last checkpoints have appended to a file, and have left a few changes in the manifest.
+    private func makeNode(_ kind: Leftover) throws -> AgedNode {
+        let node = try AgedNode(kind, count: 800)
+        for count in [0, 250, 3] {
+            try node.add(count)
+            node.checkpoint()
+        }
+        try #require(try !files(of: node).isEmpty)
+        return node
+    }
+
+    private func expectSameAfterRestart(_ node: AgedNode) throws {
+        let (groups, transactions) = (node.groups?.groups, node.transactions?.transactions)
+        let (producers, shares) = (node.producers, node.shares)
+        try node.fixture.restart()
+        let isSame = node.groups?.groups == groups && node.transactions?.transactions == transactions
+        let isSameInPartition = node.producers == producers && node.shares == shares && producers != nil
+        #expect(isSame && isSameInPartition)
+    }
+
+    @Test(arguments: kinds) func theStateSurvivesRestartsAndExpiry(kind: Leftover) throws {
+        let node = try makeNode(kind)
+        try expectSameAfterRestart(node)
+        try node.add(100)
+        node.checkpoint()
+        try expectSameAfterRestart(node)
+        #expect(node.remaining == 1153)
+        try node.expireAll()
+        node.checkpoint()
+        try expectSameAfterRestart(node)
+        #expect(node.remaining == 0)
+        if kind == .producers { #expect(try files(of: node).isEmpty) }
+    }
+
+    @Test(arguments: [Leftover.groups, .producers]) func aPowerLossAtAnyStepOfACheckpointLosesNothing(kind: Leftover) throws {
+        let node = try makeNode(kind)
+        // The first amount is appended, and the second makes the checkpoint begin anew.
+        for count in [60, 900] {
+            try node.add(count)
+            let disk = node.fixture.environment.simulatedDisk
+            let (groups, producers) = (node.groups?.groups, node.producers)
+            let copies = DiskCopies()
+            disk.beforeOpening { _ in copies.add(disk.snapshot()) }
+            node.checkpoint()
+            disk.beforeOpening(nil)
+            for copy in copies.all + [disk.snapshot()] {
+                let restarted = try NodeFixture(on: copy)
+                let isSame = restarted.cores.flatMap(\.gateway.coordinators.all).first?.image.groups == groups
+                let isSameInPartition = restarted.cores.flatMap(\.engine.all).first?.state.committedProducers == producers
+                #expect(isSame && isSameInPartition)
+            }
+        }
+    }
+
+    @Test(arguments: [Leftover.groups, .producers]) func aFileThatIsLostIsWrittenAgain(kind: Leftover) throws {
+        let node = try makeNode(kind)
+        for path in try files(of: node) { try node.fixture.environment.disk.remove(path) }
+        try node.add(1)
+        node.checkpoint()
+        try expectSameAfterRestart(node)
+    }
+
+    @Test(arguments: [Leftover.groups, .producers]) func theScrubberReplacesADamagedFile(kind: Leftover) throws {
+        let node = try makeNode(kind)
+        for path in try files(of: node) { node.fixture.environment.simulatedDisk.damage(path, at: 50, xor: 1) }
+        for _ in 0..<10 { node.wait(.seconds(30)) }
+        try expectSameAfterRestart(node)
+    }
+
+    @Test func aPartitionWhoseFileIsDamagedDoesNotOpenWithFewerProducers() throws {
+        let node = try makeNode(.producers)
+        for path in try files(of: node) { node.fixture.environment.simulatedDisk.damage(path, at: 50, xor: 1) }
+        try node.fixture.restart()
+        #expect(node.partition == nil)
+    }
+
+    /// The node then treats it like any checkpoint that is older than the journal.
+    @Test func aShardWhoseChangesAreDamagedFallsBackToItsImage() throws {
+        let node = try makeNode(.groups)
+        let disk = node.fixture.environment.simulatedDisk
+        let shard = try #require(node.fixture.cores.flatMap(\.gateway.coordinators.all).first)
+        for path in try files(of: node) { disk.damage(path, at: 50, xor: 1) }
+        let (mark, image) = try #require(try GroupShard.readCheckpoint(of: shard.group, from: disk))
+        #expect(mark.index < shard.replica.checkpointedIndex && image.groups.count == 800)
+    }
+
+    @Test func onAFullDiskTheManifestNeedsRoomOnlyForTheChanges() throws {
+        let node = try makeNode(.producers)
+        // A new file is due, and does not fit.
+        try node.add(600)
+        let disk = node.fixture.environment.simulatedDisk
+        let former = try files(of: node)
+        let faults = disk.faults
+        node.fixture.environment.background.hold()
+        for core in node.fixture.cores { core.replication.checkpoint(core.engine.all.map(\.group)) }
+        disk.fill(leaving: 70 << 10)
+        node.fixture.environment.background.release()
+        disk.faults = faults
+        node.pass(.zero)
+        #expect(try files(of: node) == former && node.partition?.replica.isCoveredByCheckpoint == true)
+        try expectSameAfterRestart(node)
+    }
+
+    @Test(arguments: [Leftover.groups, .producers]) func theBytesWrittenForEachChangeStayFlat(kind: Leftover) throws {
+        let node = try AgedNode(kind, count: 600)
+        let whole = node.checkpoint()
+        var bytes = 0
+        for _ in 0..<60 {
+            try node.add(30)
+            bytes += node.checkpoint()
+        }
+        // Writing everything each time would take 150 times the first checkpoint.
+        #expect(bytes < 20 * whole)
+        #expect(try files(of: node).count <= 1)
+        try expectSameAfterRestart(node)
+    }
+
+    @Test(arguments: [Leftover.groups, .producers]) func anOlderFeatureLevelKeepsItsFormats(kind: Leftover) throws {
+        let node = try AgedNode(kind, count: 800, features: FeatureLevel.first...FeatureLevel.checkpointPages.previous)
+        node.checkpoint()
+        try node.add(100)
+        node.checkpoint()
+        #expect(try files(of: node).isEmpty)
+    }
+}
+
+private final class DiskCopies: Sendable {
+    private let disks = Mutex<[SimulatedDisk]>([])
+
+    var all: [SimulatedDisk] { disks.withLock { $0 } }
+
+    func add(_ disk: SimulatedDisk) { disks.withLock { $0.append(disk) } }
+}
