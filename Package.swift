@@ -104,7 +104,11 @@ layers["Base"] = [
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
     module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
-    .target(name: "CStepCounter", path: "Tests/Base/CStepCounter"),
+    .target(
+        name: "CStepCounter", path: "Tests/Base/CStepCounter", cSettings: [.unsafeFlags(["-O2"])],
+        linkerSettings: ["allocObject", "retain", "release", "bridgeObjectRetain", "bridgeObjectRelease"].map {
+            .unsafeFlags(["-Xlinker", "--wrap=swift_\($0)"])
+        }),
     tests("EnvironmentTests", ["Environment"]),
 ]
 

@@ -66,7 +66,7 @@ final class AgedNode {
     func add(_ count: Int) throws {
         let numbers = created..<created + count
         created += count
-        let name = { (number: Int) in "leftover-\(number * 7919 % 1_000_003)" }
+        let name = { (number: Int) in "leftover-\(number * 618_034 % 1_000_003)" }
         switch kind {
         case .groups, .exportedGroups, .offsets:
             var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
@@ -80,7 +80,7 @@ final class AgedNode {
             }
             try send(requests, version: 2) { $0.errorCode }
         case .producers:
-            try send(try numbers.map { try Self.produce(as: Int64($0)) }, version: 9) { $0.responses[0].partitionResponses[0].errorCode }
+            try send(try numbers.map { try Self.produce(as: Int64($0) + 1_000_000) }, version: 9) { $0.responses[0].partitionResponses[0].errorCode }
         case .shareGroups:
             let requests = numbers.map { number in
                 AlterShareGroupOffsetsRequest.with {
@@ -92,9 +92,20 @@ final class AgedNode {
         }
     }
 
-    private static func produce(as producer: Int64) throws -> ProduceRequest {
+    /// The node regularly asks the coordinators whether they know of it.
+    func openTransaction() throws {
+        let client = fixture.connect()
+        let initialization = InitProducerIdRequest.with { ($0.transactionalId, $0.transactionTimeoutMs) = ("open", 60_000) }
+        let producer: InitProducerIdResponse = try fixture.ask(initialization, version: 2, on: client)
+        var request = try Self.produce(as: producer.producerId, isTransactional: true)
+        request.transactionalId = "open"
+        try send([request], version: 12) { $0.responses[0].partitionResponses[0].errorCode }
+    }
+
+    private static func produce(as producer: Int64, isTransactional: Bool = false) throws -> ProduceRequest {
         var options = RecordBatchBuilder.Options()
         if producer >= 0 { (options.producerID, options.producerEpoch, options.baseSequence) = (producer, 0, 0) }
+        options.isTransactional = isTransactional
         var builder = RecordBatchBuilder(options)
         try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: 1_700_000_000_000)
         return NodeFixture.produce(try builder.finish())
@@ -175,7 +186,7 @@ final class AgedNode {
     /// Lets the time pass at once, and then gives sliced work the time to end.
     func wait(_ duration: Duration) {
         pass(duration)
-        for _ in 0..<60 { pass(.milliseconds(1)) }
+        for _ in 0..<150 { pass(.milliseconds(1)) }
     }
 
     /// Lets the time pass at once, and runs turns until no core asks for another.
@@ -195,9 +206,9 @@ final class AgedNode {
         guard let longest = longestTurn else { return turn() }
         let lanes = [fixture.environment.journal, fixture.environment.reads, fixture.environment.background]
         for lane in lanes { lane.hold() }
-        step_counter_start()
+        let before = step_count()
         turn()
-        longestTurn = max(longest, step_counter_stop())
+        longestTurn = max(longest, step_count() - before)
         for lane in lanes { lane.release() }
     }
 }

@@ -8,8 +8,8 @@ import Testing
 /// A turn's length is the number of objects that it allocates, retains and releases. The count covers the whole node, so it also finds a
 /// pass that no test knows of.
 @Suite(.serialized) struct GrowthTests {
-    /// Fills the slices of all scans.
-    private static let count = 1100
+    /// Several slices, so that the scans overlap as they do in a large table.
+    private static let count = 2100
 
     private func costs(of kind: Leftover, count: Int) throws -> [(name: String, cost: UInt64)] {
         let node = try AgedNode(kind, count: count)
@@ -32,12 +32,17 @@ import Testing
             }
         }
         costs.append(("the bytes of a checkpoint", UInt64(bytes / 5)))
+        if kind == .transactionalIDs || kind == .producers {
+            try node.openTransaction()
+            measure("with an open transaction") { node.wait(.seconds(10)) }
+        }
+        let known = node.remaining
         measure("of an idle hour") { for _ in 0..<2 { node.wait(.seconds(1900)) } }
         measure("of a failover") {
             node.failOver()
             node.wait(.seconds(10))
         }
-        try #require(node.remaining == count + 100)
+        try #require(node.remaining == known)
         try measure("of a mass expiry") { try node.expireAll() }
         #expect(node.remaining == 0)
         return costs

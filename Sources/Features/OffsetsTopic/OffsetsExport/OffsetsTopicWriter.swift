@@ -1,4 +1,5 @@
 import ClusterMetadata
+import Coordination
 import Environment
 import Gateway
 import KafkaRecords
@@ -43,6 +44,8 @@ final class OffsetsTopicWriter {
         self.context = context
         currentAt = context.environment.clock.now
     }
+
+    deinit { context.environment.freeInBackground(contents) { contents = [:] } }
 
     /// Does nothing while the previous round lasts.
     func beginRound() {
@@ -111,14 +114,25 @@ final class OffsetsTopicWriter {
             case .failure(let error): abandonRound(because: "it cannot be read at offset \(offset): \(error)")
             case .success(let (records, next)):
                 guard next > offset else { return abandonRound(because: "it has no batch at offset \(offset)") }
-                for record in records {
-                    guard let group = OffsetRecords.group(of: record.key) else { continue }
-                    _ = contents[shards.group(for: group), default: ShardContents()].apply(record)
-                }
-                unread = next
-                proceed()
+                remember(records[...], before: next)
             }
         }
+    }
+
+    /// Takes one slice in a turn.
+    private func remember(_ records: ArraySlice<OffsetsTopicRecord>, before next: Int64) {
+        for record in records.prefix(NameCursor.stepsPerTurn) {
+            guard let group = OffsetRecords.group(of: record.key) else { continue }
+            _ = contents[shards.group(for: group), default: ShardContents()].apply(record)
+        }
+        let rest = records.dropFirst(NameCursor.stepsPerTurn)
+        guard rest.isEmpty else {
+            let runtime = context.gateway.runtime
+            _ = runtime.setTimer(at: runtime.now + .milliseconds(1)) { [weak self] in self?.remember(rest, before: next) }
+            return
+        }
+        unread = next
+        proceed()
     }
 
     // MARK: - Copying

@@ -7,7 +7,21 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
     package internal(set) var transactions = SortedNameTable<TransactionImage>()
     /// The ids that have an open transaction or carried-over participants. It follows from ``transactions``, and is not encoded.
     private var activeNames: Set<Name> = []
+    /// Finds an id by its current producer id. It too follows from ``transactions``. The values mean nothing.
+    private var owners = SortedTable<Owner, Bool>()
     package var featureLevel = FeatureLevel.first
+
+    private struct Owner: SortedTableKey {
+        let producerID: Int64
+        /// Nil sorts first.
+        let name: String?
+
+        func compareKey(with other: Owner) -> Int {
+            guard producerID == other.producerID else { return producerID.compareKey(with: other.producerID) }
+            guard let name, let otherName = other.name else { return (name == nil ? 0 : 1) - (other.name == nil ? 0 : 1) }
+            return name.compareKey(with: otherName)
+        }
+    }
 
     package init() {}
 
@@ -16,8 +30,22 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         activeNames.sorted().compactMap { name in transactions[name.text].map { (name.text, $0) } }
     }
 
+    /// The ids that have one of these producer ids now, and all active ones, sorted by name. It does not visit the other ids.
+    func activeOrOwning(_ producerIDs: Set<Int64>) -> [(name: String, value: TransactionImage)] {
+        var names = activeNames
+        for id in producerIDs {
+            var last = Owner(producerID: id, name: nil)
+            while let next = owners.name(after: last), next.producerID == id, let name = next.name {
+                names.insert(Name(name))
+                last = next
+            }
+        }
+        return names.sorted().compactMap { name in transactions[name.text].map { (name.text, $0) } }
+    }
+
     /// Never fails, because a follower cannot reject a committed record. A record that does not fit the state changes nothing.
     package mutating func replay(_ record: TransactionRecord) {
+        let formerID = transactions[record.name]?.producer.id
         switch record.change {
         case .initialized(let producer, let former, let timeout):
             var next = TransactionImage(producer, timeoutMilliseconds: timeout, at: record.at)
@@ -31,15 +59,21 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         case .ended: transactions[record.name]?.end(at: record.at)
         case .allFenced:
             for name in transactions.names {
+                let formerID = transactions[name]?.producer.id
                 transactions[name]?.fenceForGood(at: record.at)
-                index(name)
+                index(name, formerID: formerID)
             }
         }
-        index(record.name)
+        index(record.name, formerID: formerID)
     }
 
-    private mutating func index(_ name: String) {
-        let isActive = transactions[name].map { $0.isOpen || !$0.carried.isEmpty } ?? false
+    private mutating func index(_ name: String, formerID: Int64?) {
+        let transaction = transactions[name]
+        if transaction?.producer.id != formerID {
+            if let formerID { owners[Owner(producerID: formerID, name: name)] = nil }
+            if let id = transaction?.producer.id { owners[Owner(producerID: id, name: name)] = true }
+        }
+        let isActive = transaction.map { $0.isOpen || !$0.carried.isEmpty } ?? false
         if isActive { activeNames.insert(Name(name)) } else { activeNames.remove(Name(name)) }
     }
 
@@ -76,7 +110,7 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         }
         for (name, transaction) in read {
             transactions[name] = transaction
-            index(name)
+            index(name, formerID: nil)
         }
         featureLevel = reader.featureLevel
     }

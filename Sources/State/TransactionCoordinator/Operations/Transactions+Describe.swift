@@ -44,7 +44,7 @@ extension Transactions {
         of asked: Set<Int64>, reply: @escaping Reply<[PendingParticipants]>, _ decision: inout TransactionDecision
     ) {
         var found: [PendingParticipants] = []
-        for (name, transaction) in image.transactions {
+        for (name, transaction) in image.activeOrOwning(asked) {
             // Markers carry the former id if the end of the transaction rotated it.
             let ids = (current: transaction.producer.id, ended: transaction.endedAs?.id ?? transaction.producer.id)
             guard asked.contains(ids.current) || asked.contains(ids.ended) else { continue }

@@ -66,6 +66,9 @@ struct LargeTables: Sendable {
 
     var rowCount: Int { SectionSlot.allCases.reduce(producers.count) { $0 + (section(in: $1)?.rowCount ?? 0) } }
 
+    /// Makes ``rowCount`` exact. It takes time in proportion to the producers.
+    mutating func sweep() { while !producers.isSwept { producers.sweep() } }
+
     private func section(in slot: SectionSlot) -> (any TableSection)? { sections[slot] as? any TableSection }
 
     /// The image without the tables. It keeps the producers that have an open transaction, because its transactions are decoded with them.

@@ -47,7 +47,8 @@ package final class TableFile: Sendable {
     func save(
         _ image: PartitionImage, at position: LogPosition, in environment: any NodeEnvironment
     ) -> (reference: ByteBuffer, rest: PartitionImage) {
-        let tables = LargeTables(of: image)
+        var tables = LargeTables(of: image)
+        tables.sweep()
         let rows = tables.rowCount
         var current = stored.withLock { $0 }
         let former = current?.position
@@ -105,6 +106,8 @@ package final class TableFile: Sendable {
         for name in try disk.list(directory) where name.hasPrefix(Self.prefix) && name != kept {
             try disk.removeIfThere("\(directory)/\(name)")
         }
+        // After a restart, a partition whose tables have become small would not look for the files.
+        try disk.syncDirectory(directory)
         mayHaveObsoleteFiles.store(false, ordering: .relaxed)
     }
 
