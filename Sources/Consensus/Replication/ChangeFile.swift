@@ -41,7 +41,9 @@ package struct ChangeFile: Sendable {
         } else {
             guard try isComplete(on: disk) else { return false }
             let file = try disk.open(path, .readWrite)
-            try bytes.withUnsafeBufferPointer { [length] (raw) throws(DiskError) in try file.write(at: length, [UnsafeRawBufferPointer(raw)]) }
+            try bytes.withUnsafeBufferPointer { [length] (raw) throws(DiskError) in
+                try file.write(at: length, [UnsafeRawBufferPointer(raw)])
+            }
             if try file.size() > end { try file.truncate(to: end) }
             try file.sync()
         }

@@ -71,7 +71,8 @@ final class AgedNode {
         case .groups, .exportedGroups, .offsets:
             var topic = OffsetCommitRequest.OffsetCommitRequestTopic()
             topic.name = NodeFixture.topic
-            topic.partitions = (0..<(kind == .offsets ? Self.offsetsPerGroup : 1)).map { index in .with { $0.partitionIndex = Int32(index) } }
+            topic.partitions = (0..<(kind == .offsets ? Self.offsetsPerGroup : 1)).map { index in .with { $0.partitionIndex = Int32(index) }
+            }
             let requests = numbers.map { number in OffsetCommitRequest.with { ($0.groupId, $0.topics) = (name(number), [topic]) } }
             try send(requests, version: 8) { $0.topics[0].partitions[0].errorCode }
         case .transactionalIDs:
@@ -80,7 +81,9 @@ final class AgedNode {
             }
             try send(requests, version: 2) { $0.errorCode }
         case .producers:
-            try send(try numbers.map { try Self.produce(as: Int64($0) + 1_000_000) }, version: 9) { $0.responses[0].partitionResponses[0].errorCode }
+            try send(try numbers.map { try Self.produce(as: Int64($0) + 1_000_000) }, version: 9) {
+                $0.responses[0].partitionResponses[0].errorCode
+            }
         case .shareGroups:
             let requests = numbers.map { number in
                 AlterShareGroupOffsetsRequest.with {
@@ -129,7 +132,9 @@ final class AgedNode {
     var groups: GroupsImage? { fixture.cores.flatMap(\.gateway.coordinators.all).first?.image }
     var transactions: TransactionsImage? { fixture.cores.flatMap(\.gateway.transactions.all).first?.image }
     var producers: ProducerTable? { partition?.state.committedProducers }
-    var shares: DeliveryTable? { fixture.cores.lazy.compactMap { core in self.partition.flatMap { core.engine.shares(of: $0.group) } }.first?.table }
+    var shares: DeliveryTable? {
+        fixture.cores.lazy.compactMap { core in self.partition.flatMap { core.engine.shares(of: $0.group) } }.first?.table
+    }
 
     /// The leftovers that ``expireAll()`` would change.
     var remaining: Int? {
@@ -144,7 +149,9 @@ final class AgedNode {
     /// Share groups do not expire, but all of them lose their records at once.
     func expireAll() throws {
         if kind == .shareGroups {
-            let topic = DeleteRecordsRequest.DeleteRecordsTopic.with { ($0.name, $0.partitions) = (NodeFixture.topic, [.with { $0.offset = 1 }]) }
+            let topic = DeleteRecordsRequest.DeleteRecordsTopic.with {
+                ($0.name, $0.partitions) = (NodeFixture.topic, [.with { $0.offset = 1 }])
+            }
             try send([DeleteRecordsRequest.with { $0.topics = [topic] }], version: 2) { $0.topics[0].partitions[0].errorCode }
         } else {
             pass(.seconds(8 * 86400))
@@ -156,7 +163,9 @@ final class AgedNode {
 
     /// Every replica loses its leadership, and gets it again.
     func failOver() {
-        let replicas = fixture.cores.flatMap { core in core.replication.groups.filter { $0 != .metadata }.compactMap(core.replication.replica) }
+        let replicas = fixture.cores.flatMap { core in
+            core.replication.groups.filter { $0 != .metadata }.compactMap(core.replication.replica)
+        }
         for replica in replicas { measure { replica.machine.roleChanged(.follower(leader: nil), at: now) } }
         wait(.milliseconds(1))
         for replica in replicas { measure { replica.machine.roleChanged(.leader(term: replica.term), at: now) } }

@@ -18,7 +18,8 @@ struct ProducerTableTests {
         for offset: Int64 in 0..<6000 {
             let id = Int64.random(in: 0..<3000, using: &random)
             let timestamp = Int64.random(in: 0..<100, using: &random)
-            let batch = ProducerState.Batch(firstSequence: 0, lastSequence: 0, firstOffset: offset, lastOffset: offset, timestamp: timestamp)
+            let batch = ProducerState.Batch(
+                firstSequence: 0, lastSequence: 0, firstOffset: offset, lastOffset: offset, timestamp: timestamp)
             swept.note(batch, producer: id, epoch: 0)
             lazy.note(batch, producer: id, epoch: 0)
             if offset % 97 == 0 {

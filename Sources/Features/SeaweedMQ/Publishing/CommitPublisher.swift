@@ -87,7 +87,9 @@ final class CommitPublisher: CoreService {
         image.topics[topic].flatMap { image.mirrors[$0.id] }?.phase.acceptsWrites == false
     }
 
-    private static func collectCommits(in images: [GroupsImage], for targets: [String: String], catalog: any GroupCatalog) -> [PublishedCommit] {
+    private static func collectCommits(in images: [GroupsImage], for targets: [String: String], catalog: any GroupCatalog)
+        -> [PublishedCommit]
+    {
         var commits: [PublishedCommit] = []
         for image in images {
             for (name, group) in image.groups where group.offsets.topics.contains(where: { targets[$0.name] != nil }) {

@@ -151,7 +151,8 @@ extension DeliverySection: TableSection {
     var rowCount: Int { table.count }
 
     func encodeChanges(since old: DeliverySection, into buffer: inout ByteBuffer) {
-        let changes = TableChanges(from: old.table.states.lazy.map { ($0.name, $0.value) }, to: table.states.lazy.map { ($0.name, $0.value) })
+        let changes = TableChanges(
+            from: old.table.states.lazy.map { ($0.name, $0.value) }, to: table.states.lazy.map { ($0.name, $0.value) })
         buffer.writeInteger(UInt32(changes.removed.count))
         for name in changes.removed.flatMap({ [$0.first, $0.last] }) {
             buffer.writeInteger(UInt32(name.utf8.count))

@@ -183,7 +183,8 @@ package final class ShareLeaders: CorePart {
         }
         let holding = leaders(of: group) { $0.dispatcher.hasLocks(of: id) }
         for leader in holding { leader.interruptFetches(of: id) }
-        return !holding.isEmpty || byPartition.contains { $0.key < call.partition && $0.value.leaders[group.text]?.isolator.phase(of: id) != nil }
+        return !holding.isEmpty
+            || byPartition.contains { $0.key < call.partition && $0.value.leaders[group.text]?.isolator.phase(of: id) != nil }
     }
 
     private func leaders(of group: Name, where isWanted: (SharePartitionLeader) -> Bool = { _ in true }) -> [SharePartitionLeader] {
