@@ -104,6 +104,11 @@ layers["Base"] = [
     module("RegularExpressions", ["CPCRE2"]),
     module("PrometheusText", ["Environment"]),
     module("TestTraits", path: "Tests/Base/TestTraits", flags: settingsUnoptimised),
+    .target(
+        name: "CStepCounter", path: "Tests/Base/CStepCounter", cSettings: [.unsafeFlags(["-O2"])],
+        linkerSettings: ["allocObject", "retain", "release", "bridgeObjectRetain", "bridgeObjectRelease"].map {
+            .unsafeFlags(["-Xlinker", "--wrap=swift_\($0)"])
+        }),
     tests("EnvironmentTests", ["Environment"]),
 ]
 
@@ -173,6 +178,7 @@ layers["Broker"] = [
     module("Node", ["AdminHandlers", "FeatureInterfaces", "PeerProtocol", "PrometheusText"], exclude: readme),
     module("NodeFixtures", ["AllFeatures", "SimulatedDisk"], path: "Tests/Broker/NodeFixtures"),
     executable("request-costs", ["NodeFixtures"], path: "Tests/Broker/RequestCosts"),
+    tests("AccumulatedStateTests", ["NodeFixtures", "CStepCounter"]),
     tests("ClusterHealthTests", ["ClusterHealth"]),
     tests("GatewayTests", ["NodeFixtures"], exclude: ["Released/format-1.json"]),
 ]

@@ -32,6 +32,9 @@ public protocol StateMachine: AnyObject {
     /// Called when the checkpoint's work has run. The checkpoint is valid if `outcome.isDurable`.
     func finishCheckpoint(_ mark: SnapshotMark, _ outcome: CheckpointOutcome)
 
+    /// The checkpoint on the disk is damaged, so the next one must not build on it.
+    func noteDamagedCheckpoint()
+
     /// Encodes the current state for a lagging member. This is the snapshot's head: all of the state except stored records.
     ///
     /// The same state must give the same bytes. Other releases read them, so they start with a version.
@@ -103,6 +106,7 @@ extension StateMachine {
     /// A machine without records.
     public func noteSkippedEntry() {}
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
+    public func noteDamagedCheckpoint() {}
     public func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { nil }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { nil }

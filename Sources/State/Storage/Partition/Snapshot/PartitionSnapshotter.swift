@@ -21,10 +21,16 @@ struct PartitionSnapshotter {
             let image = partition.image
             // Just after a start, the node may not know yet that the cluster has reached the level of its pages.
             let level = max(partition.replica.featureLevel, partition.log.hasPageFiles ? .checkpointPages : .first)
-            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
-                Self.ownerState(mark.configuration, image, at: level)
+            if level >= .checkpointPages, partition.tableFile == nil, hasLargeTables {
+                partition.tableFile = TableFile(directory: partition.directory)
             }
-            return Self.steps(of: job)
+            let tables = partition.tableFile
+            let environment = partition.environment
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
+                let (reference, rest) = tables?.save(image, at: mark.position, in: environment) ?? (ByteBuffer(), image)
+                return Self.ownerState(mark.configuration, rest, at: level, after: reference)
+            }
+            return Self.steps(of: job, tables, on: environment.disk)
         } catch {
             if let failure = Self.lastingFailure(error) {
                 return Checkpoint(work: { CheckpointOutcome(isDurable: false, failure: failure) })
@@ -43,11 +49,19 @@ struct PartitionSnapshotter {
         }
     }
 
-    private static func steps(of job: CheckpointJob) -> Checkpoint {
+    private var hasLargeTables: Bool { LargeTables(of: partition.image).rowCount >= LargeTables.rowsMin }
+
+    private static func steps(of job: CheckpointJob, _ tables: TableFile?, on disk: any Disk) -> Checkpoint {
         Checkpoint(step: {
             var job = job
-            guard let result = job.advance() else { return .continues(steps(of: job)) }
-            return .finished(CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result))
+            guard let result = job.advance() else { return .continues(steps(of: job, tables, on: disk)) }
+            var outcome = CheckpointOutcome(isDurable: result.isDurable, failure: result.failure, detail: result)
+            do throws(DiskError) {
+                if result.isDurable { try tables?.removeObsoleteFiles(on: disk) }
+            } catch {
+                outcome.failure = outcome.failure ?? error
+            }
+            return .finished(outcome)
         })
     }
 
@@ -56,8 +70,11 @@ struct PartitionSnapshotter {
         Self.ownerState(configuration, image, at: partition.replica.featureLevel).joined
     }
 
-    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> PagedBytes {
+    private static func ownerState(
+        _ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel, after reference: ByteBuffer = ByteBuffer()
+    ) -> PagedBytes {
         var bytes = PagedBytes()
+        bytes.rest = reference
         configuration.encode(into: &bytes.rest)
         bytes.append(contentsOf: image.encodedInPages(at: level))
         return bytes
@@ -70,7 +87,7 @@ struct PartitionSnapshotter {
 
     /// See ``StateMachine/captureSnapshot()``.
     func captureHead() -> (@Sendable () -> ByteBuffer)? {
-        guard partition.image.features.hasPages else { return nil }
+        guard partition.image.features.hasPages || hasLargeTables else { return nil }
         return { [head, level = headLevel, environment = partition.environment, name = partition.name] in
             do {
                 var whole = head
