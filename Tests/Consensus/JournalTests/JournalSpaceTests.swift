@@ -57,6 +57,44 @@ import Testing
         #expect(opened.journal.statistics.segments == 1)
     }
 
+    /// Appends 20 kB to a group for each index, and releases its earlier entries if `releases` says so.
+    private func append(_ indexes: ClosedRange<UInt64>, to journal: Journal, drain: () -> Void, releases: (UInt64) -> Bool) throws {
+        let payload = String(repeating: "x", count: 20_000)
+        for index in indexes {
+            try journal.submit(
+                batch(index) {
+                    $0.append(group, [JournalTests.entry(index, 1, payload)])
+                    if releases(index) { $0.release(group, through: JournalTests.position(index - 1)) }
+                })
+            drain()
+        }
+    }
+
+    /// A new file costs each byte a third write, for its zeros.
+    @Test func checkpointsThatFreeTheWholeJournalAtOnceNeedNoNewFiles() throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = 200_000
+        limits.uncheckpointedBytesMax = 400_000
+        let opened = try JournalTests.open(SimulatedDisk(seed: 21), limits: limits)
+        try append(1...200, to: opened.journal, drain: { opened.lane.drain() }, releases: { $0.isMultiple(of: 36) })
+        #expect(opened.journal.statistics.segmentsRecycled > 10)
+        #expect(opened.journal.statistics.segmentsRemoved == 0)
+    }
+
+    @Test func aLogAboveAStepIsCopiedOnlyIfItsCheckpointIsLate() throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = 1_000_000
+        limits.uncheckpointedBytesMax = 1_000_000
+        let opened = try JournalTests.open(SimulatedDisk(seed: 22), limits: limits)
+        let long = RaftGroupID(1)
+        try opened.journal.submit(batch(0) { $0.append(long, [JournalTests.entry(1, 1, String(repeating: "x", count: 100_000))]) })
+        try append(1...115, to: opened.journal, drain: { opened.lane.drain() }, releases: { $0 > 1 })
+        #expect(opened.client.takeWanted().joined().contains(long))
+        #expect(opened.journal.statistics.bytesReappended < 1000)
+        try append(116...150, to: opened.journal, drain: { opened.lane.drain() }, releases: { _ in true })
+        #expect(opened.journal.statistics.bytesReappended >= 100_000)
+    }
+
     @Test func anIdleGroupDoesNotPinOldSegments() throws {
         let disk = SimulatedDisk(seed: 15)
         var limits = JournalLimits()

@@ -28,7 +28,7 @@ public struct JournalLimits: Sendable {
     /// file already has its full size. Setting: tuning.
     public var growthBytes = 1 << 20
     /// Recycled segment files kept for reuse. Further ones are deleted. Setting: tuning.
-    public var spareSegmentsMax = 2
+    public var spareSegmentsMax = 4
 
     public init() {}
 }

@@ -42,6 +42,8 @@ extension JournalIndex {
         var result: [Reappend] = []
         var bytes = 0
         let step = min(limits.syncBytesMax, reappendStepBytes(limits: limits))
+        // A longer log is due for a checkpoint, which costs the disk less than a copy. It is copied only if that checkpoint is late.
+        let logBytesMax = min(limits.reappendBytesMax, reappendStepBytes(limits: limits))
         for places in living(in: oldest) {
             if bytes >= step { break }
             if let held = places.hardState, held.segment == oldest.number {
@@ -55,7 +57,7 @@ extension JournalIndex {
             }
             let fits = Int64(bytes) + places.entryBytes <= freeBytes - limits.freeBytesReserve
             let mustMove = offline.contains(places.group) && total > limits.totalBytesWanted && fits
-            if places.entries.first?.segment == oldest.number, places.entryBytes <= limits.reappendBytesMax || mustMove {
+            if places.entries.first?.segment == oldest.number, places.entryBytes <= logBytesMax || mustMove {
                 result.append(.entries(places.group, places.entries))
                 bytes += Int(places.entryBytes)
             }
