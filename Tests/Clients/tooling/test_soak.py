@@ -1,6 +1,10 @@
 """The soak's verdict on growth."""
 
+import pytest
+
 from measurements.soak import GROWTH_MAX, Sample, still_growing
+
+pytestmark = pytest.mark.computes
 
 
 def samples(figure: str, values: list[float]) -> list[Sample]:
