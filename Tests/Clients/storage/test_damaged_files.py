@@ -174,9 +174,9 @@ def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cl
         node.launch()
     assert "Start all nodes" in failure("recover", "--execute")
     old.launch()
-    assert second.says("martlet cluster recover --execute") and old.says("martlet cluster recover --execute")
+    assert all(node.says("has the most complete copy") for node in cluster.nodes)
+    until("all nodes accept the operator", lambda: f"{old.address} runs 0.7.0" in failure("recover"))
     assert "martlet cluster recover --execute" in failure("status").splitlines()[-1]
-    assert f"{old.address} runs 0.7.0" in failure("recover")
     assert "Restart all nodes with this release first" in failure("recover", "--execute")
     old.kill()
     old.program = None

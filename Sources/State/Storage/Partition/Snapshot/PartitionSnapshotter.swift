@@ -106,7 +106,7 @@ struct PartitionSnapshotter {
     func encodeManifest(at mark: SnapshotMark, done: @escaping (ByteBuffer?) -> Void) {
         let encode = partition.log.captureManifest(applied: AppliedPosition(mark.position))
         let image = partition.image
-        guard image.features.hasPages else { return done(encode(ownerState(mark.configuration, image))) }
+        guard image.features.hasPages || hasLargeTables else { return done(encode(ownerState(mark.configuration, image))) }
         let level = partition.replica.featureLevel
         partition.replica.runOnWorker {
             Result { encode(Self.ownerState(mark.configuration, try image.withPagesInMemory(), at: level).joined) }
