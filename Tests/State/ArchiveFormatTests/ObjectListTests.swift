@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct ObjectListTests {
     private func encoded(_ list: ObjectList) -> ByteBuffer {
-        var bytes = PagedBytes()
+        var bytes = CheckpointBytes()
         list.encode(into: &bytes)
         return bytes.joined
     }

@@ -200,7 +200,7 @@ package struct ObjectList: Sendable {
     // MARK: - Encoding
 
     /// Writes the count of pages (4 bytes), the pages, and then the recent objects in the format of a page.
-    package func encode(into bytes: inout PagedBytes) {
+    package func encode(into bytes: inout CheckpointBytes) {
         bytes.rest.writeInteger(UInt32(pages.count))
         // Retention and merging work at the two ends.
         let middle = pages.indices.dropFirst(2).dropLast(2)

@@ -17,7 +17,7 @@ package struct CheckpointJob: Sendable {
     /// Dirty segment files.
     var files: [DirtySegment] = []
     /// The first step calls it.
-    var encodeManifest: (@Sendable () -> PagedBytes)?
+    var encodeManifest: (@Sendable () -> CheckpointBytes)?
     var pageFiles = PageFiles()
     var suspectsPageFiles = false
     /// See ``RecordLogLimits/checkpointPageEntries``; nil if the manifest must be a single file.
@@ -74,8 +74,8 @@ package struct CheckpointJob: Sendable {
                 try writeTemporaryManifest()
                 step = .sync
             case .sync:
-                for file in files { try file.sync() }
                 try pageFiles.sync(pageUse, in: pageDirectory)
+                for file in files { try file.sync() }
                 try writeIndexes()
                 if shortage == nil { try disk.open(temporaryPath, .readWrite).sync() }
                 step = .rename
@@ -95,7 +95,7 @@ package struct CheckpointJob: Sendable {
         }
     }
 
-    private mutating func writePages(of content: PagedBytes) throws(DiskError) {
+    private mutating func writePages(of content: CheckpointBytes) throws(DiskError) {
         if let pageEntries, !content.parts.isEmpty {
             manifest = Manifest.file(withPages: try pageFiles.write(content, tableEntries: pageEntries, &pageUse, in: pageDirectory))
         } else {

@@ -16,14 +16,14 @@ extension Manifest {
     private static let magic: UInt32 = 0x4D4D_414E
     private static let pagedVersion: UInt16 = 3
 
-    func encoded() -> [UInt8] { Self.file(content(after: [], ownerState: PagedBytes(ByteBuffer(bytes: ownerState))).joined) }
+    func encoded() -> [UInt8] { Self.file(content(after: [], ownerState: CheckpointBytes(ByteBuffer(bytes: ownerState))).joined) }
 
     /// The manifest without its checksum.
     /// - Parameters:
     ///   - pages: the log's segments before ``segments``.
     ///   - ownerState: takes the place of the manifest's own.
-    func content(after pages: [SegmentPages.Page], ownerState: PagedBytes) -> PagedBytes {
-        var bytes = PagedBytes()
+    func content(after pages: [SegmentPages.Page], ownerState: CheckpointBytes) -> CheckpointBytes {
+        var bytes = CheckpointBytes()
         bytes.rest.writeMultipleIntegers(Self.magic, UInt16(hasHoles ? 2 : 1), UInt16(0), applied.index, applied.term)
         bytes.rest.writeMultipleIntegers(startOffset, endOffset)
         if hasHoles { bytes.rest.writeInteger(cleanedUpTo) }

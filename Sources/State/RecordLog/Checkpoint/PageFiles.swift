@@ -72,7 +72,7 @@ struct PageFiles: Sendable {
     /// segments.
     /// - Parameter tableEntries: the average length of a table.
     /// - Returns: the encoded items.
-    mutating func write(_ content: PagedBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError)
+    mutating func write(_ content: CheckpointBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError)
         -> ByteBuffer
     {
         var items: [Item] = []

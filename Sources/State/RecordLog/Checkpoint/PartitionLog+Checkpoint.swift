@@ -11,13 +11,13 @@ extension PartitionLog {
     /// - Precondition: no other checkpoint of this log is in progress.
     /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
     package func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
-        try beginCheckpoint(applied: applied, usesPages: false) { PagedBytes(ownerState) }
+        try beginCheckpoint(applied: applied, usesPages: false) { CheckpointBytes(ownerState) }
     }
 
     /// Like ``beginCheckpoint(applied:ownerState:)``, but the job encodes the owner's state, so that a large one does not delay the core.
     /// - Parameter usesPages: whether the cluster has reached `FeatureLevel.checkpointPages`.
     package func beginCheckpoint(
-        applied: AppliedPosition, usesPages: Bool, encodeOwnerState: @escaping @Sendable () -> PagedBytes
+        applied: AppliedPosition, usesPages: Bool, encodeOwnerState: @escaping @Sendable () -> CheckpointBytes
     ) throws(RecordLogError) -> CheckpointJob {
         invariant(!checkpointInFlight, "only one checkpoint of a log may run at a time")
         if !hasDirectory {
@@ -74,7 +74,7 @@ extension PartitionLog {
     }
 
     /// Evicts the pages that have been decoded from ``Opened/ownerState``. Call it before the first checkpoint.
-    package func evictPages(of ownerState: PagedBytes) {
+    package func evictPages(of ownerState: CheckpointBytes) {
         invariant(!checkpointInFlight, "no page may be evicted while a checkpoint runs")
         var state = ownerState
         state.keepInMemory([startOffset])

@@ -83,7 +83,7 @@ extension PartitionLog {
     package func captureManifest(applied: AppliedPosition) -> @Sendable (ByteBuffer) -> ByteBuffer {
         fillSegmentPages()
         return { [recent = recentManifest(applied: applied), pages = segmentPages.pages] ownerState in
-            ByteBuffer(bytes: Manifest.file(recent.content(after: pages, ownerState: PagedBytes(ownerState)).joined))
+            ByteBuffer(bytes: Manifest.file(recent.content(after: pages, ownerState: CheckpointBytes(ownerState)).joined))
         }
     }
 }

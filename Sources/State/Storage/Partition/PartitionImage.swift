@@ -66,14 +66,14 @@ extension PartitionImage {
     /// - Parameter level: the cluster's feature level, which selects the format. A section writes nothing at a level that predates it.
     package func encoded(at level: FeatureLevel) -> ByteBuffer { encodedInPages(at: level).joined }
 
-    func encodedInPages(at level: FeatureLevel) -> PagedBytes {
+    func encodedInPages(at level: FeatureLevel) -> CheckpointBytes {
         let level = formatLevel(inClusterAt: level)
         var buffer = ByteBuffer()
         buffer.writeInteger(Int16(Self.versions.written(at: level)))
         compaction.encode(into: &buffer, at: level)
         producers.encode(into: &buffer, at: level, with: arrivals)
         transactions.encode(into: &buffer, at: level)
-        var bytes = PagedBytes(buffer)
+        var bytes = CheckpointBytes(buffer)
         features.encode(into: &bytes, at: level)
         // ``indexAborted(nextAt:)`` looks at the object of each.
         bytes.keepInMemory(transactions.aborted.lazy.map(\.firstOffset))

@@ -75,8 +75,8 @@ import Testing
         var empty = FeatureSections()
         for type in sections { empty[type.slot] = type.init() }
         for level: FeatureLevel in [.first, .archive, .compactedArchive, .shareGroups, .mirrors, .publishingPositions, .checkpointPages] {
-            var written = PagedBytes()
-            var unused = PagedBytes()
+            var written = CheckpointBytes()
+            var unused = CheckpointBytes()
             empty.encode(into: &written, at: level)
             FeatureSections().encode(into: &unused, at: level)
             #expect(written.joined == unused.joined)

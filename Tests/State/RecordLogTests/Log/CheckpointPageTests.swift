@@ -23,7 +23,9 @@ import Testing
     }
 
     @discardableResult
-    private func checkpoint(_ fixture: LogFixture, usesPages: Bool = true, owner: PagedBytes = PagedBytes()) throws -> CheckpointResult {
+    private func checkpoint(_ fixture: LogFixture, usesPages: Bool = true, owner: CheckpointBytes = CheckpointBytes()) throws
+        -> CheckpointResult
+    {
         let applied = AppliedPosition(index: UInt64(fixture.log.endOffset), term: 0)
         let result = try fixture.log.beginCheckpoint(applied: applied, usesPages: usesPages) { owner }.run()
         fixture.log.finishCheckpoint(result)
@@ -87,7 +89,7 @@ import Testing
 
     @Test func theOwnersPagesComeBackInTheirPlace() throws {
         let fixture = try fixture(segments: 1)
-        var owner = PagedBytes(ByteBuffer(string: "before "))
+        var owner = CheckpointBytes(ByteBuffer(string: "before "))
         for number in 0..<100 { owner.append(CheckpointPage(ByteBuffer(string: "page \(number % 90) "))) }
         owner.rest.writeString("after")
         try checkpoint(fixture, owner: owner)
@@ -129,10 +131,10 @@ import Testing
     }
 
     /// A log whose only page is evicted.
-    private func fixtureWithEvictedPage() throws -> (LogFixture, page: CheckpointPage, owner: PagedBytes, path: String) {
+    private func fixtureWithEvictedPage() throws -> (LogFixture, page: CheckpointPage, owner: CheckpointBytes, path: String) {
         let fixture = try fixture(segments: 1)
         let page = CheckpointPage(ByteBuffer(string: "content"))
-        var owner = PagedBytes()
+        var owner = CheckpointBytes()
         owner.append(page, evictable: 5..<9)
         try checkpoint(fixture, owner: owner)
         try #require(!page.isInMemory)

@@ -108,7 +108,9 @@ final class CleaningRun {
     }
 
     private func checkpoint() throws {
-        let job = try log.beginCheckpoint(applied: AppliedPosition(index: UInt64(entries.count), term: 1), usesPages: true) { PagedBytes() }
+        let job = try log.beginCheckpoint(applied: AppliedPosition(index: UInt64(entries.count), term: 1), usesPages: true) {
+            CheckpointBytes()
+        }
         if random.chance(0.3) { try endCleaning() }
         let result = job.run()
         log.finishCheckpoint(result)

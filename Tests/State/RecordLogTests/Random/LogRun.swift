@@ -188,7 +188,7 @@ final class LogRun {
         let index = UInt64(model.entries.count)
         trace.append("checkpoint \(index)")
         attempted.insert(index)
-        let state = PagedBytes(owner(index))
+        let state = CheckpointBytes(owner(index))
         begun = (try log.beginCheckpoint(applied: AppliedPosition(index: index, term: 7), usesPages: index > 5) { state }, index)
         if random.chance(0.6) { try checkpoint() }
     }

@@ -135,12 +135,12 @@ extension PartitionImage {
 
 extension PartitionArchive {
     package func encode(into buffer: inout ByteBuffer, at level: FeatureLevel) {
-        var bytes = PagedBytes()
+        var bytes = CheckpointBytes()
         encode(intoPages: &bytes, at: level)
         buffer.writeImmutableBuffer(bytes.joined)
     }
 
-    package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) {
+    package func encode(intoPages bytes: inout CheckpointBytes, at level: FeatureLevel) {
         guard level >= FeatureLevel.archive else { return }
         let compacted = level >= FeatureLevel.compactedArchive
         if compacted { bytes.rest.writeInteger(cleanedUpTo) }

@@ -16,7 +16,7 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
     init?(reading bytes: inout ByteBuffer, at level: FeatureLevel)
     func encode(into buffer: inout ByteBuffer, at level: FeatureLevel)
     /// Writes the same bytes as ``encode(into:at:)``. A section with a long list puts the parts that rarely change into pages.
-    func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel)
+    func encode(intoPages bytes: inout CheckpointBytes, at level: FeatureLevel)
     /// Whether the section is better stored in the format of `FeatureLevel.checkpointPages`.
     var hasPages: Bool { get }
     /// A copy that can be encoded without its log. Blocks.
@@ -58,7 +58,7 @@ package protocol FeatureSection: PartitionSection, Hashable, Sendable {
 extension FeatureSection {
     package static var state: ReplicatedState { slot.state }
     package var byteCount: Int { 0 }
-    package func encode(intoPages bytes: inout PagedBytes, at level: FeatureLevel) { encode(into: &bytes.rest, at: level) }
+    package func encode(intoPages bytes: inout CheckpointBytes, at level: FeatureLevel) { encode(into: &bytes.rest, at: level) }
     package var hasPages: Bool { false }
     package func withPagesInMemory() throws -> Self { self }
     package func loadPages(for offsets: ClosedRange<Int64>) throws {}

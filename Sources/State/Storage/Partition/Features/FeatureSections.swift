@@ -69,7 +69,7 @@ struct FeatureSections: Hashable, Sendable {
         }
     }
 
-    func encode(into bytes: inout PagedBytes, at level: FeatureLevel) {
+    func encode(into bytes: inout CheckpointBytes, at level: FeatureLevel) {
         for slot in SectionSlot.allCases {
             if let section = self[slot] {
                 section.encode(intoPages: &bytes, at: level)

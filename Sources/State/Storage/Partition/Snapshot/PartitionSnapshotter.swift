@@ -56,8 +56,8 @@ struct PartitionSnapshotter {
         Self.ownerState(configuration, image, at: partition.replica.featureLevel).joined
     }
 
-    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> PagedBytes {
-        var bytes = PagedBytes()
+    private static func ownerState(_ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel) -> CheckpointBytes {
+        var bytes = CheckpointBytes()
         configuration.encode(into: &bytes.rest)
         bytes.append(contentsOf: image.encodedInPages(at: level))
         return bytes

@@ -2,7 +2,7 @@ import Algorithms
 package import NIOCore
 
 /// A sequence of bytes, of which some are in pages. Building it neither copies nor reads a page.
-package struct PagedBytes: Sendable {
+package struct CheckpointBytes: Sendable {
     struct Part: Sendable {
         /// The bytes between the previous page and this one.
         var before: ByteBuffer
@@ -25,7 +25,7 @@ package struct PagedBytes: Sendable {
         rest = ByteBuffer()
     }
 
-    package mutating func append(contentsOf other: PagedBytes) {
+    package mutating func append(contentsOf other: CheckpointBytes) {
         for part in other.parts {
             if part.before.readableBytes > 0 { rest.writeImmutableBuffer(part.before) }
             append(part.page, evictable: part.evictable)
