@@ -184,6 +184,9 @@ public final class Replica {
     /// Requests a turn of the core. Call it when the state machine has a new deadline.
     public func wakeCore() { core.environment.cores.wake(core: core.index) }
 
+    /// Requests a checkpoint, even if nothing new is applied. It begins in a later turn, so replay may call this.
+    public func requestCheckpoint() { core.inbox.post { [group] in $0.checkpoint([group], always: true) } }
+
     /// Confirms that this node still leads. `done` gets true once a quorum has confirmed that after this call, or false if leadership was
     /// lost. It does not wait for committed entries to be applied. A group with one voter needs no round trip.
     public func confirmLeadership(_ done: @escaping (Bool) -> Void) {

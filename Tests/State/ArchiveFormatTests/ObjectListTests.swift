@@ -60,6 +60,11 @@ import Testing
         #expect(ObjectList(reading: &bytes) == list && bytes.readableBytes == 0)
     }
 
+    @Test func aTimeWithinAPageIsInterpolated() {
+        let objects = (0..<Int64(9)).map { ArchivedSegment(baseOffset: $0, endOffset: $0 + 1, size: 1, maxTimestamp: 100 * $0, epoch: 0) }
+        #expect([4, 6, 8].map(ObjectList(objects, pageObjects: 4).estimatedTime(at:)) == [300, 500, nil])
+    }
+
     /// Full objects of a partition that gets 2.5 MB/s.
     @Test func anOldObjectTakesAtMostTenBytes() {
         var random = SeededRandom(seed: 1)

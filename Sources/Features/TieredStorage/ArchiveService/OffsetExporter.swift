@@ -303,7 +303,12 @@ final class OffsetExporter: CoreService {
 
     /// Looks for the files that an index names, and whose groups have no offsets. The next round deletes them.
     private func sweep() {
-        let due = context.gateway.coordinators.all.filter { $0.isLeading && shards[$0.group]?.needsSweep == true }
+        // A recovery raises a shard's term to the time of day. The files may then be all that is left of the groups that it has lost.
+        let keptSince = context.environment.clock.expiryTime.milliseconds - context.limits.archive.keepInherited.milliseconds
+        let recovered = Term(afterLossAt: WallTime(milliseconds: max(0, keptSince)))
+        let due = context.gateway.coordinators.all.filter {
+            $0.isLeading && shards[$0.group]?.needsSweep == true && $0.replica.term < recovered
+        }
         guard let ownerEpoch, let index, mayWrite, !due.isEmpty else { return watch.noteSuccess(of: Self.sweepSubject) }
         let images = due.map { (id: $0.group, groups: $0.image.groups) }
         let terms = due.map { (id: $0.group, term: $0.replica.term) }

@@ -9,6 +9,8 @@ package final class ArchivedLog: LogArchive {
     /// nil if the node has no archive.
     let store: OwnedArchive?
     private let cold: ColdSegments
+    /// The partitions whose pages are being rebuilt.
+    private var restoring: Set<RaftGroupID> = []
 
     package init(store: OwnedArchive?, _ limits: Limits, cacheSpace: SharedLimit) {
         self.store = store
@@ -28,14 +30,38 @@ package final class ArchivedLog: LogArchive {
 
     package func report(of partition: Partition) -> (any Sendable)? { partition.archiveReport }
 
+    /// The partition's manifest in the store has the same objects, unless they have just changed. A page's id proves that.
+    package func restoreLostPages(of partition: PartitionState) {
+        guard let store = partition.environment.archive, restoring.insert(partition.group).inserted else { return }
+        let objects = partition.archive.segments
+        let place = partition.settings.place
+        partition.replica.runOnWorker(on: partition.environment.retrievalLane) {
+            Result {
+                try objects.restoreLostPages {
+                    try PartitionManifest.read(place, ownerEpoch: ArchiveOwner.read(in: store)?.epoch ?? 0, in: store)?.segments ?? []
+                }
+            }
+        } done: { [self] (result: Result<Int, any Error>) in
+            restoring.remove(partition.group)
+            switch result {
+            case .success(let count):
+                guard count > 0, !partition.isRemoved else { return }
+                partition.environment.log(.warning, "\(partition.name): rebuilt \(count) lost pages of its manifest from the archive")
+                partition.replica.requestCheckpoint()
+            case .failure(let error): partition.environment.log(.warning, "\(partition.name): cannot rebuild lost pages yet: \(error)")
+            }
+        }
+    }
+
     // MARK: - Reading
 
     package func prepare(_ request: ReadRequest, of partition: PartitionState, done: @escaping (ArchiveRead) -> Void) {
         let objects = partition.archive.segments
         guard objects.needsRead(for: request.offset) else { return prepareCopy(request, of: partition, done: done) }
-        // The list remembers the page, so that the core need not wait for the disk.
+        // The download and the read-ahead look at this page and the next, and the core must not wait for the disk.
+        let end = objects.page(holding: request.offset)?.endOffset ?? request.offset
         partition.replica.runOnWorker { [offset = request.offset] in
-            Result { _ = try objects.object(holding: offset) }
+            Result { try objects.load(offset...end) }
         } done: { [self] result in
             guard !partition.isRemoved, partition.archivedOffsets?.contains(request.offset) == true else { return done(.outdated) }
             guard partition.lookUp({ _ in try result.get() }) != nil else { return done(.failed(.unreadableList)) }
@@ -94,7 +120,7 @@ package final class ArchivedLog: LogArchive {
     package func approximateTime(at offset: Int64, of partition: PartitionState) -> Int64? {
         // One call of the metrics asks for many offsets, so it reads no file.
         let objects = partition.archive.segments
-        guard !objects.needsRead(for: offset) else { return objects.page(holding: offset)?.maxTimestamp }
+        guard !objects.needsRead(for: offset) else { return objects.estimatedTime(at: offset) }
         return partition.lookUp { try $0.segment(holding: offset)?.maxTimestamp }.flatMap(\.self)
     }
 

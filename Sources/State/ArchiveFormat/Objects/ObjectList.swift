@@ -53,6 +53,16 @@ package struct ObjectList: Sendable {
 
     package func page(holding offset: Int64) -> ObjectPage? { pages[pageNumber(for: offset)...].first }
 
+    /// Interpolates between the largest timestamps of an offset's page and of the one before. It reads no file.
+    package func estimatedTime(at offset: Int64) -> Int64? {
+        guard let page = page(holding: offset) else { return nil }
+        guard let before = pages(upTo: offset).last?.maxTimestamp, before >= 0, before < page.maxTimestamp else { return page.maxTimestamp }
+        let part = Double(max(0, offset - page.baseOffset)) / Double(page.endOffset - page.baseOffset)
+        return Int64(exactly: (Double(page.maxTimestamp - before) * part).rounded(.down)).map {
+            before + min($0, page.maxTimestamp - before)
+        }
+    }
+
     /// Whether ``object(holding:)`` would read a file.
     package func needsRead(for offset: Int64) -> Bool {
         page(holding: offset).map { !$0.stored.isInMemory && lastUnpacked?[$0] == nil } ?? false
@@ -137,6 +147,24 @@ package struct ObjectList: Sendable {
     package func load(_ offsets: ClosedRange<Int64>) throws {
         let first = pageNumber(for: offsets.lowerBound)
         for page in pages[first...].prefix(pageNumber(for: offsets.upperBound) - first + 1) { try page.stored.load() }
+    }
+
+    /// Rebuilds the pages whose files are lost. Blocks.
+    /// - Parameter source: returns objects that may include theirs. It is called only if a page is lost.
+    /// - Returns: how many pages it has rebuilt.
+    package func restoreLostPages(from source: () throws -> [ArchivedSegment]) throws -> Int {
+        let lost = try pages.filter { page in
+            do throws(UnreadablePage) {
+                _ = try page.stored.read()
+                return false
+            } catch {
+                if error.isShortage { throw error }
+                return true
+            }
+        }
+        guard !lost.isEmpty else { return 0 }
+        let objects = try source()
+        return lost.count { $0.stored.restore(ObjectPage.pack(objects.after($0.baseOffset).prefix($0.count))) }
     }
 
     /// A copy whose pages are all in memory, and stay there. Blocks.

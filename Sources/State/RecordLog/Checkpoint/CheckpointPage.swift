@@ -73,6 +73,14 @@ package final class CheckpointPage: Sendable {
         state.withLock { $0.bytes = bytes }
     }
 
+    /// Puts the bytes of a lost page back into memory, from where a checkpoint writes its files again.
+    /// - Returns: false if they are not this page's.
+    package func restore(_ bytes: ByteBuffer) -> Bool {
+        guard ID(of: bytes) == id else { return false }
+        state.withLock { $0.bytes = bytes }
+        return true
+    }
+
     func evict(to home: PageDirectory) { state.withLock { $0 = State(bytes: nil, home: home) } }
 }
 

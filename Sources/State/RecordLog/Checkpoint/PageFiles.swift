@@ -178,7 +178,8 @@ struct PageFiles: Sendable {
             }
             evicted[id] = nil
             states[id] = .leftover
-            for path in directory.paths(of: id) { try directory.disk.removeIfThere(path) }
+            // A replacement that has failed leaves its temporary file.
+            for path in directory.paths(of: id).flatMap({ [$0, $0 + ".tmp"] }) { try directory.disk.removeIfThere(path) }
             states[id] = nil
         }
     }

@@ -176,6 +176,9 @@ extension Partition: StateMachine {
             return invariant(!outcome.isDurable, "only a checkpoint that could not start may lack the log's result")
         }
         state.log.finishCheckpoint(result)
+        if !outcome.isDurable, outcome.failure?.isShortage == false, state.image.features.hasPages, !state.isRemoved {
+            state.logArchive?.restoreLostPages(of: state)
+        }
         EntryPlacer(partition: state).trim()
         compactionAgreement.proposeCleanedOffset()
         // An idle partition keeps no file open.

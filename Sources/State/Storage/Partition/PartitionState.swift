@@ -182,17 +182,19 @@ package final class PartitionState {
             for range in offsets { try section.loadPages(for: range) }
             return true
         } catch {
+            noteUnreadablePage(error)
             if (error as? UnreadablePage)?.isShortage != true { replica.halt(at: entry.index, because: "\(error)", isCausedByEntry: false) }
             return false
         }
     }
 
-    /// The next checkpoint verifies the pages. If one is lost, the replica goes offline until a restart replaces its manifest.
+    /// Has a checkpoint verify the pages. If one is lost, ``LogArchive/restoreLostPages(of:)`` follows.
     package func noteUnreadablePage(_ error: any Error) {
         // A shortage of descriptors has its own problem.
-        guard (error as? UnreadablePage)?.isShortage != true, !log.suspectsPageFiles else { return }
+        guard (error as? UnreadablePage)?.isShortage != true, !log.suspectsPageFiles, !isRemoved else { return }
         environment.log(.error, "\(name): \(error)")
         log.noteManifestLost()
+        replica.requestCheckpoint()
     }
 
     // MARK: - Offsets

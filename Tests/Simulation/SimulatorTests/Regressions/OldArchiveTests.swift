@@ -5,6 +5,7 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
+import Raft
 import Replication
 import SimulatedDisk
 import Storage
@@ -45,7 +46,8 @@ import TieredStorage
 
         cluster.kill(1)
         cluster.start(1)
-        try #require(cluster.replica(on: 1)?.inspector.isOpenedFromPages != false)
+        _ = try cluster.longestTurn { cluster.replica(on: 1) != nil }
+        try #require(cluster.replica(on: 1)?.inspector.isOpenedFromPages == true)
         // This includes the new leader's listing, its audit and its search for small objects.
         let audited = cluster.world.queue.now + 65_000_000_000
         try measure { cluster.world.queue.now > audited }
@@ -76,6 +78,50 @@ import TieredStorage
         let large = try cost(objects: 480)
         #expect(zip(small.longestTurns, large.longestTurns).allSatisfy { 2 * $1 <= 3 * max($0, 4) }, "\(small), \(large)")
         #expect(2 * large.checkpointBytes <= 3 * small.checkpointBytes, "\(small), \(large)")
+    }
+
+    @Test func theOnlyReplicaRebuildsLostPagesFromTheArchive() throws {
+        let cluster = try ScriptedCluster.archiving()
+        try cluster.createPartition(on: [1])
+        try cluster.appendRecords(20)
+        try cluster.awaitManifest(end: 20)
+        try cluster.dropLocalCopies()
+        _ = try cluster.checkpoint()
+        let (disk, directory) = (cluster.world.nodes[0].disk, "partitions/\(cluster.partition)")
+        let pages = try disk.list(directory).filter { $0.contains(".page") }
+        for name in pages { try disk.remove("\(directory)/\(name)") }
+        try #require(cluster.replica(on: 1)?.inspector.replicatedState == nil)
+        let read: Result<ReadOutcome, StorageError> = try cluster.perform(on: 1) { core, done in
+            core.engine.read(ReadRequest(offset: 8, bytesMax: 1, atLeastOneBatch: true), from: cluster.partition, done: done)
+        }
+        #expect(throws: StorageError.self) { try read.get() }
+        try cluster.run(for: .seconds(5))
+        #expect(try disk.list(directory).filter { $0.contains(".page") } == pages && cluster.node(1)?.problems.all.isEmpty == true)
+        try cluster.restart()
+        #expect(try cluster.replica(on: 1)?.state.archive.segments.objects().count == 20)
+    }
+
+    @Test func theFilesOfTheGroupsThatARecoveryHasLostAreKept() throws {
+        let cluster = try ScriptedCluster.archiving {
+            ($0.delayMax, $0.keepInherited, $0.auditInterval) = (.seconds(1), .seconds(120), .seconds(5))
+        }
+        try cluster.createPartition(on: [1])
+        try cluster.commitOffset(of: "live")
+        let term = Term(afterLossAt: try #require(cluster.node(1)).environment.clock.wallTime)
+        let _: Void = try cluster.perform(on: 1) { core, done in
+            done(_ = core.replication.replica(RaftGroupID(1))?.renewLeadership(after: term))
+        }
+        try cluster.run(until: "the shard has the term of a recovery") {
+            cluster.core(1)?.replication.replica(RaftGroupID(1))?.term ?? .zero > term
+        }
+        try cluster.run(for: .seconds(5))
+        let lost = "groups/lost.json"
+        cluster.bucket.replace(lost, .init(string: "{}"))
+        _ = try OffsetFileIndex(shard: 1, ownerEpoch: 1).add([lost], checking: nil, at: WallTime(milliseconds: 0), in: cluster.bucket)
+        try cluster.run(for: .seconds(30))
+        #expect(cluster.bucket.objects[lost] != nil)
+        try cluster.run(for: .seconds(400))
+        #expect(cluster.bucket.list("groups/", after: nil) == ["groups/live.json"])
     }
 
     /// Node 3 gets a snapshot from evicted pages, and later loses both files of all its own.

@@ -12,6 +12,8 @@ package protocol LogArchive: AnyObject {
     func isUsed(by partition: PartitionState) -> Bool
     func leadershipBegan(in partition: Partition)
     func settingsChanged(in partition: Partition)
+    /// A checkpoint has failed. If it lacks pages of the archive's section, they may be rebuilt.
+    func restoreLostPages(of partition: PartitionState)
     /// For ``PartitionReport/archive``.
     func report(of partition: Partition) -> (any Sendable)?
 
@@ -31,7 +33,7 @@ package protocol LogArchive: AnyObject {
     func findRecord(atOrAfter timestamp: Int64, of partition: PartitionState, done: @escaping RecordCompletion)
     /// The partition's first record with the largest timestamp, given that of the local log.
     func findNewestRecord(besides local: FoundRecord?, of partition: PartitionState, done: @escaping RecordCompletion)
-    /// An upper bound for the timestamp of a record, which needs no download.
+    /// An estimate of the timestamp of a record, which needs no download.
     func approximateTime(at offset: Int64, of partition: PartitionState) -> Int64?
 
     // MARK: - Retention
