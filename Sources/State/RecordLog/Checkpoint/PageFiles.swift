@@ -72,7 +72,7 @@ struct PageFiles: Sendable {
     /// segments.
     /// - Parameter tableEntries: the average length of a table.
     /// - Returns: the encoded items.
-    mutating func write(_ content: PagedBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError)
+    mutating func write(_ content: CheckpointBytes, tableEntries: Int, _ use: inout Use, in directory: PageDirectory) throws(DiskError)
         -> ByteBuffer
     {
         var items: [Item] = []
@@ -178,7 +178,8 @@ struct PageFiles: Sendable {
             }
             evicted[id] = nil
             states[id] = .leftover
-            for path in directory.paths(of: id) { try directory.disk.removeIfThere(path) }
+            // A replacement that has failed leaves its temporary file.
+            for path in directory.paths(of: id).flatMap({ [$0, $0 + ".tmp"] }) { try directory.disk.removeIfThere(path) }
             states[id] = nil
         }
     }

@@ -72,8 +72,8 @@ struct PartitionSnapshotter {
 
     private static func ownerState(
         _ configuration: Configuration, _ image: PartitionImage, at level: FeatureLevel, after reference: ByteBuffer = ByteBuffer()
-    ) -> PagedBytes {
-        var bytes = PagedBytes()
+    ) -> CheckpointBytes {
+        var bytes = CheckpointBytes()
         bytes.rest = reference
         configuration.encode(into: &bytes.rest)
         bytes.append(contentsOf: image.encodedInPages(at: level))
