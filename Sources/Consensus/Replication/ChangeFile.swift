@@ -41,8 +41,14 @@ package struct ChangeFile: Sendable {
         } else {
             guard try isComplete(on: disk) else { return false }
             let file = try disk.open(path, .readWrite)
-            try bytes.withUnsafeBufferPointer { [length] (raw) throws(DiskError) in
-                try file.write(at: length, [UnsafeRawBufferPointer(raw)])
+            do throws(DiskError) {
+                try bytes.withUnsafeBufferPointer { [length] (raw) throws(DiskError) in
+                    try file.write(at: length, [UnsafeRawBufferPointer(raw)])
+                }
+            } catch {
+                // On a full disk, a part of the frame must not keep the space.
+                try file.truncate(to: length)
+                throw error
             }
             if try file.size() > end { try file.truncate(to: end) }
             try file.sync()

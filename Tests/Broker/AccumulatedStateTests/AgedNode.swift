@@ -168,8 +168,11 @@ final class AgedNode {
         }
         for replica in replicas { measure { replica.machine.roleChanged(.follower(leader: nil), at: now) } }
         wait(.milliseconds(1))
-        for replica in replicas { measure { replica.machine.roleChanged(.leader(term: replica.term), at: now) } }
-        wait(.milliseconds(1))
+        // One after the other. Otherwise their slices would share turns only in a large table, where they last longer.
+        for replica in replicas {
+            measure { replica.machine.roleChanged(.leader(term: replica.term), at: now) }
+            wait(.milliseconds(1))
+        }
     }
 
     /// - Returns: the bytes that the checkpoints write.

@@ -3,6 +3,7 @@ import Environment
 import Gateway
 import GroupCoordinator
 import KafkaProtocol
+import NIOCore
 import Node
 import NodeFixtures
 import Raft
@@ -79,6 +80,22 @@ struct CheckpointChangesTests {
                 let isSameInPartition = restarted.cores.flatMap(\.engine.all).first?.state.committedProducers == producers
                 #expect(isSame && isSameInPartition)
             }
+        }
+    }
+
+    @Test func anAppendThatIsTornAtAnyByteLeavesTheEarlierFrames() throws {
+        let (first, second) = (ByteBuffer(string: "first"), ByteBuffer(string: "second"))
+        for length: Int64 in 13..<27 {
+            let disk = SimulatedDisk(seed: 1)
+            var file = ChangeFile(path: "changes")
+            for frame in [first, second] { _ = try file.append(frame, on: disk) }
+            try disk.open(file.path, .readWrite).truncate(to: length)
+            // What a crash has not written may also read as zeros.
+            if length % 2 == 1 { try disk.open(file.path, .readWrite).truncate(to: 100) }
+            let left = try file.read(from: disk)
+            _ = try file.append(first, on: disk)
+            let continued = try file.read(from: disk)
+            #expect(left == [first] && continued == [first, first])
         }
     }
 

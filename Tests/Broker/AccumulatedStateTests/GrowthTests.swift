@@ -26,7 +26,8 @@ import Testing
         var bytes = 0
         try measure("with requests, checkpoints and scrapes") {
             for _ in 0..<5 {
-                try node.add(20)
+                // After a scrape, each request copies one chunk of the table. Only the other kinds' requests cost more than that.
+                for batch in kind == .transactionalIDs ? Array(repeating: 1, count: 20) : [20] { try node.add(batch) }
                 node.fixture.node.report { _ in }
                 bytes += node.checkpoint()
             }

@@ -216,6 +216,12 @@ package final class ShareLeaders: CorePart {
         }
     }
 
+    /// Unless it is set, the limit is lower while each checkpoint writes all groups.
+    var partitionGroupsMax: Int {
+        let isDefault = limits.partitionGroupsMax == ShareLimits().partitionGroupsMax
+        return isDefault && cluster.metadata.featureLevel < .checkpointPages ? 10_000 : limits.partitionGroupsMax
+    }
+
     private static let groupsLimit = StoredLimit(
         "partition_share_groups", counts: "share groups", effect: "assigns the partition to no further share group",
         remedy: "delete unused share groups, or raise `limits.shares.partition-groups-max`")
@@ -226,7 +232,7 @@ package final class ShareLeaders: CorePart {
         let memory = budget.usage(withCrowdOf: fullest.count)
         guard let partition = fullest.first(where: { _ in true })?.value.partition else { return [memory] }
         let name = "partition \(partition.topic)-\(partition.index)"
-        return [memory, Self.groupsLimit.usage(fullest.count, of: limits.partitionGroupsMax, in: name)]
+        return [memory, Self.groupsLimit.usage(fullest.count, of: partitionGroupsMax, in: name)]
     }
 
     /// nil unless this core leads all the partitions.

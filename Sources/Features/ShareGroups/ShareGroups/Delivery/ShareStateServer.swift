@@ -103,7 +103,7 @@ package struct ShareStateServer {
         _ done: @escaping (Outcome) -> Void
     ) {
         let group = Name(request.group)
-        let isAtLimit = shares.table.count >= host.limits.partitionGroupsMax
+        let isAtLimit = shares.table.count >= host.partitionGroupsMax
         if action != .delete, shares.table[group] == nil, isAtLimit || !host.budget.admitsGroup(beside: shares.table.count) {
             let limit = isAtLimit ? "limits.shares.partition-groups-max" : ShareBudget.setting
             host.rejections.note(
