@@ -132,7 +132,7 @@ struct OffsetRecordsTests {
             appended += contents.apply(
                 GroupChanges(shard: RaftGroupID(1), token: 1, beginsListing: count == 0, hasMore: feed.hasMore, records: records))
             count += 1
-        } while feed.hasMore && count < responsesMax
+        } while (feed.hasMore || contents.isSweeping) && count < responsesMax
         return appended
     }
 

@@ -52,8 +52,9 @@ struct ShardContents {
             sweep = .awaitsList
         }
         let records = changes.records.filter { apply($0) }
+        let tombstones = takeTombstones()
         if case .awaitsList = sweep, !changes.hasMore { sweep = .running(after: nil) }
-        return records + takeTombstones()
+        return records + tombstones
     }
 
     /// Searches one slice. The order of the keys puts a group's tombstone after those of its offsets, as in Kafka.
