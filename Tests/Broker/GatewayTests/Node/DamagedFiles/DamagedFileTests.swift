@@ -32,6 +32,8 @@ private struct Row {
     var faults = Set(FileFault.allCases)
     /// A bad block may become readable again, so even a node with peers waits for the operator.
     var readErrorNeedsConsent = false
+    /// Only a cluster with much state has this file.
+    var isAged = false
 
     func matches(_ path: String) -> Bool { suffix.map { path.hasPrefix(prefix) && path.hasSuffix($0) } ?? (path == prefix) }
 }
@@ -100,11 +102,15 @@ private let table: [Row] = [
         name: "the metadata's directory", prefix: "metadata", alone: [.restoreBackup], onAll: [.restoreBackup], loses: late,
         faults: ofNames),
     Row(name: "a group shard", prefix: "coordinators/1/checkpoint", alone: [.acceptLoss], onAll: [.recover], losesCommittedOffset: true),
+    Row(
+        name: "the changes of a shard", prefix: "coordinators/1/changes", alone: [.acceptLoss], onAll: [.recover],
+        losesCommittedOffset: true, isAged: true),
     Row(name: "a transaction shard", prefix: "coordinators/2814", suffix: "/checkpoint", alone: [.acceptLoss], onAll: [.recover]),
     Row(name: "all shards", prefix: "coordinators", alone: [.acceptLoss], onAll: [.recover], losesCommittedOffset: true, faults: ofNames),
     Row(name: "a shard's directory", prefix: "coordinators/1", faults: [.unreadable, .unwritable]),
 
     Row(name: "a manifest", prefix: partition + "/manifest", alone: [.acceptLoss], onAll: [.acceptLoss]),
+    Row(name: "a table file", prefix: partition + "/tables-", suffix: "", alone: [.acceptLoss], onAll: [.acceptLoss], isAged: true),
     Row(name: "a page of a manifest", prefix: partition, suffix: ".page"),
     Row(name: "the copy of a page", prefix: partition, suffix: ".page.copy"),
     Row(name: "a segment", prefix: partition, suffix: ".log", text: "first", alone: [.restoreFile], onAll: [.restoreFile]),
@@ -258,7 +264,7 @@ private final class Trial {
 
     /// - Parameter row: nil if nothing may be lost.
     func expectData(after row: Row?, _ cell: Comment) throws {
-        let all = early + late + written
+        let all = (disks.isAged ? SmallCluster.aged : []) + early + late + written
         let mayLack = row?.loses ?? []
         let logs = try cluster.ids.map { try cluster.consume(on: $0).filter { !unacknowledged.contains($0) } }
         let expected = all.filter { logs[0].contains($0) || !mayLack.contains($0) }
@@ -269,19 +275,21 @@ private final class Trial {
 }
 
 @Suite struct DamagedFileTests {
-    @Test(arguments: [1, 3] as [Int32]) func theTableHasEveryKindOfFile(nodes: Int32) throws {
-        let disk = try #require(try SmallCluster.prepare(nodes: nodes).latest[1])
+    @Test(arguments: [1, 3] as [Int32], [false, true]) func theTableHasEveryKindOfFile(nodes: Int32, isAged: Bool) throws {
+        let disk = try #require(try SmallCluster.prepare(nodes: nodes, isAged: isAged).latest[1])
         let unlisted = try disk.paths().filter { found in found.isFile && !table.contains { $0.matches(found.path) } }
         #expect(unlisted.map(\.path) == [])
     }
 
     @Test(.slow, arguments: DamageScope.allCases, FileFault.allCases)
     func theClusterRepairsADamagedFileOrNamesARemedyThatWorks(scope: DamageScope, fault: FileFault) throws {
-        let disks = try SmallCluster.prepare(nodes: scope == .singleNode ? 1 : 3)
+        let nodes: Int32 = scope == .singleNode ? 1 : 3
+        let young = try SmallCluster.prepare(nodes: nodes)
+        let aged = try SmallCluster.prepare(nodes: nodes, isAged: true)
         // A node without peers keeps no history.
         for row in table where row.faults.contains(fault) && !(scope == .singleNode && row.prefix.hasPrefix("history")) {
             let cell: Comment = "\(row.name), \(fault), \(scope)"
-            let trial = Trial(disks)
+            let trial = Trial(row.isAged ? aged : young)
             #expect(throws: Never.self, cell) {
                 for id in scope == .allThree ? [1, 2, 3] : [1] as [Int32] { try trial.damage(row, with: fault, on: id) }
                 try trial.run()

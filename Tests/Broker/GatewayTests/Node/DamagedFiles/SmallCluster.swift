@@ -22,12 +22,15 @@ final class SmallCluster {
         let backup: [Int32: SimulatedDisk]
         let latest: [Int32: SimulatedDisk]
         let now: Instant
+        let isAged: Bool
     }
 
     /// A checkpoint covers these records.
     static let early = ["first", "second", "third"]
     /// Only the journal has made these durable, each in a block of its own. The large one has bypassed it.
     static let late = ["in the journal", "also in the journal", String(repeating: "large ", count: 400), "the latest"]
+    /// The first records of an aged cluster, each from a producer of its own.
+    static let aged = [String](repeating: "aged", count: LargeTables.rowsMin)
     static let committedOffset: Int64 = 2
     static let partition = RaftGroupID.firstPartition
     static let directory = "partitions/\(partition)"
@@ -60,7 +63,8 @@ final class SmallCluster {
         fixture.hasPeers = ids.count > 1
     }
 
-    static func prepare(nodes: Int32) throws -> Disks {
+    /// - Parameter isAged: whether the cluster has so much state that its checkpoints write only what has changed.
+    static func prepare(nodes: Int32, isAged: Bool = false) throws -> Disks {
         let cluster = SmallCluster(Dictionary(uniqueKeysWithValues: (1...nodes).map { ($0, SimulatedDisk(seed: UInt64($0))) }), at: .origin)
         for id in cluster.ids {
             let disk = try cluster.disk(of: id)
@@ -72,6 +76,7 @@ final class SmallCluster {
         try cluster.startAll()
         try cluster.fixture.advance(by: .seconds(5))
         try cluster.createTopic("t", on: cluster.ids)
+        if isAged { try cluster.age() }
         for (number, value) in early.enumerated() {
             try cluster.write(value)
             try cluster.writeAborted(by: Int64(number))
@@ -101,7 +106,14 @@ final class SmallCluster {
                 try disk.replace("\(folder)/\(name)", with: segment)
             }
         }
-        return Disks(backup: backup, latest: latest, now: cluster.fixture.now)
+        return Disks(backup: backup, latest: latest, now: cluster.fixture.now, isAged: isAged)
+    }
+
+    private func age() throws {
+        for (number, value) in Self.aged.enumerated() { try write(value, by: Int64(1000 + number), transaction: nil) }
+        for number in 0..<10 { try commit(0, group: String(repeating: "\(number)", count: 4000)) }
+        try fixture.advance(by: .seconds(1))
+        checkpoint()
     }
 
     // MARK: - Nodes
@@ -191,23 +203,23 @@ final class SmallCluster {
 
     func group(of topic: String) -> RaftGroupID? { fixture.members[1]?.node.gateway.metadata.current.topics[topic]?.partitions[0].group }
 
-    /// - Parameter transaction: the number of the producer's transaction, which has only this batch.
+    /// - Parameter transaction: the number of the producer's transaction, which has only this batch. Nil for an idempotent producer.
     /// - Returns: whether the record was acknowledged in time.
     func tryWrite(
-        _ value: String, by producer: Int64? = nil, transaction: UInt64 = 1, to group: RaftGroupID = SmallCluster.partition,
+        _ value: String, by producer: Int64? = nil, transaction: UInt64? = 1, to group: RaftGroupID = SmallCluster.partition,
         within time: Duration = .seconds(2)
     ) throws -> Bool {
         var options = RecordBatchBuilder.Options()
         if let producer {
-            (options.producerID, options.producerEpoch, options.isTransactional) = (producer, 0, true)
-            options.baseSequence = Int32(transaction - 1)
+            (options.producerID, options.producerEpoch, options.isTransactional) = (producer, 0, transaction != nil)
+            options.baseSequence = Int32((transaction ?? 1) - 1)
         }
         var builder = RecordBatchBuilder(options)
         try builder.append(key: nil, value: ByteBuffer(string: value), timestamp: -1)
         var batch = AppendBatch(
             bytes: try builder.finish(), recordCount: 1, maxTimestamp: -1, producerID: options.producerID,
             producerEpoch: options.producerEpoch, baseSequence: options.baseSequence)
-        if producer != nil { (batch.isTransactional, batch.transaction) = (true, transaction) }
+        if producer != nil, let transaction { (batch.isTransactional, batch.transaction) = (true, transaction) }
         var result: Result<AppendOutcome, StorageError>?
         leader(of: group)?.append(batch, to: group) { result = $0 }
         let deadline = fixture.now + time
@@ -216,7 +228,8 @@ final class SmallCluster {
         return true
     }
 
-    func write(_ value: String, by producer: Int64? = nil, transaction: UInt64 = 1, to group: RaftGroupID = SmallCluster.partition) throws {
+    func write(_ value: String, by producer: Int64? = nil, transaction: UInt64? = 1, to group: RaftGroupID = SmallCluster.partition) throws
+    {
         try #require(try tryWrite(value, by: producer, transaction: transaction, to: group), "\(messages)")
     }
 
