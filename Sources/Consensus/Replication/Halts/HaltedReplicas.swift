@@ -66,6 +66,10 @@ public final class HaltedReplicas {
         if replica.group == .metadata { core.journal.setOffline(.metadata, false) }
         guard replica.halt?.awaitsCheckpoint == true else { return }
         core.environment.log(.info, "Raft group \(replica.group): a checkpoint has succeeded, and the replica is online again")
+        retry(replica)
+    }
+
+    fileprivate func retry(_ replica: Replica) {
         let waiting = exchange(&replica.stalled, with: [])
         resume(replica)
         if !waiting.isEmpty { core.apply(waiting, to: replica, at: core.environment.clock.now) }
@@ -175,5 +179,10 @@ extension Replica {
     public func halt(at index: LogIndex, because reason: String, isCausedByEntry: Bool = true) {
         halt = ReplicaHalt(index: index, reason: reason, isCausedByEntry: isCausedByEntry)
         core.halted.add(group)
+    }
+
+    /// Tries the entry again at which this node's files have halted the replica. Not for ``StateMachine/replay(_:at:)``.
+    public func resumeAfterRepair() {
+        if let halt, !halt.isCausedByEntry, !halt.awaitsCheckpoint { core.halted.retry(self) }
     }
 }

@@ -47,7 +47,7 @@ package final class ArchivedLog: LogArchive {
             case .success(let count):
                 guard count > 0, !partition.isRemoved else { return }
                 partition.environment.log(.warning, "\(partition.name): rebuilt \(count) lost pages of its manifest from the archive")
-                partition.replica.requestCheckpoint()
+                partition.noteRestoredPages()
             case .failure(let error): partition.environment.log(.warning, "\(partition.name): cannot rebuild lost pages yet: \(error)")
             }
         }

@@ -213,6 +213,13 @@ package final class PartitionState {
         replica.requestCheckpoint()
     }
 
+    /// The lost pages are in memory again. A checkpoint must write them, although it has stored them before.
+    package func noteRestoredPages() {
+        log.noteManifestLost()
+        replica.resumeAfterRepair()
+        replica.requestCheckpoint()
+    }
+
     // MARK: - Offsets
 
     package var logStart: Int64 { archivedOffsets?.lowerBound ?? log.startOffset }

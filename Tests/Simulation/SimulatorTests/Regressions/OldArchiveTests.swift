@@ -101,6 +101,28 @@ import TieredStorage
         #expect(try cluster.replica(on: 1)?.state.archive.segments.objects().count == 20)
     }
 
+    /// After a small deletion, only the next checkpoint needs a lost page. A larger one needs it itself, and halts the replica.
+    @Test(arguments: [3, 5, 9] as [Int64]) func pagesThatADeletionFindsLostAreRebuiltAndWrittenAgain(start: Int64) throws {
+        let cluster = try ScriptedCluster.archiving()
+        try cluster.createPartition(on: [1])
+        try cluster.appendRecords(20)
+        try cluster.awaitManifest(end: 20)
+        try cluster.dropLocalCopies()
+        _ = try cluster.checkpoint()
+        let (disk, directory) = (cluster.world.nodes[0].disk, "partitions/\(cluster.partition)")
+        let pages = try disk.list(directory).filter { $0.contains(".page") }
+        for name in pages { try disk.remove("\(directory)/\(name)") }
+        let _: ScriptedCluster.Pending<Result<Int64, StorageError>> = try cluster.begin(on: 1) { core, done in
+            core.engine.deleteRecords(before: start, in: cluster.partition, done: done)
+        }
+        try cluster.run(until: "the records are deleted") { cluster.replica(on: 1)?.logStart == start }
+        _ = try cluster.checkpoint()
+        try cluster.run(for: .seconds(5))
+        #expect(cluster.node(1)?.problems.all.isEmpty == true)
+        try cluster.restart()
+        #expect(try cluster.replica(on: 1)?.state.archive.segments.objects().map(\.baseOffset) == Array(start..<20))
+    }
+
     @Test func theFilesOfTheGroupsThatARecoveryHasLostAreKept() throws {
         let cluster = try ScriptedCluster.archiving {
             ($0.delayMax, $0.keepInherited, $0.auditInterval) = (.seconds(1), .seconds(120), .seconds(5))
@@ -143,11 +165,16 @@ import TieredStorage
 
         let (disk, directory) = (cluster.world.nodes[2].disk, "partitions/\(cluster.partition)")
         for name in try disk.list(directory) where name.contains(".page") { try disk.remove("\(directory)/\(name)") }
+        // Otherwise the node would rebuild the pages.
+        cluster.store.intercept { request in
+            if case .read = request { .unavailable("the store is down") } else { nil }
+        }
         try cluster.deleteRecords(before: 9)
         try cluster.run(until: "node 3 names the remedy") {
             cluster.node(3)?.problems.all.contains { $0.text.contains(".page") && $0.remedy.contains("restart this node") } == true
         }
         cluster.kill(3)
+        cluster.store.intercept { _ in nil }
         cluster.start(3)
         try cluster.run(until: "node 3 is repaired") {
             cluster.replica(on: 3)?.logStart == 9 && cluster.node(3)?.problems.all.isEmpty == true
