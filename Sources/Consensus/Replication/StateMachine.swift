@@ -59,6 +59,10 @@ public protocol StateMachine: AnyObject {
     ///   requested again.
     func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?
 
+    /// Like ``receiveSnapshot(_:_:after:)``, for a head that may be too large to decode in one turn.
+    /// - Parameter done: called on this core, at once or later, when the head is decoded.
+    func decodeSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, done: @escaping (IntakeStart) -> Void)
+
     /// The last applied entry that is valid only for the members of its time. The Raft log is truncated through it, so a member that joins
     /// later gets a snapshot in its place.
     var snapshotOnlyThrough: LogIndex { get }
@@ -108,6 +112,9 @@ extension StateMachine {
     public func planWrite(of entries: [LogEntry]) -> PlannedWrite? { nil }
     public func noteDamagedCheckpoint() {}
     public func captureSnapshot() -> (@Sendable () -> ByteBuffer)? { nil }
+    public func decodeSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, done: @escaping (IntakeStart) -> Void) {
+        done(IntakeStart { [self] in receiveSnapshot(mark, head, after: $0) })
+    }
     public func snapshotRecords(_ range: Range<Int64>, bytesMax: Int) -> SnapshotRecords { .gone }
     public func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { nil }
     public var isDamaged: Bool { false }

@@ -131,6 +131,21 @@ struct CheckpointChangesTests {
         #expect(mark.index < shard.replica.checkpointedIndex && image.groups.count == 800)
     }
 
+    @Test func aWorkerThreadDecodesTheHeadOfALargeSnapshot() throws {
+        let node = try makeNode(.producers)
+        let partition = try #require(node.partition)
+        let replica: Replica = partition.replica
+        let mark = SnapshotMark(index: replica.applied, term: replica.term, configuration: replica.configuration)
+        var isDecoded = false
+        node.fixture.environment.reads.hold()
+        replica.machine.decodeSnapshot(mark, partition.snapshot(at: mark)) { _ in isDecoded = true }
+        node.pass(.zero)
+        #expect(!isDecoded)
+        node.fixture.environment.reads.release()
+        node.pass(.zero)
+        #expect(isDecoded)
+    }
+
     @Test func onAFullDiskTheManifestNeedsRoomOnlyForTheChanges() throws {
         let node = try makeNode(.producers)
         // A new file is due, and does not fit.

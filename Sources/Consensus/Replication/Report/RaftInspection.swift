@@ -110,6 +110,7 @@ extension RaftInspection.Snapshot {
         case .head(let head):
             phase = "head"
             index = head?.mark.index.rawValue ?? index
+        case .decoding: phase = "head"
         case .records: phase = "records"
         case .installing: phase = "installing"
         case .clearing: phase = "clearing"

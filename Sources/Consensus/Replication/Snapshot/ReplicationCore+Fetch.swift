@@ -76,7 +76,7 @@ extension ReplicationCore {
         switch fetch.phase {
         case .records(let intake): if intake.mark.index <= replica.raft.applied { endFetch(of: replica) }
         // The log is advancing again. A leader, or a replica without an offer, would otherwise keep an earlier partial snapshot forever.
-        case .head: if fetch.source == nil || !fetch.isOffered || replica.raft.role == .leader { endFetch(of: replica) }
+        case .head, .decoding: if fetch.source == nil || !fetch.isOffered || replica.raft.role == .leader { endFetch(of: replica) }
         case .installing, .clearing: break
         }
     }
@@ -281,14 +281,27 @@ extension ReplicationCore {
             replica.fetch?.phase = .head(nil)
             return again(replica, at: now)
         } else {
-            guard let intake = replica.machine.receiveSnapshot(head.mark, head.bytes, after: replica.fetch?.previous) else {
+            return decode(head, for: replica)
+        }
+        proceed(replica, at: now)
+    }
+
+    private func decode(_ head: SnapshotFetch.Head, for replica: Replica) {
+        replica.fetch?.phase = .decoding
+        let serial = replica.fetch?.serial
+        replica.machine.decodeSnapshot(head.mark, head.bytes) { [unowned self] start in
+            guard replicas[replica.group] === replica, replica.fetch?.serial == serial else { return }
+            // The log may have brought the replica further meanwhile.
+            guard head.mark.index > replica.raft.applied else { return endFetch(of: replica) }
+            let now = environment.clock.now
+            guard let intake = start.run(replica.fetch?.previous) else {
                 replica.fetch?.phase = .head(nil)
                 return again(replica, at: now)
             }
             replica.fetch?.previous = nil
             replica.fetch?.phase = .records(intake)
+            proceed(replica, at: now)
         }
-        proceed(replica, at: now)
     }
 
     private func takeRecords(

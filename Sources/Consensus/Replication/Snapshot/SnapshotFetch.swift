@@ -7,6 +7,8 @@ struct SnapshotFetch {
     enum Phase {
         /// Fetching the head: a complete image, or a partition's list of segments. Nil until its first part arrives.
         case head(Head?)
+        /// The head is complete, and the state machine is decoding it.
+        case decoding
         /// Fetching the records, or waiting to install once all have arrived.
         case records(any SnapshotIntake)
         /// Installing on the background thread.
@@ -76,7 +78,7 @@ struct SnapshotFetch {
 
     var intake: (any SnapshotIntake)? {
         switch phase {
-        case .head: previous
+        case .head, .decoding: previous
         case .records(let intake), .installing(let intake): intake
         case .clearing: nil
         }
@@ -86,7 +88,7 @@ struct SnapshotFetch {
     var isComing: Bool {
         switch phase {
         case .head, .records: true
-        case .installing, .clearing: false
+        case .decoding, .installing, .clearing: false
         }
     }
 
@@ -102,6 +104,7 @@ struct SnapshotFetch {
         case .records(let intake), .installing(let intake):
             guard let needs = intake.needs else { violated("snapshot records may be requested only while some are missing") }
             return .records(from: needs.lowerBound, upTo: needs.upperBound)
+        case .decoding: violated("no snapshot request may be sent while the head is being decoded")
         case .clearing: violated("no snapshot request may be sent while files are being removed")
         }
     }

@@ -63,3 +63,10 @@ extension SnapshotIntake {
 extension SnapshotIntake {
     public var bytesToFreeSpace: Int? { nil }
 }
+
+/// Starts the intake of a decoded head, as ``StateMachine/receiveSnapshot(_:_:after:)`` does.
+public struct IntakeStart {
+    let run: (_ previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?
+
+    public init(_ run: @escaping (_ previous: (any SnapshotIntake)?) -> (any SnapshotIntake)?) { self.run = run }
+}

@@ -198,7 +198,13 @@ extension Partition: StateMachine {
     package func endOffset(ofSnapshotPiece piece: ByteBuffer) -> Int64? { PartitionSnapshotter.endOffset(of: piece) }
 
     package func receiveSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: (any SnapshotIntake)?) -> (any SnapshotIntake)? {
-        snapshotter.beginIntake(mark, head, after: previous as? PartitionIntake)
+        snapshotter.beginIntake(mark, PartitionSnapshot(decoding: head, sections: state.sections), after: previous as? PartitionIntake)
+    }
+
+    package func decodeSnapshot(_ mark: SnapshotMark, _ head: ByteBuffer, done: @escaping (IntakeStart) -> Void) {
+        snapshotter.decodeHead(head) { [self] snapshot in
+            done(IntakeStart { self.snapshotter.beginIntake(mark, snapshot, after: $0 as? PartitionIntake) })
+        }
     }
 
     package func resumeSnapshot() -> (any SnapshotIntake)? { snapshotter.resumeIntake() }

@@ -10,6 +10,8 @@ struct PartitionSnapshotter {
     let partition: PartitionState
     let producers: PartitionProducers
 
+    private static let smallHeadBytesMax = 1 << 10
+
     /// The directory of the *stage*, the log that collects the records of an incoming snapshot.
     static func stageDirectory(of directory: String) -> String { directory + ".incoming" }
 
@@ -176,9 +178,18 @@ struct PartitionSnapshotter {
 
     // MARK: - Receiving
 
+    /// A head lists every producer and archived object, so a worker thread decodes all but a small one.
+    /// - Parameter done: called on this core, with nil for an unknown format.
+    func decodeHead(_ head: ByteBuffer, done: @escaping (PartitionSnapshot?) -> Void) {
+        let sections = partition.sections
+        guard head.readableBytes > Self.smallHeadBytesMax else { return done(PartitionSnapshot(decoding: head, sections: sections)) }
+        partition.replica.runOnWorker({ PartitionSnapshot(decoding: head, sections: sections) }, done: done)
+    }
+
     /// See ``StateMachine/receiveSnapshot(_:_:after:)``.
-    func beginIntake(_ mark: SnapshotMark, _ head: ByteBuffer, after previous: PartitionIntake?) -> PartitionIntake? {
-        guard let snapshot = PartitionSnapshot(decoding: head, sections: partition.sections) else {
+    /// - Parameter snapshot: nil if the head could not be decoded.
+    func beginIntake(_ mark: SnapshotMark, _ snapshot: PartitionSnapshot?, after previous: PartitionIntake?) -> PartitionIntake? {
+        guard let snapshot else {
             partition.environment.log(
                 .error,
                 "Raft group \(partition.group): received a snapshot in a format that this version of Martlet does not know; upgrade this node"
