@@ -11,6 +11,7 @@ import NIOCore
 import Node
 import NodeFixtures
 import Raft
+import RecordLog
 import Replication
 import ShareDelivery
 import ShareGroups
@@ -21,7 +22,7 @@ import TransactionCoordinator
 
 /// What applications leave behind.
 enum Leftover: CaseIterable {
-    case groups, offsets, transactionalIDs, producers, shareGroups
+    case groups, offsets, transactionalIDs, producers, shareGroups, segments
     /// Groups that are also copied to `__consumer_offsets`.
     case exportedGroups
 }
@@ -35,6 +36,7 @@ final class AgedNode {
 
     /// Of a group of the kind `offsets`.
     private static let offsetsPerGroup = 20
+    private static let firstTimestamp: Int64 = 1_700_000_000_000
 
     init(_ kind: Leftover, count: Int, features: ClosedRange<FeatureLevel> = FeatureLevel.known) throws {
         var limits = Limits()
@@ -42,7 +44,8 @@ final class AgedNode {
         self.kind = kind
         fixture = try NodeFixture(partitions: kind == .offsets ? Int32(Self.offsetsPerGroup) : 1, limits: limits, features: features)
         switch kind {
-        case .exportedGroups: try enableOffsetsTopic()
+        case .exportedGroups: try set(BrokerConfigs.offsetsTopicEnable.name, to: "true", ofType: 4, named: "")
+        case .segments: try set("segment.ms", to: "1", ofType: 2, named: NodeFixture.topic)
         case .shareGroups: _ = try fixture.ask(try Self.produce(as: -1), version: 9, on: fixture.connect(), as: ProduceResponse.self)
         // The first request creates the shards.
         case .transactionalIDs: try add(1)
@@ -51,10 +54,11 @@ final class AgedNode {
         try add(count - created)
     }
 
-    private func enableOffsetsTopic() throws {
+    private func set(_ key: String, to value: String, ofType type: Int8, named name: String) throws {
         var resource = IncrementalAlterConfigsRequest.AlterConfigsResource()
-        resource.resourceType = 4
-        resource.configs = [.with { ($0.name, $0.value) = (BrokerConfigs.offsetsTopicEnable.name, "true") }]
+        resource.resourceType = type
+        resource.resourceName = name
+        resource.configs = [.with { ($0.name, $0.value) = (key, value) }]
         let request = IncrementalAlterConfigsRequest.with { $0.resources = [resource] }
         let response: IncrementalAlterConfigsResponse = try fixture.ask(request, version: 1, on: fixture.connect())
         try #require(response.responses.map(\.errorCode) == [.none])
@@ -84,6 +88,10 @@ final class AgedNode {
             try send(try numbers.map { try Self.produce(as: Int64($0) + 1_000_000) }, version: 9) {
                 $0.responses[0].partitionResponses[0].errorCode
             }
+        case .segments:
+            try send(try numbers.map { try Self.produce(as: -1, at: Self.firstTimestamp + 2 * Int64($0)) }, version: 9) {
+                $0.responses[0].partitionResponses[0].errorCode
+            }
         case .shareGroups:
             let requests = numbers.map { number in
                 AlterShareGroupOffsetsRequest.with {
@@ -105,12 +113,24 @@ final class AgedNode {
         try send([request], version: 12) { $0.responses[0].partitionResponses[0].errorCode }
     }
 
-    private static func produce(as producer: Int64, isTransactional: Bool = false) throws -> ProduceRequest {
+    /// Looks for the first record, which every segment's timestamps could hold.
+    func lookUpByTime() throws {
+        let partition = ListOffsetsRequest.ListOffsetsPartition.with { $0.timestamp = Self.firstTimestamp }
+        let request = ListOffsetsRequest.with {
+            $0.replicaId = -1
+            $0.topics = [.with { ($0.name, $0.partitions) = (NodeFixture.topic, [partition]) }]
+        }
+        try send([request], version: 5) { $0.topics[0].partitions[0].errorCode }
+    }
+
+    private static func produce(as producer: Int64, isTransactional: Bool = false, at timestamp: Int64 = firstTimestamp) throws
+        -> ProduceRequest
+    {
         var options = RecordBatchBuilder.Options()
         if producer >= 0 { (options.producerID, options.producerEpoch, options.baseSequence) = (producer, 0, 0) }
         options.isTransactional = isTransactional
         var builder = RecordBatchBuilder(options)
-        try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: 1_700_000_000_000)
+        try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: timestamp)
         return NodeFixture.produce(try builder.finish())
     }
 
@@ -142,6 +162,7 @@ final class AgedNode {
         case .groups, .exportedGroups, .offsets: groups?.groups.count
         case .transactionalIDs: transactions?.transactions.count
         case .producers: producers?.count
+        case .segments: partition?.state.log.segmentCount
         case .shareGroups: shares?.states.count { $0.value.startOffset == 0 }
         }
     }

@@ -37,6 +37,7 @@ import Testing
             try node.openTransaction()
             measure("with an open transaction") { node.wait(.seconds(10)) }
         }
+        if kind == .segments { try measure("of a lookup by time") { try node.lookUpByTime() } }
         let known = node.remaining
         measure("of an idle hour") { for _ in 0..<2 { node.wait(.seconds(1900)) } }
         measure("of a failover") {

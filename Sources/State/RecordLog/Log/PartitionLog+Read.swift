@@ -45,6 +45,23 @@ extension PartitionLog {
     /// Creates a search by timestamp over all segments.
     package func searchByTime() -> LogSearch { LogSearch(segments, of: self) }
 
+    /// Creates a search in the first few segments that end past `offset` and may have a record with at least this timestamp.
+    /// - Returns: also the offset from which to search again if this search finds nothing; nil if it has all such segments.
+    package func searchByTime(atOrAfter timestamp: Int64, from offset: Int64) -> (search: LogSearch, next: Int64?) {
+        let segmentsMax = 4
+        var skipped = 0
+        for page in segmentPages.pages {
+            guard page.endOffset <= offset || page.maxTimestamp < timestamp else { break }
+            skipped += page.count
+        }
+        var found: [Segment] = []
+        for segment in segments[skipped...] where segment.endOffset > offset && segment.maxTimestamp >= timestamp {
+            guard found.count < segmentsMax else { return (LogSearch(found, of: self), found[segmentsMax - 1].endOffset) }
+            found.append(segment)
+        }
+        return (LogSearch(found, of: self), nil)
+    }
+
     /// Runs ``LogSearch/firstRecord(atOrAfter:)`` on the calling thread. Reads from the disk.
     package func firstRecord(atOrAfter timestamp: Int64) throws(RecordLogError) -> FoundRecord? {
         var search = searchByTime()

@@ -48,6 +48,8 @@ extension PartitionLog {
         package var oldBelow: Int64
         /// A segment that ends past this offset is always retained.
         package var endMax = Int64.max
+        /// A deletion ends after this many pages of segments or objects, which bounds its work. The caller must then ask again.
+        package var pagesMax = Int.max
         package var corrections = ClockCorrections()
         /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
         package var arrival: (_ endOffset: Int64) -> Int64?
@@ -122,6 +124,7 @@ extension PartitionLog {
                 if previous == .deleted { end = span.endOffset }
                 if previous != .kept { excess -= span.size }
             }
+            var pages = 0
             for span in spans {
                 let before = previous
                 visit(span)
@@ -129,7 +132,8 @@ extension PartitionLog {
                     previous = before
                     for part in parts() where previous != .kept { visit(part) }
                 }
-                if previous == .kept { break }
+                if span.parts != nil { pages += 1 }
+                if previous == .kept || previous == .deleted && pages >= pagesMax { break }
             }
             return end
         }

@@ -54,6 +54,21 @@ import Testing
         return cost
     }
 
+    @Test func aSearchByTimeTakesAFewSegmentsAtATimeAndMissesNone() throws {
+        let log = try fixture(segments: 30).log
+        for timestamp: Int64 in 0...30 {
+            var searched: [Int64] = []
+            var offset: Int64? = .min
+            while let from = offset {
+                let part = log.searchByTime(atOrAfter: timestamp, from: from)
+                #expect(part.search.segments.count <= 4)
+                searched += part.search.segments.map(\.baseOffset)
+                offset = part.next
+            }
+            #expect(searched == Array(timestamp..<30))
+        }
+    }
+
     @Test func aCheckpointOfTenTimesTheSegmentsCostsAtMostHalfMore() throws {
         let small = try cost(segments: 200)
         let large = try cost(segments: 2000)

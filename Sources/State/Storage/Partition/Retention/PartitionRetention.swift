@@ -55,6 +55,9 @@ package struct PartitionRetention {
 
     let partition: PartitionState
 
+    /// One entry of retention deletes at most this many pages of segments or archived objects.
+    private static let deletedPagesMax = 8
+
     private var log: PartitionLog { partition.log }
 
     // MARK: - Deciding
@@ -105,9 +108,11 @@ package struct PartitionRetention {
             oldBelow: isPressed ? .max : leadership.retention.checkedEnd, arrival: partition.image.arrivals.time(below:))
         retention.corrections = corrections
         if !isPressed { leadership.retention.checkedEnd = partition.highWatermark }
-        // A mirror deletes only what its source has deleted.
-        if !partition.rules.hasSource, let start = newLogStart(by: retention, at: now) {
-            proposeDeletion(below: min(start, partition.highWatermark), reportingTo: watch)
+        var step = retention
+        step.pagesMax = Self.deletedPagesMax
+        step.endMax = partition.highWatermark
+        if let start = newLogStart(by: step, at: now) {
+            proposeDeletion(below: start, by: step, at: now, reportingTo: watch)
         } else if time == nil, retention.time != nil, partition.logStart < partition.highWatermark {
             watch.noteFailure(of: subject, "no majority of the nodes confirms this node's clock")
         } else {
@@ -119,12 +124,17 @@ package struct PartitionRetention {
         }
     }
 
-    private func proposeDeletion(below offset: Int64, reportingTo watch: JobWatch) {
+    /// Continues with further entries for as long as the same check finds more to delete.
+    private func proposeDeletion(below start: Int64, by step: PartitionLog.Retention, at now: WallTime, reportingTo watch: JobWatch) {
+        let offset = min(start, partition.highWatermark)
         let subject = JobSubject.group(partition.group)
         watch.noteWork(on: subject)
         do throws(StorageError) {
             try partition.propose(RetentionCommand.advanceLogStart(offset)) { result in
-                if case .failure(let error) = result { watch.noteFailure(of: subject, error.cause) } else { watch.noteSuccess(of: subject) }
+                if case .failure(let error) = result { return watch.noteFailure(of: subject, error.cause) }
+                watch.noteSuccess(of: subject)
+                guard let next = newLogStart(by: step, at: now), next > offset else { return }
+                proposeDeletion(below: next, by: step, at: now, reportingTo: watch)
             }
         } catch {
             watch.noteFailure(of: subject, error.cause)
@@ -133,6 +143,8 @@ package struct PartitionRetention {
 
     /// - Returns: nil if nothing is to be deleted.
     private func newLogStart(by retention: PartitionLog.Retention, at now: WallTime) -> Int64? {
+        // A mirror deletes only what its source has deleted.
+        guard !partition.rules.hasSource else { return nil }
         guard partition.archivedOffsets != nil else { return log.retentionCandidate(at: now, retention) }
         return partition.logArchive?.newLogStart(of: partition, by: retention, at: now)
     }
