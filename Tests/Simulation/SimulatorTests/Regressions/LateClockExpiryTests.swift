@@ -87,7 +87,7 @@ import Testing
         let stamp = node.wallTime.milliseconds
         try builder.append(key: nil, value: ByteBuffer(string: "v"), timestamp: stamp)
         let batch = AppendBatch(
-            bytes: builder.finish(), recordCount: 1, maxTimestamp: stamp, producerID: 7, producerEpoch: 0, baseSequence: 0)
+            bytes: try builder.finish(), recordCount: 1, maxTimestamp: stamp, producerID: 7, producerEpoch: 0, baseSequence: 0)
         let offset = try cluster.append(batch, on: 1).get()
         node.clock.setWall(by: 30 * 86_400_000_000_000)
         for _ in 0..<2 {
