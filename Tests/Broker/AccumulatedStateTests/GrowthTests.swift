@@ -1,6 +1,7 @@
 import Environment
 import Node
 import NodeFixtures
+import TestTraits
 import Testing
 
 /// At ten times the state, the longest turn and the bytes of a checkpoint grow by at most half.
@@ -50,9 +51,8 @@ import Testing
         return costs
     }
 
-    @Test(arguments: Leftover.allCases) func tenTimesTheStateCostsAtMostHalfMore(kind: Leftover) throws {
-        let count = kind == .offsets ? Self.count / 2 : Self.count
-        for (few, many) in zip(try costs(of: kind, count: count), try costs(of: kind, count: 10 * count)) {
+    @Test(.slow, arguments: Leftover.allCases) func tenTimesTheStateCostsAtMostHalfMore(kind: Leftover) throws {
+        for (few, many) in zip(try costs(of: kind, count: Self.count), try costs(of: kind, count: 10 * Self.count)) {
             print("\(kind), \(few.name): \(few.cost), and \(many.cost) at ten times the state")
             #expect(few.cost > 0 && many.cost <= few.cost * 3 / 2, "\(few.name)")
         }
