@@ -48,7 +48,7 @@ extension PartitionLog {
         package var oldBelow: Int64
         /// A segment that ends past this offset is always retained.
         package var endMax = Int64.max
-        /// A deletion ends after this many pages of segments or objects, which bounds its work. The caller must then ask again.
+        /// A deletion ends after this many pages of local segments, or of objects that it had to read. The caller must then ask again.
         package var pagesMax = Int.max
         package var corrections = ClockCorrections()
         /// When the records below an offset had been appended, or nil if unknown. Used for segments without timestamps.
@@ -106,7 +106,8 @@ extension PartitionLog {
         /// - Parameters:
         ///   - spans: a whole log, oldest first. None is looked at after the first that stays.
         ///   - size: of all spans.
-        fileprivate func deletedEnd(of spans: some Sequence<Span>, size: Int64, at now: WallTime) -> Int64? {
+        ///   - localStart: where the segments begin.
+        fileprivate func deletedEnd(of spans: some Sequence<Span>, size: Int64, localStart: Int64, at now: WallTime) -> Int64? {
             var excess = bytes.map { size - max(0, $0) } ?? 0
             var end: Int64?
             var previous = Verdict.deleted
@@ -131,8 +132,10 @@ extension PartitionLog {
                 if previous == .kept, let parts = span.parts {
                     previous = before
                     for part in parts() where previous != .kept { visit(part) }
+                    pages += 1
+                } else if span.parts != nil, span.endOffset > localStart {
+                    pages += 1
                 }
-                if span.parts != nil { pages += 1 }
                 if previous == .kept || previous == .deleted && pages >= pagesMax { break }
             }
             return end
@@ -172,7 +175,9 @@ extension PartitionLog {
             }
         }
         let spans = chain(archived, chain(pages, recentSegments.lazy.map { Retention.Span($0) }))
-        guard let end = retention.deletedEnd(of: spans, size: archivedBytes + byteCount, at: now) else { return nil }
+        guard let end = retention.deletedEnd(of: spans, size: archivedBytes + byteCount, localStart: startOffset, at: now) else {
+            return nil
+        }
         return end > startOffset || archivedBytes > 0 ? end : nil
     }
 

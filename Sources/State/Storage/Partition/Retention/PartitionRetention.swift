@@ -55,7 +55,7 @@ package struct PartitionRetention {
 
     let partition: PartitionState
 
-    /// One entry of retention deletes at most this many pages of segments or archived objects.
+    /// One entry of retention costs a turn at most this many pages.
     private static let deletedPagesMax = 8
 
     private var log: PartitionLog { partition.log }
