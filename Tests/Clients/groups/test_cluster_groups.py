@@ -65,7 +65,7 @@ def test_consumers_go_on_while_every_node_dies_in_turn(new_cluster):
         finish(cluster, loads)
         assert [m.generation() for m in stay] == generations, "somebody rebalanced"
         for group, load in zip(groups, loads):
-            ends = {p: max(o for q, o in load.acknowledged.values() if q == p) + 1 for p in range(group.partitions)}
+            ends = load.ends()
             group.wait_for("all consumed", lambda: group.all_consumed(ends))
             for member in group.members:
                 member.leave()

@@ -58,7 +58,7 @@ def finish(group: Group, load: SlowLoad, members: list[MemberProcess]) -> dict[i
     """Checks that each record was processed exactly once, and that no partition had two owners. Returns the end offsets."""
     load.finish(DEADLINE)
     assert not load.errors
-    ends = {partition: offset + 1 for partition, offset in sorted(load.acknowledged.values())}
+    ends = load.ends()
     group.wait_for("all consumed", lambda: group.all_consumed(ends))
     leave(members)
     group.check_ownership()

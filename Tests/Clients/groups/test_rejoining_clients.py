@@ -39,8 +39,8 @@ class Application:
 
     def produced(self) -> dict[int, int]:
         """The last acknowledged offset of each partition."""
-        places = list(self.load.acknowledged.values())
-        return {p: max((offset for partition, offset in places if partition == p), default=-1) for p in range(self.group.partitions)}
+        ends = self.load.ends()
+        return {p: ends.get(p, 0) - 1 for p in range(self.group.partitions)}
 
     def wait_committed_after(self, produced: dict[int, int]) -> None:
         self.group.wait_for("committing new records", lambda: all(offset > produced[p] + 1 for p, offset in self.committed().items()))

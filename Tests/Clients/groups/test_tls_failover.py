@@ -58,7 +58,7 @@ def test_consumers_keep_their_partitions_when_their_coordinator_is_killed(new_cl
         finish(cluster, loads)
         assert [member.generation() for member in members] == generations, "a group rebalanced"
         for group, load in zip(groups, loads, strict=True):
-            ends = {partition: offset + 1 for partition, offset in sorted(load.acknowledged.values())}
+            ends = load.ends()
             group.wait_for("all consumed", lambda: group.all_consumed(ends))
             for member in group.members:
                 member.leave()

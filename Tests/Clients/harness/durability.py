@@ -74,7 +74,7 @@ def start_loads(cluster: Cluster, kinds: list[type[Load]], partitions: int = 3, 
 
 
 def finish(cluster: Cluster, loads: list[Load]) -> None:
-    """Every record that was sent is there, where its producer was told, and once."""
+    """Every record that was sent is there, where its producer was told, and once. Adds the offsets that it was not told."""
     for load in loads:
         load.stopping.set()
     for load in loads:
@@ -83,5 +83,6 @@ def finish(cluster: Cluster, loads: list[Load]) -> None:
         assert len(load.acknowledged) == load.sent, f"{load.name}: {len(load.acknowledged)} of {load.sent} acknowledged"
         there = verify(cluster, load, {})
         assert set(there.values()) == set(range(load.sent))
+        load.acknowledged |= {n: place for place, n in there.items() if load.acknowledged[n][1] is None}
         if load.exactly_once:
             assert len(there) == load.sent

@@ -62,7 +62,12 @@ class Load(abc.ABC):
         return payload(self.name, n)
 
     def acknowledge(self, n: int, partition: int, offset: int | None) -> None:
+        """librdkafka reports no offset for a batch whose response was lost, if the success of a later batch proves that it is stored."""
         self.acknowledged[n] = partition, offset
+
+    def ends(self) -> dict[int, int]:
+        """The offset after the last acknowledged record of each partition that has one."""
+        return dict(sorted((partition, offset + 1) for partition, offset in list(self.acknowledged.values()) if offset is not None))
 
     def start(self) -> "Load":
         RUNNING.append(self)

@@ -115,7 +115,7 @@ class Application:
         """Whether the records from this number on, one for each partition, are acknowledged, consumed and committed."""
         places = [self.load.acknowledged.get(n) for n in range(first, first + PARTITIONS)]
         committed = {int(partition): offset for event in self.member.all("ack") for partition, offset in event["offsets"].items()}
-        return all(place is not None and committed.get(place[0], 0) > place[1] for place in places)
+        return all(place is not None and committed.get(place[0], 0) > (place[1] or 0) for place in places)
 
     def pauses(self, since: float) -> dict[str, float]:
         """The longest pauses of any partition. A record is due every 0.25 s. Java also commits unchanged offsets, which do not count."""
