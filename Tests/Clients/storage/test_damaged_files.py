@@ -157,6 +157,7 @@ def test_a_recovery_keeps_the_records_after_the_damage_in_every_journal(new_clus
     wait_for_healthy_status(holders[0])
     write(cluster.address, [b"late"])
     expect(cluster.address, [*VALUES[0 if replicas == 3 else 1 : 4], VALUES[5], b"late"])
+    assert any("partition t-0: no journal has offsets 4 to 4" in node.log.read_text() for node in holders)
 
 
 def test_each_command_names_the_next_step_of_a_recovery_during_an_upgrade(new_cluster: Callable[..., Cluster], tmp_path: pathlib.Path) -> None:

@@ -68,6 +68,8 @@ def test_a_new_leader_rebuilds_lost_indexes(new_cluster):
     check_consumers(cluster, committed)
     dump = subprocess.run([binary(), "dump", "segment", next(node.directory.glob("data/partitions/*/*.txnindex"))], capture_output=True, text=True)
     assert dump.returncode != 0 and "is an index, not a segment" in dump.stderr
+    dump = subprocess.run([binary(), "dump", "segment", node.directory / "data/coordinators/1/changes"], capture_output=True, text=True)
+    assert dump.returncode != 0 and "is part of a checkpoint, not a segment" in dump.stderr
     for node in cluster.nodes:
         for index in node.directory.glob("data/partitions/*/*.txnindex"):
             index.unlink()

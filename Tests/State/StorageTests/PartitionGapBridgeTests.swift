@@ -32,7 +32,8 @@ import Testing
     }
 
     private func bridge(_ entries: [LogEntry], logEnd: Int64 = 0) throws -> [(offset: Int64, word: String)] {
-        try PartitionGapBridge.bridge(entries, after: .zero, producers: ProducerTable(), logEnd: logEnd, mayAppend: true).map { entry in
+        try PartitionGapBridge.bridge(entries, after: .zero, producers: ProducerTable(), logEnd: logEnd, mayAppend: true).entries.map {
+            entry in
             let content = try #require(PartitionEntry(decoding: entry.payload, sections: []))
             let header = try RecordBatchHeader(parsing: try #require(content.batch))
             let name = header.producerID < 0 ? "x" : String(UnicodeScalar(UInt8(header.producerID)))

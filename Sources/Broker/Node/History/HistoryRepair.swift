@@ -139,6 +139,8 @@ final class HistoryRepair: CoreService {
             } else if needsRecovery {
                 "no other replica is sure to have the data: run `martlet cluster recover --execute` to continue with what is left. "
                     + "If this node has served clients from a backup, keep a copy of its data directory and start it empty instead"
+            } else if history.recoversAlone {
+                "wait: the node is recovering what is left"
             } else {
                 "wait: the node is repairing itself from the other nodes"
             }

@@ -121,7 +121,8 @@ package final class NodeHistory: Sendable {
 
     /// Durably records that a Raft group starts without the checkpoint on which its log builds.
     func noteLostCheckpoint(of group: RaftGroupID, in directory: String, last: LogPosition) throws(StartError) {
-        let evidence = "\(ImageCheckpoint.path(directory)) is damaged, missing or older than the journal"
+        let files = ImageCheckpoint.path(directory) + (group == .metadata ? "" : ", or a file `changes` beside it,")
+        let evidence = "\(files) is damaged, missing or older than the journal"
         if isAlone, group == .metadata { throw .group(group, "\(evidence): restore a backup, or restore from the archive") }
         try noteLoss(evidence, in: group, last: last)
     }

@@ -53,12 +53,14 @@ struct PartitionGapBridge {
 
     /// See ``StateMachine/bridgeGaps(in:after:)``.
     /// - Parameter mayAppend: whether a marker may take the offset after the last batch. On a mirror, that offset is the source's.
+    /// - Returns: also the offsets that are lost between those entries.
     static func bridge(
         _ entries: [LogEntry], after applied: LogIndex, producers: ProducerTable, logEnd: Int64, mayAppend: Bool
-    ) -> [LogEntry] {
+    ) -> (entries: [LogEntry], lost: [Range<Int64>]) {
         var bridge = PartitionGapBridge(producers)
         var previous = applied
         var isAfterGap = false
+        var lost: [Range<Int64>] = []
         for entry in withoutReplacedBatches(entries, logEnd: logEnd) {
             if entry.index.previous != previous { isAfterGap = true }
             previous = entry.index
@@ -67,11 +69,14 @@ struct PartitionGapBridge {
                 continue
             }
             let end = bridge.last?.nextOffset ?? logEnd
-            if isAfterGap, end < batch.header.baseOffset { bridge.noteGap(end..<batch.header.baseOffset, before: batch.header) }
+            if isAfterGap, end < batch.header.baseOffset {
+                lost.append(end..<batch.header.baseOffset)
+                bridge.noteGap(end..<batch.header.baseOffset, before: batch.header)
+            }
             isAfterGap = false
             bridge.add(entry, batch)
         }
-        return bridge.bridged + (mayAppend ? bridge.finalAborts : [])
+        return (bridge.bridged + (mayAppend ? bridge.finalAborts : []), lost)
     }
 
     /// A batch was never committed if a later leader gave its offsets to another one. The entry that replaced it may be lost.

@@ -140,8 +140,12 @@ extension Partition: StateMachine {
         let later = entries[consecutive.count...].compactMap(hasSource)
         // A mirror copies the lost records again, and the later ones with them, unless it has been promoted since.
         if atGap, !later.contains(false) { return consecutive }
-        return PartitionGapBridge.bridge(
+        let bridged = PartitionGapBridge.bridge(
             entries, after: applied, producers: state.image.producers, logEnd: state.log.endOffset, mayAppend: !(later.last ?? atGap))
+        for offsets in bridged.lost {
+            state.environment.log(.warning, "\(state.name): no journal has offsets \(offsets.lowerBound) to \(offsets.upperBound - 1)")
+        }
+        return bridged.entries
     }
 
     package func prepareToAdd(_ members: [VoterID]) -> Bool { compactionAgreement.prepareToAdd(members) }

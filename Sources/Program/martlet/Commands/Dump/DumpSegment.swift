@@ -46,6 +46,9 @@ struct DumpSegment: AsyncParsableCommand {
         if name.hasSuffix(".index") || name.hasSuffix(".txnindex") {
             throw ValidationError("\(name) is an index, not a segment. Give the .log file of the same name.")
         }
+        if ["manifest", "checkpoint", "changes"].contains(name) || name.hasPrefix("manifest.") || name.hasPrefix("tables-") {
+            throw ValidationError("\(name) is part of a checkpoint, not a segment. Give a .log file.")
+        }
         let file = try ReadOnlyDisk(directory: directory).open(name, .read)
         var dump = try SegmentDump(file, baseOffset: Int64(name.prefix { $0.isNumber }) ?? 0)
         var isSound = true
