@@ -212,6 +212,20 @@ struct OffsetHistoryTests {
         host.expectConsistentHistory()
     }
 
+    @Test func connectionsThatHaveStoppedCommittingDoNotDisplaceAConsumer() {
+        var consumers = StandaloneConsumers()
+        let connection = ConnectionID(core: 0, serial: 1)
+        let time = WallTime(milliseconds: 0)
+        var now = Instant.origin
+        consumers.beginStreak(of: connection, in: "live", at: now, time)
+        for round in 0..<10 {
+            for number in 0..<1000 { consumers.beginStreak(of: connection, in: "\(round)-\(number)", at: now, time) }
+            now = now + .seconds(600)
+            consumers.forgetEnded(at: now)
+            #expect(consumers.extendStreak(of: connection, in: "live", replacing: time, hasLeaderEpoch: true, at: now) != nil)
+        }
+    }
+
     @Test func aStandaloneConsumerLeavesOneEntryAndCannotPushOutAReset() throws {
         let host = OffsetsHost.withHistory { $0.historyEventsMax = 8 }
         try host.reset([100], connection: 1, clientID: "adminclient-1")

@@ -258,6 +258,7 @@ final class OffsetHistoryRecorder {
             // Without changes, a sweep has only to drop what has expired.
             let isBusy = hasChanges || isShortOfMemory
             let isEmpty = nextGroup(after: NameCursor(), decision) == nil
+            if isEmpty { consumers = StandaloneConsumers() } else { consumers.forgetEnded(at: decision.now) }
             sweepAt = isEmpty ? nil : decision.now + (isBusy ? interval : max(interval, state.settings.expiryInterval))
             hasChanges = false
         }

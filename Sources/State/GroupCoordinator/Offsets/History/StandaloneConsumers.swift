@@ -43,7 +43,7 @@ struct StandaloneConsumers {
     static let repeatsNeededWithoutEpoch = 32
     /// A connection that pauses for longer starts over. The resets of a long-running admin tool are further apart.
     static let pauseNanosecondsMax: Int64 = 15 * 60 * 1_000_000_000
-    /// The estimated memory of all streaks. At the limit all connections start over, which also forgets the closed ones.
+    /// The estimated memory of all streaks. At the limit all connections start over.
     private static let bytesMax = 1 << 20
     /// Older entries of a connection stay resets.
     private static let entriesMax = 40
@@ -63,7 +63,16 @@ struct StandaloneConsumers {
     mutating func beginStreak(of connection: ConnectionID, in group: String, at now: Instant, _ time: WallTime) {
         if bytes >= Self.bytesMax { self = StandaloneConsumers() }
         let former = streaks.updateValue(Streak(since: time, lastAt: now), forKey: Key(connection: connection, group: Name(group)))
-        if former == nil { bytes += 192 + group.utf8.count }
+        if former == nil { bytes += Self.bytes(ofStreakIn: group) }
+    }
+
+    private static func bytes(ofStreakIn group: String) -> Int { 192 + group.utf8.count }
+
+    /// Ended streaks would displace the others at the limit. Their small blocks would also keep the memory of expired groups from returning
+    /// to the system, because they lie between them.
+    mutating func forgetEnded(at now: Instant) {
+        streaks = streaks.filter { now.nanoseconds - $0.value.lastAt.nanoseconds <= Self.pauseNanosecondsMax }
+        bytes = streaks.keys.reduce(0) { $0 + Self.bytes(ofStreakIn: $1.group.text) }
     }
 
     /// The entries that a long streak gives up when the history is full, oldest first. A consumer must not push out other resets.
