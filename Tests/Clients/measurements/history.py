@@ -1,10 +1,11 @@
-"""What the offset history costs a node: `python -m measurements.history [speed] [memory]` (both). Prints one JSON line for each.
+"""What the offset history costs a node: `python -m measurements.history [speed] [memory] [expiry]` (the first two). Prints one JSON line for each.
 
-Both compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a standalone
+The first two compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a standalone
 consumer, which costs the history more than a member does.
 
 - speed: the two nodes take turns with short bursts of commits, so that a change in the machine's speed affects both alike.
 - memory: 10,000 groups commit while the node samples every 1.5 s, until they have all their samples.
+- expiry: the memory that a node keeps after 100,000 groups and their histories have expired. It takes seven minutes.
 """
 
 import contextlib
@@ -90,12 +91,26 @@ def megabytes(has_history: bool) -> int:
         return round(node.resident_bytes() / 1e6)
 
 
+def expiry() -> dict[str, int]:
+    config: dict[str, object] = {"offsets.retention.minutes": 1, "offsets.history.retention.minutes": 1, "offsets.retention.check.interval.ms": 15_000}
+    with running(True, config) as (node, wire):
+        sizes = [node.resident_bytes()]
+        for first in range(0, 10 * GROUPS, BURST_SIZE):
+            commit(wire, [(group, FIRST_OFFSET) for group in range(first, first + BURST_SIZE)])
+        for _ in range(40):
+            time.sleep(10)
+            sizes.append(node.resident_bytes())
+        return {"megabytesBefore": round(sizes[0] / 1e6), "atMost": round(max(sizes) / 1e6), "afterwards": round(sizes[-1] / 1e6)}
+
+
 def main() -> None:
     parts = sys.argv[1:] or ["speed", "memory"]
     if "speed" in parts:
         print(json.dumps(speed()), flush=True)
     if "memory" in parts:
-        print(json.dumps({"megabytes": megabytes(True), "withoutHistory": megabytes(False)}))
+        print(json.dumps({"megabytes": megabytes(True), "withoutHistory": megabytes(False)}), flush=True)
+    if "expiry" in parts:
+        print(json.dumps(expiry()))
 
 
 if __name__ == "__main__":
