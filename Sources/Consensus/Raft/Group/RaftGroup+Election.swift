@@ -216,7 +216,10 @@ extension RaftGroup {
             vote = message.from
             hardStateDirty = true
         }
-        restartElectionTimer()
+        // The candidate gets a whole election timeout. A campaign of this member would depose it just after it has won, and then fail
+        // for lack of its first entry.
+        promptCampaignsLeft = 0
+        if role == .preCandidate { becomeFollower(term, leader: nil) } else { restartElectionTimer() }
         sendAfterPersist(to: message.from, .voteResponse(granted: true))
     }
 }
