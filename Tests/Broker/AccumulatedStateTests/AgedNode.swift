@@ -41,6 +41,8 @@ final class AgedNode {
     init(_ kind: Leftover, count: Int, features: ClosedRange<FeatureLevel> = FeatureLevel.known) throws {
         var limits = Limits()
         limits.groups.shards = 1
+        // The cache of recent records has a limit of its own, which these tiny batches would not reach.
+        if kind == .segments { limits.recordLog.tailBytesMax = 16 << 10 }
         self.kind = kind
         fixture = try NodeFixture(partitions: kind == .offsets ? Int32(Self.offsetsPerGroup) : 1, limits: limits, features: features)
         switch kind {

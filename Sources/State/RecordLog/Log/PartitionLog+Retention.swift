@@ -194,13 +194,9 @@ extension PartitionLog {
     }
 
     private func drop(while gone: (Segment) -> Bool) {
-        // A slice of the list would keep it shared, and the removal would then copy all other segments.
-        var count = 0
-        while count < segments.count, gone(segments[count]) {
-            obsolete.append(segments[count].id)
-            count += 1
-        }
+        let count = segments.firstIndex { !gone($0) } ?? segments.count
         guard count > 0 else { return }
+        obsolete += segments[..<count].map(\.id)
         replaceSegments(0..<count, with: [])
         if segments.isEmpty { tail = TailCache() }
     }
