@@ -33,6 +33,29 @@ import Testing
         }
     }
 
+    @Test func theVotersOfACandidateThatIsLostElectAnotherAtOnce() throws {
+        let first = Configuration(voters: (1...5).map { VoterID(node: NodeID($0), directory: UInt64($0)) })
+        let nodes = try (1...5).map { try TestNode($0, first: first, limits: Limits(), seed: UInt64($0)) }
+        for node in nodes {
+            for other in nodes where other !== node { _ = node.core?.nodes.heard(other.id.node, at: .origin) }
+            node.core?.presenceChanged()
+        }
+        let candidate = nodes[0]
+        let voters = Array(nodes.dropFirst())
+        let replica = try #require(candidate.replica)
+        replica.raft.campaign(prompt: true)
+        candidate.core?.markDirty(replica)
+        run(nodes, turns: 100) { voters.allSatisfy { $0.replica?.raft.hardState.vote == candidate.id } }
+        try #require(voters.allSatisfy { $0.replica?.raft.leader == nil && $0.replica?.raft.hardState.vote == candidate.id })
+        for voter in voters {
+            _ = voter.core?.nodes.lose(candidate.id.node, at: voter.world.now)
+            voter.core?.peerLost(candidate.id.node)
+        }
+        // Less than an election timeout.
+        run(voters, turns: 30)
+        #expect(voters.contains { $0.core?.isLed(TestNode.group) == true })
+    }
+
     @Test func aReplicaOfANewGroupIsInSyncUntilItsFirstResponseIsOverdue() throws {
         let (leader, others) = try group(responding: 2)
         let core = try #require(leader.core)

@@ -127,8 +127,9 @@ public struct LeaderChoice {
         replicas.filter { $0 == replicas.first || core.presence.isHere($0) }.min { core.ranking.rank(of: $0) < core.ranking.rank(of: $1) }
     }
 
-    /// Starts an election if the lost node led the Raft group.
+    /// Starts an election if the lost node led the Raft group, or was about to.
     func noteLoss(of node: NodeID, in replica: Replica) {
+        if replica.raft.leader == nil, replica.raft.hardState.vote?.node == node { return core.elect(replica) }
         guard replica.raft.leader?.node == node else { return replica.raft.reportUnreachable(node) }
         core.nodes.noteLostLeadership(of: node)
         core.elect(replica)
