@@ -124,15 +124,17 @@ package struct PartitionRetention {
         }
     }
 
-    /// Continues with further entries for as long as the same check finds more to delete.
+    /// Continues with further entries for as long as the same check finds more to delete, and the topic keeps its settings.
     private func proposeDeletion(below start: Int64, by step: PartitionLog.Retention, at now: WallTime, reportingTo watch: JobWatch) {
         let offset = min(start, partition.highWatermark)
+        let limits = (partition.settings.retentionMilliseconds, partition.settings.retentionBytes)
         let subject = JobSubject.group(partition.group)
         watch.noteWork(on: subject)
         do throws(StorageError) {
             try partition.propose(RetentionCommand.advanceLogStart(offset)) { result in
                 if case .failure(let error) = result { return watch.noteFailure(of: subject, error.cause) }
                 watch.noteSuccess(of: subject)
+                guard (partition.settings.retentionMilliseconds, partition.settings.retentionBytes) == limits else { return }
                 guard let next = newLogStart(by: step, at: now), next > offset else { return }
                 proposeDeletion(below: next, by: step, at: now, reportingTo: watch)
             }
