@@ -1,7 +1,7 @@
 """What the offset history costs a node: `python -m measurements.history [speed] [memory] [expiry]` (the first two). Prints one JSON line for each.
 
-The first two compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a standalone
-consumer, which costs the history more than a member does.
+The first two compare a node that keeps the history with one that does not (`offsets.history.retention.minutes=0`). Each group commits 5 partitions as a
+standalone consumer, which costs the history more than a member does.
 
 - speed: the two nodes take turns with short bursts of commits, so that a change in the machine's speed affects both alike.
 - memory: 10,000 groups commit while the node samples every 1.5 s, until they have all their samples.
