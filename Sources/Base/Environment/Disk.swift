@@ -70,6 +70,10 @@ public protocol DiskFile: AnyObject, Sendable {
     func write(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError)
     /// Like ``write(at:_:)``, for a range that many small, synced writes will overwrite.
     func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError)
+    /// Allocates disk space for a range without changing the file's size, so that a write to it cannot fail for lack of space.
+    /// ``truncate(to:)`` frees the space past the file's end, even if the size stays the same.
+    /// - Returns: false if the disk is full, or if the file system cannot guarantee that.
+    func allocate(_ range: Range<Int64>) -> Bool
     func truncate(to size: Int64) throws(DiskError)
     /// Makes all writes durable (`fdatasync`). After an error the file's state is unknown: the node must stop and must not retry the sync.
     func sync() throws(DiskError)
@@ -94,6 +98,9 @@ extension DiskFile {
     public func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
         try write(at: offset, pieces)
     }
+
+    /// For a file that cannot allocate space ahead.
+    public func allocate(_ range: Range<Int64>) -> Bool { false }
 
     public func syncAppended(from offset: Int64) throws(DiskError) { try sync() }
 

@@ -227,7 +227,7 @@ struct DiskImage: Sendable {
 
     private mutating func unlinked(_ node: Int) {
         guard let contents = files[node] else { return }
-        if contents.names == 1 { usedBytes -= Int64(contents.visible.count) }
+        if contents.names == 1 { usedBytes -= contents.usedBytes }
         files[node]?.names -= 1
         forgetIfUnused(node)
     }
@@ -278,7 +278,7 @@ struct DiskImage: Sendable {
         for piece in pieces { bytes.append(contentsOf: piece) }
 
         // Like the OS, write what fits before returning the error.
-        let size = Int64(contents.visible.count)
+        let size = contents.usedBytes
         let free = max(0, faults.capacity - usedBytes)
         let (end, overflow) = Int64(start).addingReportingOverflow(Int64(bytes.count))
         let room = size.addingReportingOverflow(free)
@@ -303,13 +303,23 @@ struct DiskImage: Sendable {
         return DiskError(.noSpace, operation: operation, path: path)
     }
 
+    /// The simulated files have no holes, so this allocates everything below `end`.
+    mutating func allocate(_ node: Int, upTo end: Int64) -> Bool {
+        guard !dead, !faults.copiesOnWrite, let contents = files[node] else { return false }
+        let old = contents.usedBytes
+        guard end <= old || end - old <= faults.capacity - usedBytes else { return false }
+        files[node]?.allocatedSize = max(contents.allocatedSize, Int(end))
+        grew(node, from: old)
+        return true
+    }
+
     mutating func truncate(_ node: Int, _ path: String, to size: Int64) throws(DiskError) {
         try requireAlive("truncate", path)
         guard size >= 0, let target = Int(exactly: size) else {
             throw DiskError(.io(Self.invalidArgument), operation: "truncate", path: path)
         }
         guard let contents = files[node] else { throw failure("truncate", path) }
-        let old = Int64(contents.visible.count)
+        let old = contents.usedBytes
         if contents.linked, size > old, size - old > faults.capacity - usedBytes {
             throw noSpace("truncate", path)
         }
@@ -344,7 +354,7 @@ struct DiskImage: Sendable {
 
     private mutating func grew(_ node: Int, from size: Int64) {
         guard let contents = files[node], contents.linked else { return }
-        usedBytes += Int64(contents.visible.count) - size
+        usedBytes += contents.usedBytes - size
     }
 
     func node(at path: String) -> Int? { node(Self.components(path)[...]) }

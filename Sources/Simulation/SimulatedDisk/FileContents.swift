@@ -20,7 +20,12 @@ struct FileContents: Sendable {
     /// The number of directory entries.
     var names = 1
 
+    /// The file has disk space up to here, even if it is shorter. A power loss frees it.
+    var allocatedSize = 0
+
     var linked: Bool { names > 0 }
+    /// The disk space that the file takes.
+    var usedBytes: Int64 { Int64(max(visible.count, allocatedSize)) }
 
     init() {}
 
@@ -36,6 +41,7 @@ struct FileContents: Sendable {
     }
 
     mutating func truncate(to size: Int) {
+        if size <= visible.count { allocatedSize = 0 }
         visible.resize(to: size)
         pending.append(.truncate(size: size))
     }

@@ -56,6 +56,8 @@ final class SimulatedFile: DiskFile {
         }
     }
 
+    func allocate(_ range: Range<Int64>) -> Bool { writable && disk.image.withLock { $0.allocate(node, upTo: range.upperBound) } }
+
     func truncate(to size: Int64) throws(DiskError) {
         try requireWritable("truncate")
         try disk.image.withLock { image throws(DiskError) in

@@ -17,6 +17,17 @@ import Testing
         return bytes
     }
 
+    @Test func allocatedSpaceTakesAWriteOnAFullDiskUntilTheFileIsTruncated() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let file = try disk.open("file", .create)
+        try #require(file.allocate(0..<4))
+        disk.fill(leaving: 0)
+        #expect(try !file.allocate(4..<5) && file.size() == 0 && disk.usedBytes == 4)
+        try write(file, at: 0, [1, 2, 3])
+        try file.truncate(to: 3)
+        #expect(disk.usedBytes == 3)
+    }
+
     @Test func twoNamesOfAFileShareItsBytesAndItsSpaceAlsoAfterACrash() throws {
         let disk = SimulatedDisk(seed: 1)
         let file = try disk.open("first", .create)

@@ -13,6 +13,9 @@ package final class PosixDisk: Disk {
     private let lock: PosixDescriptor
     /// Whether the file system's free space reflects a write only after write-back, as in btrfs.
     private let countsLate: Bool
+    /// Whether a write to allocated space needs no other space. A copy-on-write file system accepts `fallocate`, but does not keep that
+    /// promise. An overlay or a network file system may be on top of one.
+    private let canAllocate: Bool
     let spares = SpareFiles()
     private let shortages = ShortageRecorder()
     private let counters = TrafficCounters()
@@ -30,7 +33,9 @@ package final class PosixDisk: Disk {
             try Self.createDirectory(directory, below: AT_FDCWD)
             root = try PosixDescriptor.open(directory, below: AT_FDCWD, O_RDONLY | O_DIRECTORY)
             lock = try PosixDescriptor.open(Self.lockName, below: root.number, O_RDWR | O_CREAT)
-            countsLate = try Self.fileSystem(of: root) == "btrfs"
+            let fileSystem = try Self.fileSystem(of: root)
+            countsLate = fileSystem == "btrfs"
+            canAllocate = fileSystem == "ext4" || fileSystem == "xfs"
         } catch {
             throw .unusable(directory: directory, error)
         }
@@ -69,7 +74,7 @@ package final class PosixDisk: Disk {
             case .create: O_RDWR | O_CREAT
             }
         let file = try shortages.watching { () throws(DiskError) in try PosixDescriptor.open(path, below: root.number, flags) }
-        return PosixFile(file, path: path, lock: lock, counters: counters, pacer: pacer)
+        return PosixFile(file, path: path, lock: lock, counters: counters, pacer: pacer, canAllocate: canAllocate)
     }
 
     package func createPromptly(_ path: String) throws(DiskError) -> any DiskFile {

@@ -10,6 +10,7 @@ package final class PosixFile: DiskFile {
     private let lock: PosixDescriptor
     /// False for a file that ends with the process, and so needs no sync.
     private let isDurable: Bool
+    private let canAllocate: Bool
     private let counters: TrafficCounters
     private let pacer: DiskPacer?
     /// Differs between files, and stays the same when this process opens a file again.
@@ -26,7 +27,7 @@ package final class PosixFile: DiskFile {
 
     init(
         _ file: PosixDescriptor, path: String, lock: PosixDescriptor, counters: TrafficCounters, pacer: DiskPacer? = nil,
-        isDurable: Bool = true
+        isDurable: Bool = true, canAllocate: Bool = false
     ) {
         self.file = file
         self.path = path
@@ -34,6 +35,7 @@ package final class PosixFile: DiskFile {
         self.counters = counters
         self.pacer = pacer
         self.isDurable = isDurable
+        self.canAllocate = canAllocate
         writebackSeed = UInt64(truncatingIfNeeded: path.hashValue)
     }
 
@@ -97,6 +99,10 @@ package final class PosixFile: DiskFile {
                 position += Int64(part.count)
             }
         }
+    }
+
+    package func allocate(_ range: Range<Int64>) -> Bool {
+        canAllocate && fallocate(file.number, martlet_keep_size, range.lowerBound, Int64(range.count)) == 0
     }
 
     package func truncate(to size: Int64) throws(DiskError) {
