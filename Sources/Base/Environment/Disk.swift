@@ -82,7 +82,8 @@ public protocol DiskFile: AnyObject, Sendable {
     /// Starts writeback of this range and waits for it. The bytes are durable only after ``sync()``, which then has little left to do.
     /// Flushing everything in one sync would delay the syncs of other files.
     func writeOut(from offset: Int64, count: Int) throws(DiskError)
-    /// Advises the system to start writeback of this range. The syncs of several files then wait for the disk together.
+    /// Advises the system to start writeback of this range. The syncs of several files then wait for the disk together. It does not block
+    /// a core.
     func startWriteOut(from offset: Int64, count: Int)
     /// Whether the OS reports this range as in the page cache, so that reading it does not block on the disk.
     func isInMemory(from offset: Int64, count: Int) -> Bool

@@ -50,16 +50,6 @@ struct DiskPace: Sendable {
     private var delayedAt: Instant?
     private var isStopped = false
 
-    /// The part of a file to write back after an append: the steps that the append has completed.
-    /// - Parameter seed: shifts the steps, so that files which grow at the same rate do not complete theirs together.
-    static func completedSteps(by append: Range<Int64>, seed: UInt64) -> Range<Int64> {
-        let step = Int64(stepBytes)
-        let alignment: Int64 = 4 << 10
-        let shift = Int64(seed % UInt64(step / alignment)) * alignment
-        func boundary(before position: Int64) -> Int64 { max(0, position - (position + shift) % step) }
-        return boundary(before: append.lowerBound)..<boundary(before: append.upperBound)
-    }
-
     /// - Parameter bytes: what the journal has written since its last sync. They pay debt, so that the pace rises with the load.
     mutating func noteJournalSync(bytes: Int, took duration: Duration, at now: Instant) {
         debt = max(.zero, debt - .seconds(Double(bytes) / Self.rateMin))

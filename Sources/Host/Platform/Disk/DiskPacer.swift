@@ -29,19 +29,15 @@ final class DiskPacer: Sendable {
 
     func stop() { pace.withLock { $0.stop() } }
 
-    /// Starts the writeback of a partition's file as it grows, so that its checkpoint finds little to write.
-    func noteWritten(_ range: Range<Int64>, to file: PosixFile) {
-        guard !isOnJournalThread else {
-            journalBytes.wrappingAdd(range.count, ordering: .relaxed)
-            return
-        }
-        let steps = DiskPace.completedSteps(by: range, seed: file.writebackSeed)
-        // Other files are synced at once, or are caches that need never reach the disk.
-        guard !steps.isEmpty, journalThread.load(ordering: .relaxed) != 0, file.path.hasPrefix("partitions/") else { return }
-        // Background jobs write their own files out, at their pace.
-        guard !Self.isInBackground else { return }
+    func noteWritten(_ bytes: Int) { if isOnJournalThread { journalBytes.wrappingAdd(bytes, ordering: .relaxed) } }
+
+    /// Starts the writeback on another thread, unless the calling thread may wait for the disk.
+    /// - Returns: false if the caller must start it.
+    func takeWriteback(of range: Range<Int64>, in file: PosixFile) -> Bool {
+        guard !isOnJournalThread, !Self.isInBackground else { return false }
         // The queue must not keep descriptors open.
-        Self.lane.run { [weak file] in file?.startEarlyWriteback(of: steps) }
+        Self.lane.run { [weak file] in file?.startEarlyWriteback(of: range) }
+        return true
     }
 
     func beginSync() { if isOnJournalThread { isSyncing.store(true, ordering: .relaxed) } }

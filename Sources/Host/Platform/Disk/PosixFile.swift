@@ -13,8 +13,6 @@ package final class PosixFile: DiskFile {
     private let canAllocate: Bool
     private let counters: TrafficCounters
     private let pacer: DiskPacer?
-    /// Differs between files, and stays the same when this process opens a file again.
-    let writebackSeed: UInt64
 
     /// The maximum number of buffers in one system call (Linux: UIO_MAXIOV).
     private static let piecesPerCallMax = 1024
@@ -36,7 +34,6 @@ package final class PosixFile: DiskFile {
         self.pacer = pacer
         self.isDurable = isDurable
         self.canAllocate = canAllocate
-        writebackSeed = UInt64(truncatingIfNeeded: path.hashValue)
     }
 
     package var descriptor: Int32? { file.number }
@@ -87,7 +84,7 @@ package final class PosixFile: DiskFile {
         if failure != 0 { throw DiskError(errno: failure, operation: "write", path: path) }
         let count = pieces.reduce(0) { $0 + $1.count }
         counters.noteWritten(count)
-        pacer?.noteWritten(offset..<offset + Int64(count), to: self)
+        pacer?.noteWritten(count)
     }
 
     package func writeForOverwriting(at offset: Int64, _ pieces: [UnsafeRawBufferPointer]) throws(DiskError) {
@@ -169,13 +166,14 @@ package final class PosixFile: DiskFile {
     }
 
     package func startWriteOut(from offset: Int64, count: Int) {
+        guard isDurable, count > 0, pacer?.takeWriteback(of: offset..<offset + Int64(count), in: self) != true else { return }
         // Queueing consumes no write-back error, so after a failure the sync does the work, or reports it.
-        if isDurable, count > 0 { _ = writeBack(from: offset, count: count, Self.startWriting) }
+        _ = writeBack(from: offset, count: count, Self.startWriting)
     }
 
     /// This is a part of a checkpoint's work, so it counts as progress: a disk that is busy with it is not slow.
     func startEarlyWriteback(of range: Range<Int64>) {
-        startWriteOut(from: range.lowerBound, count: range.count)
+        _ = writeBack(from: range.lowerBound, count: range.count, Self.startWriting)
         counters.noteWrittenOut(range.count)
     }
 

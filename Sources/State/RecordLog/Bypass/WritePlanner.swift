@@ -1,3 +1,4 @@
+import Algorithms
 package import Environment
 
 /// Predicts where a log will store batches that are not yet committed, and cleans up after wrong predictions. Created for each call.
@@ -50,25 +51,34 @@ package struct WritePlanner {
     }
 
     /// Cuts the bytes that this process wrote past the end of a segment, as far as the last checkpoint allows. They are entries that
-    /// were replaced, or that went to the next segment. After an error, the next call tries again.
+    /// were replaced, or that went to the next segment. Also frees the space that sealed segments have allocated and not used. After an
+    /// error, the next call tries again.
     package func trim() throws(RecordLogError) {
-        guard let reservations = log.reservations else { return }
-        for id in reservations.files.filter({ $0.isInLog && $0.lastIndex <= log.checkpointed.index }).map(\.id) {
-            if let segment = log.segment(id), reservations[id].end > segment.size { try trim(segment) }
-            reservations.files.removeAll { $0.id == id }
+        if let reservations = log.reservations {
+            for id in reservations.files.filter({ $0.isInLog && $0.lastIndex <= log.checkpointed.index }).map(\.id) {
+                if let segment = log.segment(id), reservations[id].end > segment.size { try trim(segment) }
+                reservations.files.removeAll { $0.id == id }
+            }
+            if reservations.files.isEmpty { log.reservations = nil }
         }
-        if reservations.files.isEmpty { log.reservations = nil }
+        for segment in log.awakeSegments where segment.allocatedSize > 0 && segment !== log.segments.last {
+            if log.reservations?.contains(segment.id) != true { try trim(segment) }
+        }
     }
 
     private func trim(_ segment: Segment) throws(RecordLogError) {
+        // Truncation frees the space that delayed bytes need.
+        if segment === log.segments.last { try DelayedWrites(log).write() }
         do throws(DiskError) {
             let file = try log.disk.open(log.path(SegmentFiles.log(segment.id)), .readWrite)
             let kept = max(segment.size, segment.inheritedSize)
-            if try file.size() > kept { try file.truncate(to: kept) }
+            let size = try file.size()
+            if size > kept || segment.allocatedSize > 0 { try file.truncate(to: min(size, kept)) }
         } catch {
             // A read or the scrubber reports a missing file.
             if error.kind != .notFound { throw .disk(error) }
         }
+        segment.allocatedSize = 0
     }
 
     /// Call it when committed entries are lost or skipped. Their batches may have been served, so no other batch may take their place.

@@ -21,6 +21,7 @@ struct DirtySegment: Sendable {
     private static let unwrittenBytesMax: Int64 = 256 << 10
 
     init(_ segment: Segment, of log: PartitionLog) throws(RecordLogError) {
+        if segment === log.segments.last { try DelayedWrites(log).write() }
         position = segment.durableSize
         size = segment.size
         source =

@@ -9,7 +9,7 @@ extension PartitionLog {
     ///   - applied: the last Raft entry whose effect is in the log and in `ownerState`.
     ///   - ownerState: returned by ``open(_:directory:configuration:replayableFrom:)``; at most 2 GiB, and preferably a few kB.
     /// - Precondition: no other checkpoint of this log is in progress.
-    /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened.
+    /// - Throws: only if the directory of an empty partition cannot be created, or a segment file cannot be opened or written.
     package func beginCheckpoint(applied: AppliedPosition, ownerState: ByteBuffer) throws(RecordLogError) -> CheckpointJob {
         try beginCheckpoint(applied: applied, usesPages: false) { CheckpointBytes(ownerState) }
     }

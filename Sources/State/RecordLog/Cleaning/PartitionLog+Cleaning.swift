@@ -102,6 +102,8 @@ extension PartitionLog {
             segment.mayHaveIndexFile = false
             next = [segment]
         }
+        // The job has read the delayed batches of the last segment, and has synced what remains of them.
+        if place.upperBound == segments.count { tail.endDelay() }
         replaceSegments(place, with: next)
         if let segment = next.first { releaseAllBut(segment) }
         // The tail cache would still serve the removed records.

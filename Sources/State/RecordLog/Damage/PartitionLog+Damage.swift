@@ -64,9 +64,15 @@ extension PartitionLog {
     }
 
     /// Prepares a second check of known damage: a read error may be transient, and an operator may restore the file.
-    /// - Returns: nil if the segment is gone.
+    /// - Returns: nil if the segment is gone, or if its delayed batches cannot be written now.
     package func recheck(_ damage: SegmentDamage) -> DamageRecheck? {
         guard let segment = segment(damage.segment) else { return nil }
+        // The check must find all bytes in the file, because ``forget(_:)`` then trusts the file that has the name.
+        do throws(RecordLogError) {
+            if segment === segments.last { try DelayedWrites(self).write() }
+        } catch {
+            return nil
+        }
         return DamageRecheck(reader: SegmentReader(segment, of: self).reopened, offsets: damage.offsets)
     }
 

@@ -7,7 +7,7 @@ extension PartitionLog {
     /// - Precondition: neither log has a checkpoint in progress. `stage` begins at this log's end (see ``advanceStage(_:)``) or at the
     ///   snapshot's start, whichever is later, and ends at the snapshot's end. With ``LogSnapshot/replacesRecords``, `stage` begins at the
     ///   snapshot's start, and no compaction is running.
-    /// - Throws: only if the directory of an empty partition cannot be created, or a segment cannot be opened.
+    /// - Throws: only if the directory of an empty partition cannot be created, or a segment cannot be opened or written.
     package func beginInstall(_ snapshot: LogSnapshot, of stage: PartitionLog) throws(RecordLogError) -> InstallJob {
         invariant(!checkpointInFlight && !stage.checkpointInFlight, "a snapshot must not be installed while a checkpoint runs")
         invariant(!snapshot.replacesRecords || !isCleaning, "segments are not replaced while they are compacted")

@@ -14,6 +14,12 @@ package enum LogInvariants {
             end = segment.endOffset
         }
         checkPages(of: log, &audit)
+        if log.tail.delayedByteCount > 0 {
+            let last = log.segments.last
+            let unsynced = last.map { $0.size - $0.durableSize } ?? 0
+            audit.check(log.tail.delayedByteCount <= unsynced, "no checkpoint may cover bytes that are in no file")
+            audit.check(last.map { $0.size <= $0.allocatedSize } == true, "delayed bytes must have their space on the disk")
+        }
         audit.check(end <= log.endOffset, "no segment may end past the log end offset")
         audit.check(EpochTable(log.epochs.entries) != nil, "leader epochs and their start offsets must ascend")
     }

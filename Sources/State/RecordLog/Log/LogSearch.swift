@@ -45,6 +45,11 @@ package struct LogSearch: Sendable {
         for index in segments.indices where isOfLog { segments[index].closeFile() }
     }
 
+    /// Releases the log's files and records. The search can then only be adopted.
+    package mutating func finish() {
+        for index in segments.indices where isOfLog { segments[index].finish() }
+    }
+
     /// See ``PartitionLog/read(from:upTo:maxBytes:minOneBatch:)``.
     package mutating func read(from offset: Int64, upTo limit: Int64, maxBytes: Int, minOneBatch: Bool) throws(RecordLogError) -> LogRead {
         guard !segments.isEmpty, offset < limit else { return .empty(at: offset) }

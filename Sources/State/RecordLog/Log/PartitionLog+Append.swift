@@ -3,7 +3,8 @@ import KafkaRecords
 import NIOCore
 
 extension PartitionLog {
-    /// Appends committed batches, with one write per segment. They go to the page cache, and the next checkpoint makes them durable.
+    /// Appends committed batches, with one write per segment. They go to the page cache, unless they can wait for a larger write
+    /// (``DelayedWrites``). The next checkpoint makes them durable.
     ///
     /// Segments roll as in Kafka: when a batch would exceed `segment.bytes`, is more than `segment.ms` newer than the segment's first
     /// batch, or has an offset too far from the segment's base offset. A batch that the journal has written in its place is not
@@ -16,16 +17,31 @@ extension PartitionLog {
         if batches.isEmpty { return }
         try openLastSegment()
         let runs = try runs(of: batches)
+        let writes = DelayedWrites(self)
+        let allocated = allocatedRange(for: batches, in: runs)
+        let delayed = allocated.flatMap { writes.admits($0) ? $0 : nil }
+        // An append that ends a step is written back at once, together with the bytes that have waited.
+        let step = allocated.map { $0.lowerBound - Int64(writes.byteCount)..<$0.upperBound }
+        if delayed == nil { try writes.write(startsWriteback: step == nil) }
         var pieces: [TailPiece] = []
         for run in runs {
             let first = pieces.count
             collect(batches[run.batches], of: run.segment, into: &pieces)
-            if !run.isWritten { try write(pieces[first...], of: run) }
+            if !run.isWritten, delayed == nil { try write(pieces[first...], of: run, writingBack: step) }
         }
         // All writes have succeeded. Nothing below can fail.
         for run in runs { commit(batches[run.batches], to: run.segment, at: run.position) }
         for piece in pieces { tail.append(piece) }
+        if let delayed { tail.delay(delayed.count, from: batches[0].baseOffset) }
         tail.trim(to: configuration.limits.tailBytesMax)
+    }
+
+    /// The place of the batches in the active segment, if the log delays writes and has got the disk space for them.
+    /// - Returns: nil for the first batches of a segment, because their write creates its file.
+    private func allocatedRange(for batches: [LogBatch], in runs: [Run]) -> Range<Int64>? {
+        guard writeSteps.delayedBytesMax > 0, runs.count == 1, let run = runs.first, !run.isWritten, run.position > 0 else { return nil }
+        let range = run.position..<batches.reduce(run.position) { $0 + Int64($1.size) }
+        return DelayedWrites(self).allocate(range, in: run.segment) ? range : nil
     }
 
     /// If the last segment's file has disappeared, the log continues in a new segment.
@@ -109,13 +125,15 @@ extension PartitionLog {
         }
     }
 
-    private func write(_ pieces: ArraySlice<TailPiece>, of run: Run) throws(RecordLogError) {
+    private func write(_ pieces: ArraySlice<TailPiece>, of run: Run, writingBack step: Range<Int64>?) throws(RecordLogError) {
         let file = run.position == 0 ? try create(run.segment) : try self.file(of: run.segment)
         // The pointers stay valid: `pieces` retains the storage, and nothing modifies it.
         let raw = pieces.map { $0.bytes.withUnsafeReadableBytesWithStorageManagement { bytes, _ in bytes } }
         try withExtendedLifetime(pieces) { () throws(RecordLogError) in
             try onDisk { () throws(DiskError) in try file.write(at: run.position, raw) }
         }
+        let due = step ?? writeSteps.completedSteps(by: run.position..<raw.reduce(run.position) { $0 + Int64($1.count) })
+        if !due.isEmpty { file.startWriteOut(from: due.lowerBound, count: due.count) }
     }
 
     /// Creates the file of a new segment. Replaces a file that a failed append has left, but not one that the journal refers to.

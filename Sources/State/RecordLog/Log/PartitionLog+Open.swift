@@ -63,7 +63,8 @@ extension PartitionLog {
     package func verify() throws(RecordLogError) -> Int {
         var count = 0
         for segment in segments {
-            let file = try file(of: segment)
+            var reader = SegmentReader(segment, of: self)
+            let file = try reader.openFile()
             var dump = try SegmentDump(file, size: segment.size, baseOffset: segment.baseOffset, endOffset: segment.endOffset)
             while let batch = try dump.next() {
                 count += 1

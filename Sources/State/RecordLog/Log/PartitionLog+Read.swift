@@ -29,6 +29,8 @@ extension PartitionLog {
         }
         let limit = min(limit, endOffset)
         if offset >= limit { return .empty(at: offset) }
+        // The cache cannot drop delayed batches that other replicas have outvoted.
+        if tail.delayedByteCount > 0, segments.last?.outvoted != nil { return nil }
         return tail.read(from: offset, upTo: limit, maxBytes: max(0, maxBytes), minOneBatch: minOneBatch)
     }
 

@@ -5,8 +5,9 @@ import KafkaProtocol
 /// The log of one partition: committed record batches in segment files, with an index per segment, and the newest batches in memory.
 ///
 /// It is the state machine of a Raft group. Only committed batches are appended, so the log is never truncated and a reader never sees a
-/// rollback. Appends go to the page cache. A checkpoint makes them durable and records its position, and after a crash the journal replays
-/// the later entries. The log is confined to its Raft group's core; ``CheckpointJob`` is the part that runs on a worker thread.
+/// rollback. Appends go to the page cache, at once or as ``DelayedWrites``. A checkpoint makes them durable and records its position, and
+/// after a crash the journal replays the later entries. The log is confined to its Raft group's core; ``CheckpointJob`` is the part that
+/// runs on a worker thread.
 ///
 /// Segments and offset marks are local: replicas hold the same batches, but their segment boundaries may differ.
 package final class PartitionLog {
@@ -40,6 +41,7 @@ package final class PartitionLog {
     package internal(set) var checkpointed = AppliedPosition.none
 
     var tail = TailCache()
+    var writeSteps: WriteSteps
     /// Where recent file reads ended, so that the next reads need no index lookup.
     var cursors = ReadCursors()
     /// Segments that have left the log. Their files are removed once a checkpoint without them is durable.
@@ -73,6 +75,7 @@ package final class PartitionLog {
         self.disk = disk
         self.directory = directory
         self.configuration = configuration
+        writeSteps = WriteSteps(directory: directory)
     }
 
     /// The total size of all segments.

@@ -15,6 +15,14 @@ package struct SegmentRegion: Sendable {
         self.count = count
     }
 
+    /// The part that the file itself has, which may be empty, and the batches after it that were still in memory (``DelayedWrites``).
+    package var parts: (stored: SegmentRegion, delayed: [ByteBuffer]) {
+        // Only a delayed file lacks a descriptor on a real disk, and this test costs less than the cast.
+        guard file.descriptor == nil, let file = file as? DelayedFile else { return (self, []) }
+        let stored = SegmentRegion(file: file.stored, position: position, count: file.storedCount(from: position, count: count))
+        return (stored, file.delayed.slices(in: position..<position + Int64(count)))
+    }
+
     /// Reads the region into memory. May block.
     ///
     /// - Throws: ``RecordLogError/corrupt(file:position:offset:reason:)`` if the file has become shorter than it was.

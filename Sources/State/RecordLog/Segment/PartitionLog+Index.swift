@@ -22,7 +22,7 @@ extension PartitionLog {
     func adopt(_ reader: SegmentReader) {
         guard let segment = segment(reader.id) else { return }
         wake(segment)
-        if segment.file == nil, let file = reader.file {
+        if segment.file == nil, let file = reader.storedFile {
             segment.keep(file, in: openSegments)
             if segment !== segments.last { releaseAllBut(segment) }
         }

@@ -6,10 +6,13 @@ final class Segment {
     var id: SegmentID
     /// The offset after the last batch.
     var endOffset: Int64
-    /// Bytes of the file that belong to the log. Any further bytes are written ahead of their commit, or left from a failed write.
+    /// Bytes that belong to the log, including ``DelayedWrites``. Any further bytes of the file are written ahead of their commit, or left
+    /// from a failed write.
     var size: Int64 = 0
     /// The file's size when the log was opened. The previous process may have served all of these bytes, and its sockets outlive it.
     var inheritedSize: Int64 = 0
+    /// This process has allocated disk space for ``DelayedWrites`` up to this position.
+    var allocatedSize: Int64 = 0
     /// The size that the last checkpoint synced and recorded in the manifest.
     var durableSize: Int64 = 0
     /// The largest timestamp of the first batch; -1 if it had none.
@@ -68,9 +71,12 @@ final class Segment {
     /// Closes the file, even if it is dirty: see ``DirtySegment``. An append that has written to it may still increase the size.
     func evict() {
         guard file != nil else { return }
-        unwatchedSize = .max
+        distrustUnsyncedBytes()
         if isDirty { file = nil } else { release() }
     }
+
+    /// Has the next checkpoint read back the bytes that it syncs.
+    func distrustUnsyncedBytes() { unwatchedSize = .max }
 
     /// Whether a batch has to go into a new segment (Kafka: `LogSegment.shouldRoll`), once this one has `size` bytes.
     func mustRoll(

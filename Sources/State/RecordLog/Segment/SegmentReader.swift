@@ -14,7 +14,9 @@ struct SegmentReader: Sendable {
     let maxTimestamp: Int64
     let maxTimestampOffset: Int64
     let indexInterval: Int
-    private(set) var file: (any DiskFile)?
+    /// Lacks the delayed bytes, so searches use ``file``.
+    private(set) var storedFile: (any DiskFile)?
+    private var delayed: DelayedBytes?
     private(set) var index: SegmentIndex?
     private(set) var indexFileCovers: Int64
     private(set) var mayHaveIndexFile: Bool
@@ -40,7 +42,8 @@ struct SegmentReader: Sendable {
         maxTimestamp = segment.maxTimestamp
         maxTimestampOffset = segment.maxTimestampOffset
         indexInterval = log.configuration.indexIntervalBytes
-        file = segment.file
+        storedFile = segment.file
+        delayed = DelayedWrites(log).bytes(of: segment)
         index = segment.index
         indexFileCovers = segment.indexFileCovers
         mayHaveIndexFile = segment.mayHaveIndexFile
@@ -60,19 +63,21 @@ struct SegmentReader: Sendable {
         // The real offset is unknown. This lower bound forces a scan for the maximum if the log starts inside the object.
         maxTimestampOffset = offsets.lowerBound
         indexInterval = index.interval
-        self.file = file
+        storedFile = file
         self.index = index
         indexFileCovers = 0
         mayHaveIndexFile = false
     }
 
+    /// Nil while the file is closed.
+    var file: (any DiskFile)? { storedFile.map(withDelayedBytes) }
     var baseOffset: Int64 { id.baseOffset }
     var indexPath: String { "\(directory)/\(SegmentFiles.index(id))" }
 
     /// A reader that opens the files by name again, and so notices if they are gone.
     var reopened: SegmentReader {
         var reader = self
-        reader.file = nil
+        reader.storedFile = nil
         reader.mayHaveIndexFile = true
         return reader
     }
@@ -84,7 +89,18 @@ struct SegmentReader: Sendable {
         return reader
     }
 
-    mutating func closeFile() { file = nil }
+    mutating func closeFile() { storedFile = nil }
+
+    /// Keeps only what ``PartitionLog/adopt(_:)`` needs. No search may follow.
+    mutating func finish() {
+        closeFile()
+        delayed = nil
+    }
+
+    private func withDelayedBytes(_ stored: any DiskFile) -> any DiskFile {
+        guard let delayed else { return stored }
+        return DelayedFile(stored, delayed)
+    }
 
     /// Verifies the batches from `first` up to the file position `end`.
     mutating func verify(from first: BatchScanner.Frame, upTo end: Int64, in file: any DiskFile) throws(RecordLogError) {
@@ -161,8 +177,8 @@ struct SegmentReader: Sendable {
         if let file { return file }
         let path = "\(directory)/\(SegmentFiles.log(id))"
         let opened = try onDisk { () throws(DiskError) in try disk.open(path, .readWrite) }
-        file = opened
-        return opened
+        storedFile = opened
+        return withDelayedBytes(opened)
     }
 
     /// - Throws: also if the file is shorter than the segment.

@@ -9,6 +9,9 @@ struct TailCache {
     private var head = 0
     /// The memory of the pieces' buffers. A buffer can be twice as large as its batches.
     private(set) var byteCount = 0
+    /// The newest bytes, which no file has yet, and their first offset. They are never dropped: see ``DelayedWrites``.
+    private(set) var delayedByteCount = 0
+    private var delayedFrom = Int64.max
 
     /// Adjacent pieces are merged up to this size, so that many small appends do not produce responses with many buffers.
     static let unitedBytesMax = 32 << 10
@@ -27,7 +30,7 @@ struct TailCache {
     /// Drops the oldest pieces until at most `bytesMax` bytes are held.
     mutating func trim(to bytesMax: Int) {
         guard byteCount > bytesMax else { return }
-        while byteCount > bytesMax, head < pieces.count {
+        while byteCount > bytesMax, head < pieces.count, pieces[head].endOffset <= delayedFrom {
             byteCount -= pieces[head].bytes.storageCapacity
             pieces[head].bytes = ByteBuffer()
             head += 1
@@ -49,6 +52,25 @@ struct TailCache {
             gone += piece.bytes.storageCapacity
         }
         trim(to: byteCount - gone)
+    }
+
+    /// Notes that the bytes that were just appended, from `offset` on, are in no file.
+    mutating func delay(_ bytes: Int, from offset: Int64) {
+        delayedByteCount += bytes
+        delayedFrom = min(delayedFrom, offset)
+    }
+
+    mutating func endDelay() {
+        delayedByteCount = 0
+        delayedFrom = .max
+    }
+
+    /// The bytes that no file has yet. The first piece may have been merged with older batches.
+    var delayedPieces: [ByteBuffer] {
+        var buffers = pieces[piece(at: delayedFrom)...].map(\.bytes)
+        let written = buffers.reduce(0) { $0 + $1.readableBytes } - delayedByteCount
+        if written > 0 { buffers[0].moveReaderIndex(forwardBy: written) }
+        return buffers
     }
 
     /// Reads batches of one segment, starting with the batch that contains `offset`.

@@ -122,23 +122,4 @@ import Testing
     }
 
     @Test func readsDoNotStarveOnADiskThatSeeks() { #expect(settledRead(latency: .milliseconds(20), megabytesPerSecond: 150).rate > 39) }
-
-    @Test(arguments: [0, 1, 77, UInt64.max])
-    func eachCompletePageIsWrittenBackOnce(seed: UInt64) {
-        var end: Int64 = 0
-        for position in stride(from: Int64(0), to: 10_000_000, by: 33_333) {
-            let steps = DiskPace.completedSteps(by: position..<position + 33_333, seed: seed)
-            #expect(steps.lowerBound == end)
-            end = steps.upperBound
-            #expect(end.isMultiple(of: 4096) && end <= position + 33_333)
-        }
-        #expect(end > 9_000_000)
-    }
-
-    @Test func filesThatGrowTogetherAreWrittenBackAtDifferentTimes() {
-        for position in stride(from: Int64(0), to: 2_000_000, by: 10_000) {
-            let due = (UInt64(0)..<128).filter { !DiskPace.completedSteps(by: position..<position + 10_000, seed: $0).isEmpty }
-            #expect(due.count <= 12)
-        }
-    }
 }

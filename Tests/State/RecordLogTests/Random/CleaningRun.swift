@@ -53,6 +53,7 @@ final class CleaningRun {
 
     func run(steps: Int) throws {
         for _ in 0..<steps {
+            DelayedWrites(log).limit(to: configuration.limits.tailBytesMax)
             try step()
             var audit = InvariantAudit()
             LogInvariants.check(log, &audit)

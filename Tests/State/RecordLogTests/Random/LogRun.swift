@@ -27,6 +27,8 @@ final class LogRun {
     var attempted: Set<UInt64> = [0]
     /// An append has failed in this incarnation, so files may be longer than the log knows.
     var leftovers = false
+    /// Every second seed lets appends wait in the tail cache.
+    let delaysWrites: Bool
     var epoch: Int32 = 0
     var clock: Int64 = 1_000_000
     /// What happened, for a failure's report.
@@ -35,6 +37,7 @@ final class LogRun {
 
     init(seed: UInt64, disk: (any Disk)? = nil) throws {
         random = SeededRandom(seed: seed)
+        delaysWrites = !seed.isMultiple(of: 2)
         if let disk {
             self.disk = disk
         } else {
@@ -62,6 +65,7 @@ final class LogRun {
 
     func run(steps: Int) throws {
         for _ in 0..<steps {
+            if delaysWrites { DelayedWrites(log).limit(to: configuration.limits.tailBytesMax) }
             try step()
             var audit = InvariantAudit()
             LogInvariants.check(log, &audit)
@@ -148,8 +152,8 @@ final class LogRun {
         trace.append("\(model.entries.count + 1): full disk")
         do {
             try log.append(batches.map(\.log))
-            // Only possible over what an earlier append to a full disk left beyond the log's end.
-            try require(leftovers, "an append to a full disk succeeded")
+            // Only possible over what an earlier append to a full disk left beyond the log's end, or in allocated space.
+            try require(leftovers || delaysWrites, "an append to a full disk succeeded")
             model.apply(.append(batches))
             simulated.faults.capacity = .max
             return try compareEnds()
