@@ -10,8 +10,10 @@ struct NodeShares: Sendable {
     /// What all cores have transferred under Kafka's replication throttles.
     let throttled = (sent: ByteDebt(), fetched: ByteDebt())
     let scrubbing = ScrubPace()
-    /// The open partitions, which divide the memory for the newest records.
+    /// The open partitions.
     let partitions = NodeTotal()
+    /// The partitions that divide the memory for the newest records.
+    let tailHolders = NodeTotal()
     let extraProducers = ExtraProducers()
     let entries: SharedLimit
     let files: SegmentFileLimits

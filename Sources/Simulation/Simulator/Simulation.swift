@@ -67,6 +67,10 @@ package struct Simulation: Sendable {
             if seed > 2000, seed % 29 < 4, mutant == nil, profile.traffic.carrying == .never { profile.hasOffsetsTopic = true }
             if seed > 2000, seed % 23 == 1, mutant == nil { StreamsGroupWorkload.adjust(&profile) }
             if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
+            if seed > 100, seed % 7 < 3, mutant == nil {
+                profile.limits.recordLog.delayingPartitionsMin = 0
+                profile.limits.recordLog.delayingShareBytesMin = 0
+            }
             // Small send windows.
             if seed > 100, seed % 31 < 8, mutant == nil { profile.limits.peers.socketBytesMax = 1000 }
             if seed >= Self.firstDistantSeed, seed % 20 < 10, mutant == nil, nodes ?? 3 >= 3 { Distance.adjust(&profile, seed: seed) }

@@ -52,6 +52,9 @@ class Stage:
         self.slow_readers = readers(*slow_addresses, cluster.certificates)
         self.fast_readers = readers(cluster.address, ",".join(f"127.0.0.1:{node.tls_port}" for node in cluster.nodes), cluster.certificates)
         cluster.start()
+        # With so many partitions, the nodes keep small appends in memory for a larger write.
+        with Wire(cluster.host, cluster.port) as wire:
+            assert wire.create_topic("idle", 128, replicas=3) == 0
 
     def topics_command(self, *words: str) -> None:
         self.cluster.nodes[0].martlet("topics", *words)

@@ -1,15 +1,13 @@
 """Deleting records frees a disk on which another program has taken every block."""
 
-import errno
 import os
-import pathlib
 import shutil
 from collections.abc import Callable
 
 import pytest
 
 from harness.batches import batch
-from harness.mounts import FILE_SYSTEMS, on_loop_device
+from harness.mounts import FILE_SYSTEMS, on_loop_device, take_every_block
 from harness.node import Node
 from harness.waiting import until
 from harness.wire import Wire
@@ -18,19 +16,6 @@ pytestmark = pytest.mark.sleeps
 
 BATCH_BYTES = 500_000
 BATCHES = 24
-
-
-def take_every_block(path: pathlib.Path) -> None:
-    with path.open("ab") as file:
-        # XFS returns speculatively allocated blocks when it runs out, so one pass is not enough.
-        for size in [1 << 26, 1 << 20, 4096, 4096, 4096]:
-            try:
-                while True:
-                    os.posix_fallocate(file.fileno(), path.stat().st_size, size)
-            except OSError as error:
-                if error.errno != errno.ENOSPC:
-                    raise
-            os.fsync(file.fileno())
 
 
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)

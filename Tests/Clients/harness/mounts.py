@@ -1,6 +1,7 @@
 """Real file systems for a node's data: ext4 and XFS on loop devices whose power can be cut, and sshfs. They need root."""
 
 import contextlib
+import errno
 import fcntl
 import os
 import pathlib
@@ -69,6 +70,19 @@ class LoopFileSystem:
             subprocess.run(["cp", "--sparse=always", self.image, copy], check=True, timeout=DEADLINE)
             copy.replace(self.image)
         self.mount()
+
+
+def take_every_block(path: pathlib.Path) -> None:
+    with path.open("ab") as file:
+        # XFS returns speculatively allocated blocks when it runs out, so one pass is not enough.
+        for size in [1 << 26, 1 << 20, 4096, 4096, 4096]:
+            try:
+                while True:
+                    os.posix_fallocate(file.fileno(), path.stat().st_size, size)
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+            os.fsync(file.fileno())
 
 
 @contextlib.contextmanager

@@ -95,7 +95,8 @@ def steady(options: argparse.Namespace) -> None:
             began, before = time.monotonic(), stage.volumes[0].writes()
             limited = stage.latency(partitions, rate, options.seconds)
             operations = (stage.volumes[0].writes() - before) / (time.monotonic() - began)
-        figures = {name: limited[name] for name in ("p50", "p99", "p999")} | {"p99_unlimited": free["p99"], "ratio": limited["p99"] / free["p99"]}
+        figures = {name: limited[name] for name in ("p50", "p99", "p999")}
+        figures |= {"p99_unlimited": free["p99"], "p999_unlimited": free["p999"], "ratio": limited["p99"] / free["p99"]}
         show({"nodes": nodes, "partitions": partitions, "mb_per_second": rate, "operations": operations, **figures})
 
 

@@ -39,6 +39,8 @@ import Testing
             .restoreCut,
             // Only later seeds have members that rejoin. `FormerCoordinatorTests` reaches these.
             .followerResumed, .leaderResumed,
+            // Only later seeds delay writes. `DelayedWriteSimulationTests` reaches these.
+            .crashedWithDelayedWrites, .filledWithDelayedWrites,
             // Only later seeds run the drill. `NetworkFaultTests` reaches it.
             .networkDrilled,
             // Only seeds above 2,000 have the topic. `OffsetsTopicSimulationTests` reaches it.

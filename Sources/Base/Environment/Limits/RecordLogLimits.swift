@@ -2,8 +2,8 @@ public struct RecordLogLimits: Sendable {
     /// Bytes of the newest batches of a partition kept in memory for consumers at the tail. Older ones are read from the segment files.
     /// Setting: tuning.
     public var tailBytesMax = 4 << 20
-    /// Bytes of the newest batches that a node keeps in memory for all its partitions. With many partitions, each is limited to its share
-    /// of this. Setting: tuning.
+    /// Bytes of the newest batches that a node keeps in memory for all its partitions. The partitions that are being written share this
+    /// equally. Setting: tuning.
     public var nodeTailBytesMax = 64 << 20
     /// Maximum decompressed size of a batch during a search by timestamp. At the limit the search returns the batch's first offset.
     /// Setting: tuning.
@@ -24,6 +24,11 @@ public struct RecordLogLimits: Sendable {
     /// Segment files that a node keeps open, but always under half of its open file limit. At the limit it closes a file that has not
     /// been written recently, and opens it again on demand. Setting: tuning.
     public var openFilesMax = 100_000
+    /// From this many partitions on a node, small appends wait in memory for a larger write. The kernel writes the ends of fewer files
+    /// without delaying the journal.
+    public var delayingPartitionsMin = 128
+    /// With a smaller share of ``nodeTailBytesMax``, a partition writes at once. Smaller delayed writes would cost too many operations.
+    public var delayingShareBytesMin = 32 << 10
     /// Descriptors that the process may use before segment files make room for connections. The server derives it from its open file limit.
     public var descriptorsMax = Int.max
 

@@ -32,11 +32,8 @@ final class PartitionHost: CoreService {
     /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
     private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
     private var staleFiles: [RaftGroupID: StaleFiles] = [:]
-    /// The bytes of the newest records that each partition may keep in memory.
-    private var tailShare: Int?
-    private var partitionCount: NodeTotal.Part
-    /// The node's number of partitions when `tailShare` was computed.
-    private var tailSharers = 0
+    private let tails: TailShares
+    private var writeDelay: WriteDelaySwitch
 
     init(
         _ context: CoreContext, history: NodeHistory, opener: ReplicaOpener, features: PartitionFeatures, selfRepair: SelfRepair,
@@ -55,16 +52,18 @@ final class PartitionHost: CoreService {
         }
         sections = context.features.compactMap { type(of: $0).partitionSection }
         openSegments = OpenSegments(context.shares.files)
-        partitionCount = NodeTotal.Part(of: context.shares.partitions)
+        tails = TailShares(context.limits.recordLog, holders: context.shares.tailHolders)
+        writeDelay = WriteDelaySwitch(context.limits, partitions: context.shares.partitions)
+        context.engine.register(tails)
     }
 
     static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
 
     /// Follows what the other cores have opened and closed.
     func turn(at now: Instant) -> Instant? {
-        if partitionCount.total != tailSharers { shareTail() }
         openSegments.returnBorrowed()
-        return nil
+        tails.delaysWrites = writeDelay.isOn(in: context, at: now)
+        return tails.turn(at: now)
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
@@ -72,7 +71,6 @@ final class PartitionHost: CoreService {
         // Moved partitions come first, because one delta may report both that a partition was created and that it moved.
         for moved in delta.moved where isHere(moved.record) { openOrCrash(moved.record, of: moved.name, image) }
         for created in delta.created where isHere(created.record) { openOrCrash(created.record, of: created.name, image) }
-        shareTail()
     }
 
     /// Opens the partitions when the node starts.
@@ -80,7 +78,6 @@ final class PartitionHost: CoreService {
         for name in image.topicNamesInOrder {
             for partition in image.topics[name]?.partitions ?? [] where isHere(partition) { try openPartition(partition, of: name, image) }
         }
-        shareTail()
     }
 
     /// Opens the postponed partitions that the up-to-date metadata still assigns to this node.
@@ -91,13 +88,11 @@ final class PartitionHost: CoreService {
                 openOrCrash(partition, of: name, image)
             }
         }
-        shareTail()
     }
 
     /// Opens a partition whose lost manifest has been replaced.
     func openRepaired(_ partition: PartitionRecord, of topic: String) {
         openOrCrash(partition, of: topic, context.gateway.metadata)
-        shareTail()
     }
 
     /// The assignment of a partition that is open on this core. Nil if the metadata no longer has it.
@@ -170,20 +165,6 @@ final class PartitionHost: CoreService {
         context.replication.remove(group, at: context.environment.clock.now)
     }
 
-    /// Divides the node's memory for the newest records among the partitions of all cores.
-    private func shareTail() {
-        let limits = context.limits.recordLog
-        partitionCount.set(context.engine.count)
-        tailSharers = partitionCount.total
-        let exact = min(limits.tailBytesMax, limits.nodeTailBytesMax / max(1, tailSharers))
-        // Rounded down to four significant bits, so that not every new topic changes the share of all partitions.
-        let dropped = max(0, Int.bitWidth - exact.leadingZeroBitCount - 4)
-        let share = exact == limits.tailBytesMax ? exact : (exact >> dropped) << dropped
-        guard share != tailShare else { return }
-        tailShare = share
-        for partition in context.engine.all { partition.limitTail(to: share) }
-    }
-
     private func openOrCrash(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage, isNewcomer: Bool = false) {
         // The files of the previous replica are still being removed. `openMissing` opens the partition later.
         guard !context.replication.leaving.contains(partition.group) else { return }
@@ -226,7 +207,6 @@ final class PartitionHost: CoreService {
         let mark = SnapshotMark(
             index: LogIndex(opened.applied.index), term: Term(opened.applied.term), configuration: configuration)
         partition.continueTables(in: tables.file)
-        if let tailShare { partition.limitTail(to: tailShare) }
         partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.restoredAt)
         context.engine.insert(partition)
         features.include(partition)

@@ -76,6 +76,10 @@ package enum Coverage: String, CaseIterable, Sendable {
     case batchTooLarge
     case recordsRefusedByFullDisk
     case journalStoppedByFullDisk
+    /// A node lost its power or was killed while committed batches waited in memory for their write.
+    case crashedWithDelayedWrites
+    /// The same for a disk that filled up.
+    case filledWithDelayedWrites
     /// A node got no descriptor for a file, and reported it.
     case descriptorsExhausted
     /// A node got no inode for a file, and reported it.

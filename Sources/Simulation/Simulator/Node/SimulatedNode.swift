@@ -5,6 +5,7 @@ import Gateway
 import Node
 import Replication
 import SimulatedDisk
+import Storage
 
 /// One simulated node: its disk and clock, which survive restarts, and its running process, if any. A "life" is one incarnation.
 final class SimulatedNode {
@@ -15,6 +16,7 @@ final class SimulatedNode {
     let slowdown = DiskSlowdown()
     private(set) var life = 0
     private(set) var alive: Alive?
+    var hasDelayedWrites: Bool { alive?.cores.contains { $0.engine.all.contains { $0.inspector.delayedByteCount > 0 } } ?? false }
     /// Whether the machine is up, whether or not the process is running.
     private(set) var hasPower = true
     /// The simulated time until which the process is paused.

@@ -36,6 +36,7 @@ extension SimulatedWorld {
         case .wallJump: moveClocks(from: index, by: Int64.random(in: -3_600_000_000_000...3_600_000_000_000, using: &faultRandom))
         case .fullDisk:
             // Leave about the reserve. Effects range from rejecting records to having no space even for a vote.
+            if node.hasDelayedWrites { saw(.filledWithDelayedWrites) }
             node.disk.fill(leaving: Int64.random(in: 0...profile.limits.journal.freeBytesReserve * 3 / 2, using: &faultRandom))
             queue.post(
                 after: Int64.random(in: 1...profile.traffic.fullMax.nanosecondsSaturating, using: &faultRandom), .space(node: index))

@@ -342,6 +342,7 @@ final class SimulatedWorld {
         for other in nodes.indices where other != index && !power && !network.isCut(from: index, to: other) {
             queue.post(after: network.clientDelay(), .parted(from: index, at: other))
         }
+        if node.hasDelayedWrites { saw(.crashedWithDelayedWrites) }
         node.end(power: power)
         release(node)
         let down = isCalm ? 1 : profile.downMax.nanosecondsSaturating

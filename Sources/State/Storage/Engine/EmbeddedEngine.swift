@@ -23,6 +23,9 @@ package final class EmbeddedEngine: StorageEngine {
         self.logArchive = logArchive
     }
 
+    /// Without it, each partition caches as much as its own limit allows.
+    package func register(_ tails: TailShares) { observer.tails = tails }
+
     package var count: Int { partitions.count }
 
     package func partition(_ group: RaftGroupID) -> Partition? { partitions[group] }
@@ -159,6 +162,7 @@ package final class EmbeddedEngine: StorageEngine {
 /// Passes on the role changes of a core's partitions, and the size of the followers' sections.
 final class PartitionObserver {
     var roleChanged: [SectionSlot: (RaftGroupID) -> Void] = [:]
+    var tails: TailShares?
     var followerBytesChanged: (Int) -> Void = { _ in }
     var followerBytes = 0 {
         didSet { followerBytesChanged(followerBytes - oldValue) }

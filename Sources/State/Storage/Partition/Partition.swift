@@ -113,12 +113,6 @@ package final class Partition {
     /// Continues the file from which the image has got its tables. Call it before the replica is added to its core.
     package func continueTables(in file: TableFile?) { state.tableFile = file }
 
-    /// Limits how many bytes of the newest records the partition keeps in memory.
-    package func limitTail(to bytes: Int) {
-        state.log.configuration.limits.tailBytesMax = bytes
-        if state.log.tailByteCount > bytes { state.log.trimTail(to: bytes) }
-    }
-
     // MARK: - Files
 
     /// Decodes the members and the image that a checkpoint stored in the log's manifest.

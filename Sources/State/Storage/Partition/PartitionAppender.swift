@@ -214,6 +214,7 @@ struct CommittedBatches {
     /// - Returns: false if space, inodes or descriptors have run out. A lack of permission also halts the replica, and any other failure
     ///   stops the node.
     func write(to partition: PartitionState) -> Bool {
+        if !partition.hasTailShare { partition.observer?.tails?.add(partition) }
         do throws(RecordLogError) {
             try partition.log.append(inLog)
             return true

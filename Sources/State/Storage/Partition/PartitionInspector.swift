@@ -29,6 +29,12 @@ package struct PartitionInspector {
     /// Whether the replica was opened from a checkpoint with page files, and has not written one since.
     package var isOpenedFromPages: Bool { partition.log.hasPageFiles && partition.log.checkpointed == .none }
 
+    /// The bytes that wait in memory for their write.
+    package var delayedByteCount: Int { DelayedWrites(partition.log).byteCount }
+
+    /// The memory of the tail cache, and its limit.
+    package var tailBytes: (used: Int, max: Int) { (partition.log.tailByteCount, partition.log.configuration.limits.tailBytesMax) }
+
     /// See ``AdmissionRules/isToBeRestored``.
     package var isToBeRestored: Bool { partition.isToBeRestored }
 

@@ -40,6 +40,8 @@ package final class PartitionState {
     var tableFile: TableFile?
     /// Set by the engine.
     var observer: PartitionObserver?
+    /// Whether the partition is among those that divide the ``TailShares``.
+    var hasTailShare = false
     private var countedBytes = 0
     private var countedProducers = (led: 0, followed: 0)
     /// Unowned, because the replica owns the partition.
@@ -329,6 +331,19 @@ package final class PartitionState {
         first.done(.success(logStart))
     }
 
+    // MARK: - Delayed writes
+
+    /// Writes delayed batches before their time. After a failure they stay in memory, and the next append or checkpoint reports it.
+    func writeDelayedBatches() {
+        // The directory may already belong to the next replica.
+        guard !isRemoved else { return }
+        do throws(RecordLogError) {
+            try DelayedWrites(log).write()
+        } catch {
+            environment.log(.debug, "\(name): the newest batches stay in memory: \(error)")
+        }
+    }
+
     // MARK: - Searching files
 
     /// Runs a search on a worker thread. The log keeps what the search has learned about its files.
@@ -393,11 +408,11 @@ struct PendingCommands {
 final class FinishedSearch: Sendable {
     private let search = Mutex<LogSearch?>(nil)
 
-    /// The search may stay here for ever, so it must hold no descriptor.
+    /// The search may stay here for ever, so it must hold no descriptor and no records.
     func set(_ finished: LogSearch) {
         search.withLock {
             $0 = finished
-            $0?.closeFiles()
+            $0?.finish()
         }
     }
 

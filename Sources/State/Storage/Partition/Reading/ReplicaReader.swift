@@ -103,6 +103,8 @@ struct ReplicaReader {
 
     private func readFromFile(_ request: ReadRequest, mayRepeat: Bool, _ done: @escaping Completion) {
         if let logArchive = partition.logArchive(holding: request.offset) { return read(request, from: logArchive, done) }
+        // A response would keep delayed batches in memory.
+        if request.sparesMemory { partition.writeDelayedBatches() }
         let search = log.search(from: request.offset, recentFrom: partition.recentAppends.first(at: partition.environment.clock.now))
         findAborted(for: FileRead(request, by: search, of: partition, mayRepeat: mayRepeat, done: done), by: nil)
     }
@@ -215,7 +217,9 @@ extension LogRead {
         case .memory(let pieces): return pieces.count == 1 ? .bytes(pieces[0]) : .pieces(pieces.map { .bytes($0) })
         case .file(let region):
             if region.count <= Self.copiedBytesMax { return .bytes(try region.readBytes()) }
-            return .pieces([.file(DiskRegion(region, within: budget))])
+            let (stored, delayed) = region.parts
+            let first: [WirePiece] = stored.count > 0 ? [.file(DiskRegion(stored, within: budget))] : []
+            return .pieces(first + delayed.map(WirePiece.bytes))
         }
     }
 }

@@ -1,0 +1,76 @@
+"""On a node with many partitions, small batches wait in memory for a larger write. Readers see them, and no fault loses them."""
+
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from harness.batches import batch
+from harness.mounts import FILE_SYSTEMS, on_loop_device, take_every_block
+from harness.node import Node
+from harness.waiting import until
+from harness.wire import Wire
+
+pytestmark = pytest.mark.sleeps
+
+PARTITIONS = 130
+
+
+def value(partition: int, offset: int) -> bytes:
+    """The first one is too large for the cache of recent records, so a fetch from the start reads the file."""
+    return f"<{partition}-{offset}>".encode() + b"x" * (300_000 if offset == 0 else 6000)
+
+
+def is_in_a_segment(node: Node, wanted: bytes) -> bool:
+    return any(wanted in path.read_bytes() for path in node.directory.glob("data/partitions/*/*.log"))
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
+def test_delayed_batches_are_served_and_survive_a_power_cut(new_node: Callable[..., Node], kind: str) -> None:
+    node, used = new_node({"limits.record-log.tail-bytes-max": "256KiB"}, start=False), range(8)
+
+    def fetch_all() -> list[bytes]:
+        with Wire(node.host, node.port) as wire:
+            until("the partitions serve their records", lambda: all(wire.fetch("t", p, 0)[:2] == (0, 3) for p in used))
+            return [wire.fetch("t", p, 0)[2] for p in used]
+
+    with on_loop_device(node, kind) as disk:
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic("t", PARTITIONS) == 0
+            assert all(wire.produce("t", p, batch([value(p, offset)])) == (0, offset) for offset in range(3) for p in used)
+        served = fetch_all()
+        assert all(value(p, offset) in served[p] for offset in range(3) for p in used)
+        assert not all(is_in_a_segment(node, value(p, 2)) for p in used), "no batch was delayed"
+        node.kill()
+        disk.cut_power()
+        disk.restore_power()
+        node.start()
+        assert fetch_all() == served
+        assert node.stop() == 0
+        assert all(is_in_a_segment(node, value(p, 2)) for p in used)
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
+def test_a_full_disk_takes_the_delayed_batches_and_frees_deleted_records(new_node: Callable[..., Node], kind: str) -> None:
+    node, large = new_node({"limits.journal.free-bytes-reserve": 4 << 20}, start=False), 8
+    with on_loop_device(node, kind) as disk:
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic("t", PARTITIONS, {"segment.bytes": "2000000"}) == 0
+            assert all(wire.produce("t", 0, batch([b"x" * 900_000])) == (0, offset) for offset in range(large))
+        assert node.stop() == 0
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            until("the node accepts records", lambda: wire.produce("t", 0, batch([value(0, large)])) == (0, large))
+            assert wire.produce("t", 0, batch([value(0, large + 1)])) == (0, large + 1)
+        assert not is_in_a_segment(node, value(0, large + 1))
+        take_every_block(disk.place / "other")
+        used = shutil.disk_usage(disk.place).used
+        node.martlet("topics", "alter", "t", "--config", "retention.bytes=1000000")
+        until("the space is free", lambda: shutil.disk_usage(disk.place).used < used - 4_000_000)
+        assert is_in_a_segment(node, value(0, large + 1))
+        node.kill()
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            until("the delayed batch is served", lambda: value(0, large + 1) in wire.fetch("t", 0, large + 1)[2])
