@@ -139,7 +139,8 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     /// An unclean election keeps the intact entries after a journal's damage. It depends on the elected node, not on the cluster's level.
     public static let salvagedEntries = FeatureLevel(19)
     /// Checkpoints write only what has changed. A partition keeps long lists in page files and large tables in a table file, and its list
-    /// of archived objects is packed. A coordinator shard appends its entries to the file `changes`.
+    /// of archived objects is packed. A coordinator shard appends its entries to the file `changes`. A partition's manifest may be
+    /// overwritten in place.
     public static let checkpointPages = FeatureLevel(19)
     /// The archive lists the offset files that a coordinator is about to create or delete.
     public static let pendingOffsetFiles = FeatureLevel(19)

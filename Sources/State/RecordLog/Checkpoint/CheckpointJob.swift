@@ -6,6 +6,7 @@ import NIOCore
 ///
 /// The job writes the manifest under a temporary name, syncs it with its new pages and the segments, renames it, and then removes the
 /// obsolete files. A crash at any point leaves either the old or the new manifest, with all the files that it lists.
+/// A ``MirroredManifest`` that exists already is overwritten instead of renamed.
 package struct CheckpointJob: Sendable {
     /// A sync commits all changes that the file system has pending. Jobs that take each step together therefore share these commits.
     private enum Step {
@@ -34,15 +35,22 @@ package struct CheckpointJob: Sendable {
     var isFirst: Bool
     /// Nil if the checkpoint may fail on a full disk.
     var reserve: ManifestReserve?
+    /// Whether the new manifest should be a ``MirroredManifest``.
+    var mirrorsManifest = false
+    /// Whether the current one is, with two durable halves.
+    var mayOverwriteManifest = false
 
     private var step = Step.writeOut
     private var manifest: [UInt8] = []
+    /// Nil if the manifest replaces the current one by a rename.
+    private var overwriting: MirroredManifest?
     private var pageUse = PageFiles.Use()
     private var indexed: [SegmentReader] = []
     /// Why the disk could not take the temporary manifest.
     private var shortage: DiskError?
 
     private var pageDirectory: PageDirectory { PageDirectory(disk: disk, path: directory) }
+    private var manifestPath: String { "\(directory)/\(SegmentFiles.manifest)" }
     private var temporaryPath: String { "\(directory)/\(SegmentFiles.manifestTemporary)" }
 
     init(disk: any Disk, directory: String, applied: AppliedPosition, cleanedUpTo: Int64, isFirst: Bool, reserve: ManifestReserve?) {
@@ -71,20 +79,23 @@ package struct CheckpointJob: Sendable {
                 if suspectsPageFiles { pageFiles.suspectAll() }
                 if let encode = encodeManifest.take() { try writePages(of: encode()) }
                 for file in files { try file.writeOut() }
-                try writeTemporaryManifest()
+                if mirrorsManifest { try mirrorManifest() }
+                if overwriting == nil { try writeTemporaryManifest() }
                 step = .sync
             case .sync:
                 try pageFiles.sync(pageUse, in: pageDirectory)
                 for file in files { try file.sync() }
                 try writeIndexes()
-                if shortage == nil { try disk.open(temporaryPath, .readWrite).sync() }
+                if shortage == nil, overwriting == nil { try disk.open(temporaryPath, .readWrite).sync() }
                 step = .rename
             case .rename:
-                try replaceManifest()
+                if overwriting == nil { try replaceManifest() }
                 step = .syncDirectory
             case .syncDirectory:
                 try disk.syncDirectory(directory)
                 if isFirst, let end = directory.lastIndex(of: "/") { try disk.syncDirectory(String(directory[..<end])) }
+                // Only now are the names of new segments durable.
+                try overwriting?.overwrite(manifestPath, on: disk)
                 step = .removeObsolete
             case .removeObsolete: return removeObsolete()
             }
@@ -101,6 +112,14 @@ package struct CheckpointJob: Sendable {
         } else {
             manifest = Manifest.file(content.joined)
         }
+    }
+
+    private mutating func mirrorManifest() throws(DiskError) {
+        guard let mirrored = MirroredManifest(manifest) else {
+            mirrorsManifest = false
+            return
+        }
+        if mayOverwriteManifest, try mirrored.fits(manifestPath, on: disk) { overwriting = mirrored } else { manifest = mirrored.file }
     }
 
     /// The file is closed until its sync, so that many jobs need few descriptors. The write-out reports any failed write before that.
@@ -130,7 +149,7 @@ package struct CheckpointJob: Sendable {
     private func replaceManifest() throws(DiskError) {
         do throws(DiskError) {
             if let shortage { throw shortage }
-            try disk.rename(temporaryPath, to: "\(directory)/\(SegmentFiles.manifest)")
+            try disk.rename(temporaryPath, to: manifestPath)
         } catch {
             guard error.kind == .noSpace, !obsolete.isEmpty, let reserve else { throw error }
             try reserve.replaceManifest(in: directory, with: manifest, obsolete: obsolete, on: disk)
@@ -140,6 +159,7 @@ package struct CheckpointJob: Sendable {
     private func removeObsolete() -> CheckpointResult {
         var result = CheckpointResult(
             applied: applied, cleanedUpTo: cleanedUpTo, sizes: sizes, pageFiles: pageFiles, indexed: indexed, isDurable: true)
+        result.hasMirroredManifest = mirrorsManifest
         do throws(DiskError) {
             for segment in obsolete {
                 for name in SegmentFiles.all(segment) { try disk.removeIfThere("\(directory)/\(name)") }

@@ -11,6 +11,7 @@ package struct CheckpointResult: Sendable {
     var indexed: [SegmentReader] = []
     var removed: [SegmentID] = []
     var evictablePages: [CheckpointPage] = []
+    var hasMirroredManifest = false
 
     /// The manifest is in place: the journal may forget the entries up to ``applied``.
     package internal(set) var isDurable = false

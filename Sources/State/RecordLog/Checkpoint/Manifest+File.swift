@@ -11,7 +11,7 @@ import NIOCore
 /// A log with offset gaps uses version 2, which adds cleanedUpTo 8 after endOffset, and generation 4 after each segment's baseOffset.
 ///
 /// A manifest with pages uses version 3, from `FeatureLevel.checkpointPages` on. Between its first 8 bytes and its checksum are the items
-/// of ``PageFiles``. Joined, they are a manifest of version 1 or 2 without its checksum.
+/// of ``PageFiles``. Joined, they are a manifest of version 1 or 2 without its checksum. Version 4 is a ``MirroredManifest``.
 extension Manifest {
     private static let magic: UInt32 = 0x4D4D_414E
     private static let pagedVersion: UInt16 = 3
@@ -80,7 +80,7 @@ extension Manifest {
         guard let bytes = try onDisk({ () throws(DiskError) in try disk.contents(path, max: fileBytesMax) }) else {
             throw .manifestCorrupt(file: path, reason: "it exceeds the maximum size of a manifest")
         }
-        return bytes
+        return MirroredManifest.manifest(in: bytes) ?? bytes
     }
 
     private static func decode(

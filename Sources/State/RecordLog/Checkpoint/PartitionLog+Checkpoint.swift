@@ -40,6 +40,9 @@ extension PartitionLog {
         job.obsolete = obsolete
         job.pageFiles = pageFiles
         job.suspectsPageFiles = exchange(&suspectsPageFiles, with: false)
+        // A restart removes the segments that the manifest does not list. Only a rename is sure to be durable before those removals.
+        job.mirrorsManifest = usesPages && writeSteps.delayedBytesMax > 0 && obsolete.isEmpty
+        job.mayOverwriteManifest = exchange(&hasMirroredManifest, with: false) && !job.suspectsPageFiles
         job.pageEntries = usesPages ? configuration.limits.checkpointPageEntries : nil
         job.encodeManifest = { [recent = recentManifest(applied: applied), pages = segmentPages.pages] in
             recent.content(after: pages, ownerState: encodeOwnerState())
@@ -64,6 +67,7 @@ extension PartitionLog {
         }
         isDirectoryDurable = true
         hasManifest = true
+        hasMirroredManifest = result.hasMirroredManifest
         checkpointed = result.applied
         durablyCleanedUpTo = result.cleanedUpTo
         for (id, size) in result.sizes { segment(id)?.durableSize = size }

@@ -21,6 +21,7 @@ extension PartitionLog {
             try onDisk { () throws(DiskError) in try disk.createDirectory(directory) }
             hasDirectory = true
         }
+        hasMirroredManifest = false
         var job = InstallJob(
             disk: disk, directory: directory, stage: stage.directory, isFirst: !isDirectoryDurable)
         let kept = segments.filter { !snapshot.drops($0) }

@@ -67,6 +67,8 @@ package final class PartitionLog {
     var hasDirectory = false
     /// A manifest was found at the start, or has been written since.
     var hasManifest = false
+    /// The last checkpoint has finished in this process, with a ``MirroredManifest``. After a crash or an error, a half may be torn.
+    var hasMirroredManifest = false
 
     /// Called when ``damage`` gets a new element.
     package var damageFound: ((SegmentDamage) -> Void)?
