@@ -11,6 +11,7 @@ public struct EntryMemory {
     init(_ limit: SharedLimit) { share = SharedLimit.Share(of: limit) }
 
     public var bytes: Int { share.used }
+    var queuedCount: Int { withAppliedEntries.count }
     var isFull: Bool { share.isExceeded }
 
     /// Updates a group's byte count. Call it whenever the group's log may have changed.
@@ -31,6 +32,10 @@ public struct EntryMemory {
 
     /// While the limit is exceeded, each group in turn drops the older half of its applied entries.
     mutating func relieve(_ replicas: [RaftGroupID: Replica]) {
+        // Removed groups would otherwise stay in the queue for as long as there is enough memory.
+        if withAppliedEntries.count > 2 * replicas.count + 64 {
+            withAppliedEntries = Deque(replicas.filter(\.value.isQueuedToFreeMemory).keys.sorted())
+        }
         while isFull, let group = withAppliedEntries.popFirst() {
             guard let replica = replicas[group] else { continue }
             replica.isQueuedToFreeMemory = false

@@ -56,6 +56,20 @@ import Testing
         for node in nodes { #expect(node.core?.entryMemory.bytes == 0 && node.replica?.raft.logBytes == 0) }
     }
 
+    @Test func removedGroupsLeaveTheQueue() throws {
+        let nodes = try Self.trio(entriesMax: 1 << 20)
+        var longest = 0
+        for number in 0..<100 as Range<UInt64> {
+            let group = RaftGroupID(RaftGroupID.firstPartition.rawValue + number)
+            let machines = try nodes.map { try $0.add(group) }
+            machines[0].replica?.campaign()
+            run(nodes, turns: 20)
+            longest = max(longest, nodes.map { $0.core?.entryMemory.queuedCount ?? 0 }.max() ?? 0)
+            for node in nodes { node.core?.remove(group, at: node.world.now) }
+        }
+        #expect((10..<80).contains(longest))
+    }
+
     @Test func aMemberThatIsAwayDoesNotMakeTheOthersKeepMoreThanTheirShare() throws {
         let entriesMax = 20 * Self.entryBytes
         let nodes = try Self.trio(entriesMax: entriesMax)

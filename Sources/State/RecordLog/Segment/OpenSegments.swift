@@ -32,6 +32,10 @@ package final class OpenSegments {
     private var ring: [Slot] = []
     /// The slot whose turn is next.
     private var hand = 0
+    /// The ring's size after it last dropped the slots of deleted segments.
+    private var sweptCount = 0
+
+    var slotCount: Int { ring.count }
 
     package init(_ limits: SegmentFileLimits) {
         share = SharedLimit.Share(of: limits.open)
@@ -59,6 +63,7 @@ package final class OpenSegments {
         if let number = segment.file?.descriptor, number >= descriptorsMax { yieldDescriptors(sparing: segment) }
         guard !segment.isInRing else { return }
         segment.isInRing = true
+        if ring.count > 2 * sweptCount + 64 { dropEmptySlots() }
         if ring.count < max(1, share.allowance) {
             ring.append(Slot(segment: segment))
             share.used = ring.count
@@ -67,6 +72,13 @@ package final class OpenSegments {
             ring[hand].segment = segment
             advance()
         }
+    }
+
+    private func dropEmptySlots() {
+        ring = (ring[hand...] + ring[..<hand]).filter { $0.segment != nil }
+        hand = 0
+        sweptCount = ring.count
+        share.used = ring.count
     }
 
     /// Moves the hand to a segment that has not been written recently, and closes its file.

@@ -45,6 +45,16 @@ import Testing
         }
     }
 
+    @Test func deletedLogsLeaveNoSlotsBehind() throws {
+        let open = OpenSegments(SegmentFileLimits(RecordLogLimits(), cores: 1))
+        let kept = try logs(3, in: open)
+        for fixture in kept { try fixture.log.append(TestBatch.row(from: 0, count: 1)) }
+        for _ in 0..<300 { try logs(1, in: open)[0].log.append(TestBatch.row(from: 0, count: 1)) }
+        #expect(open.slotCount < 100)
+        open.makeRoom()
+        #expect(openCount(kept) == 1)
+    }
+
     /// Each file that the log takes back costs a pass over its segments.
     @Test(arguments: [10, 100]) func aSearchByTimeDuringABackfillReturnsOnlyTheFileThatItHasRead(segments: Int) throws {
         let log = try LogFixture(.small(segmentBytes: 1)).log
