@@ -52,6 +52,23 @@ def test_delayed_batches_are_served_and_survive_a_power_cut(new_node: Callable[.
 
 
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)
+def test_an_idle_segment_keeps_little_unused_space(new_node: Callable[..., Node], kind: str) -> None:
+    """XFS allocates ahead for a growing file, and does not free that by itself once the file has been preallocated."""
+    node = new_node({"limits.disk.erasure-max-ms": 6000}, start=False)
+
+    def unused_bytes() -> int:
+        return sum(status.st_blocks * 512 - status.st_size for status in (path.stat() for path in node.directory.glob("data/partitions/*/*.log")))
+
+    with on_loop_device(node, kind):
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic("t", PARTITIONS) == 0
+            values = [b"x" * 1000] * 3 + [b"x" * 900_000] * 20
+            assert all(wire.produce("t", 0, batch([one])) == (0, offset) for offset, one in enumerate(values))
+        until("the unused space is free", lambda: unused_bytes() < 300_000)
+
+
+@pytest.mark.parametrize("kind", FILE_SYSTEMS)
 def test_a_full_disk_takes_the_delayed_batches_and_frees_deleted_records(new_node: Callable[..., Node], kind: str) -> None:
     node, large = new_node({"limits.journal.free-bytes-reserve": 4 << 20}, start=False), 8
     with on_loop_device(node, kind) as disk:

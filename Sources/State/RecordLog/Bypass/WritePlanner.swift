@@ -51,8 +51,8 @@ package struct WritePlanner {
     }
 
     /// Cuts the bytes that this process wrote past the end of a segment, as far as the last checkpoint allows. They are entries that
-    /// were replaced, or that went to the next segment. Also frees the space that sealed segments have allocated and not used. After an
-    /// error, the next call tries again.
+    /// were replaced, or that went to the next segment. Also frees the space that segments have allocated and not used. After an error,
+    /// the next call tries again.
     package func trim() throws(RecordLogError) {
         if let reservations = log.reservations {
             for id in reservations.files.filter({ $0.isInLog && $0.lastIndex <= log.checkpointed.index }).map(\.id) {
@@ -61,7 +61,7 @@ package struct WritePlanner {
             }
             if reservations.files.isEmpty { log.reservations = nil }
         }
-        for segment in log.awakeSegments where segment.allocatedSize > 0 && segment !== log.segments.last {
+        for segment in log.awakeSegments where segment.hasUnusedSpace(isActive: segment === log.segments.last) {
             if log.reservations?.contains(segment.id) != true { try trim(segment) }
         }
     }
@@ -73,12 +73,13 @@ package struct WritePlanner {
             let file = try log.disk.open(log.path(SegmentFiles.log(segment.id)), .readWrite)
             let kept = max(segment.size, segment.inheritedSize)
             let size = try file.size()
-            if size > kept || segment.allocatedSize > 0 { try file.truncate(to: min(size, kept)) }
+            if size > kept || segment.mayBePreallocated { try file.truncate(to: min(size, kept)) }
         } catch {
             // A read or the scrubber reports a missing file.
             if error.kind != .notFound { throw .disk(error) }
         }
         segment.allocatedSize = 0
+        segment.hasOutgrownAllocation = false
     }
 
     /// Call it when committed entries are lost or skipped. Their batches may have been served, so no other batch may take their place.

@@ -17,6 +17,7 @@ extension PartitionLog {
         if batches.isEmpty { return }
         try openLastSegment()
         let runs = try runs(of: batches)
+        for run in runs where writeSteps.delayedBytesMax > 0 { run.segment.mayBePreallocated = true }
         let writes = DelayedWrites(self)
         let allocated = allocatedRange(for: batches, in: runs)
         let delayed = allocated.flatMap { writes.admits($0) ? $0 : nil }

@@ -13,6 +13,10 @@ final class Segment {
     var inheritedSize: Int64 = 0
     /// This process has allocated disk space for ``DelayedWrites`` up to this position.
     var allocatedSize: Int64 = 0
+    /// The log has appended here while it delayed writes, so this process or an earlier one may have allocated space in the file.
+    var mayBePreallocated = false
+    /// Such a file has grown past its allocated space. XFS then adds up to the file's size, and frees that only in a truncation.
+    var hasOutgrownAllocation = false
     /// The size that the last checkpoint synced and recorded in the manifest.
     var durableSize: Int64 = 0
     /// The largest timestamp of the first batch; -1 if it had none.
@@ -53,6 +57,9 @@ final class Segment {
     var baseOffset: Int64 { id.baseOffset }
 
     var isDirty: Bool { size > durableSize }
+
+    /// Whether a truncation may free space past the file's end. It would wait for the disk while the segment is dirty.
+    func hasUnusedSpace(isActive: Bool) -> Bool { !isDirty && (hasOutgrownAllocation || (!isActive && allocatedSize > 0)) }
 
     /// Call it when the next batch may not be the one that the previous process appended here. It then starts a new segment.
     func preserveInheritedBytes() {
@@ -102,6 +109,7 @@ final class Segment {
             index?.note(relativeOffset: batch.baseOffset - baseOffset, size: batchSize, maxTimestamp: batch.maxTimestamp)
         }
         size += Int64(batchSize)
+        if mayBePreallocated, size > allocatedSize { hasOutgrownAllocation = true }
         wasWritten = true
         endOffset = batch.lastOffset + 1
     }

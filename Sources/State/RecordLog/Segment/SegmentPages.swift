@@ -62,6 +62,7 @@ extension PartitionLog {
     func settleSegments() {
         for segment in segmentPages.awake.dropLast(Segment.sealedFilesOpenMax) where !segment.isDirty && segment.damage.isEmpty {
             guard segment.index == nil || !segment.wantsIndexFile(isActive: false) else { continue }
+            guard !segment.hasUnusedSpace(isActive: false) else { continue }
             segment.release()
             segment.isAwake = false
         }

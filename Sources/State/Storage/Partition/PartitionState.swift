@@ -335,8 +335,8 @@ package final class PartitionState {
 
     /// Writes delayed batches before their time. After a failure they stay in memory, and the next append or checkpoint reports it.
     func writeDelayedBatches() {
-        // The directory may already belong to the next replica.
-        guard !isRemoved else { return }
+        // The directory may already belong to the next replica, and a snapshot may have removed the file.
+        guard !isRemoved, replica?.isBusyWithSnapshot != true else { return }
         do throws(RecordLogError) {
             try DelayedWrites(log).write()
         } catch {

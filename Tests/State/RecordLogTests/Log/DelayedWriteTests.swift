@@ -192,6 +192,17 @@ import Testing
         #expect(try unusedBytes() == 0 && log.verify() == 111)
     }
 
+    @Test func segmentsThatEnterAPageTogetherAllFreeTheirSpace() throws {
+        log.configuration.limits.checkpointPageEntries = 8
+        for first in stride(from: 20 as Int64, to: 60, by: 2) {
+            log.closeLastSegment(ifStartingBelow: .max)
+            for batch in try TestBatch.row(from: first, count: 2) { try log.append([batch]) }
+        }
+        try #require(try log.checkpoint(applied: 60).isDurable)
+        try WritePlanner(log).trim()
+        #expect(log.segments.dropLast().allSatisfy { $0.allocatedSize == 0 })
+    }
+
     @Test func cuttingAReplacedEntryDoesNotTakeTheirSpace() throws {
         let planner = WritePlanner(log)
         let plan = try #require(planner.plan([5000], from: 21) { 0 })
