@@ -38,16 +38,17 @@ def cgroup_parent() -> pathlib.Path | None:
     return parent if os.access(parent, os.W_OK) and os.access("/dev/loop-control", os.W_OK) else None
 
 
-def format_image(image: pathlib.Path) -> None:
-    """Creates a sparse file that holds an ext4 file system."""
+def format_image(image: pathlib.Path, kind: str = "ext4") -> None:
+    """Creates a sparse file that holds a file system."""
     with image.open("wb") as file:
         file.truncate(32 << 30)
-    subprocess.run(["mkfs.ext4", "-q", "-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1", image], check=True)
+    options = ["-J", "size=64", "-E", "lazy_itable_init=1,lazy_journal_init=1"] if kind == "ext4" else []
+    subprocess.run([f"mkfs.{kind}", "-q", *options, image], check=True)
 
 
-def mount_image(image: pathlib.Path, place: pathlib.Path) -> None:
+def mount_image(image: pathlib.Path, place: pathlib.Path, kind: str = "ext4") -> None:
     place.mkdir()
-    subprocess.run(["mount", "-o", "loop,noinit_itable", image, place], check=True)
+    subprocess.run(["mount", "-o", "loop,noinit_itable" if kind == "ext4" else "loop", image, place], check=True)
 
 
 def device_of(place: pathlib.Path) -> str:

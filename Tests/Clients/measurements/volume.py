@@ -75,7 +75,8 @@ def staged(options: argparse.Namespace, nodes: int, settings: dict[str, object] 
         folder = pathlib.Path(name)
         cluster = Cluster(folder, nodes, dict(setting.split("=", 1) for setting in options.set) | (settings or {}))
         cluster.replicas = nodes
-        stage = Stage(cluster, [stack.enter_context(DEVICES[options.device](folder / f"volume-{number}")) for number in range(nodes)])
+        volumes = [DEVICES[options.device](folder / f"volume-{number}", options.file_system) for number in range(nodes)]
+        stage = Stage(cluster, [stack.enter_context(volume) for volume in volumes])
         for node, volume in zip(cluster.nodes, stage.volumes):
             (volume.place / "data").mkdir()
             (node.directory / "data").symlink_to(volume.place / "data")
@@ -94,10 +95,10 @@ def steady(options: argparse.Namespace) -> None:
             stage.limit(CLOUD)
             began, before = time.monotonic(), stage.volumes[0].writes()
             limited = stage.latency(partitions, rate, options.seconds)
-            operations = (stage.volumes[0].writes() - before) / (time.monotonic() - began)
+            operations, written = ((late - early) / (time.monotonic() - began) for early, late in zip(before, stage.volumes[0].writes()))
         figures = {name: limited[name] for name in ("p50", "p99", "p999")}
         figures |= {"p99_unlimited": free["p99"], "p999_unlimited": free["p999"], "ratio": limited["p99"] / free["p99"]}
-        show({"nodes": nodes, "partitions": partitions, "mb_per_second": rate, "operations": operations, **figures})
+        show({"nodes": nodes, "partitions": partitions, "mb_per_second": rate, "operations": operations, "mb_written": written / 1e6, **figures})
 
 
 def neighbours(stage: Stage, member: MemberProcess, seconds: float) -> dict[str, float]:
@@ -176,6 +177,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", choices=PARTS)
     parser.add_argument("--device", choices=DEVICES, default="sliced", help="see slow_volumes.py; only `queued` limits reads")
+    parser.add_argument("--file-system", choices=["ext4", "xfs"], default="ext4")
     parser.add_argument("--server", default=binary(), help="another build to measure, such as the last release")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for the nodes")
     parser.add_argument("--seconds", type=float, default=15, help="the length of a measurement")
