@@ -31,6 +31,9 @@ public protocol Disk: Sendable {
     /// Whether files in the directory can be overwritten when the disk is full. False on a copy-on-write file system, unless copy-on-write
     /// can be disabled for new files in the directory. In that case this call disables it.
     func keepsSpace(ofFilesIn directory: String) throws(DiskError) -> Bool
+    /// Tells the disk that a file has grown by delayed bytes. It may then write all of its dirty pages, so only a caller that leaves few
+    /// of them should call this. Does not block.
+    func noteDelayedWrite()
     /// The newest failure since the last call to open or create a file for lack of a descriptor, an inode or space. Does not block.
     func takeShortage() -> DiskError?
     /// Zero for a disk that does not count. Does not block.
@@ -158,6 +161,9 @@ public struct DiskError: Error, Sendable, CustomStringConvertible {
 }
 
 extension Disk {
+    /// For a disk that needs no such hint.
+    public func noteDelayedWrite() {}
+
     public func createPromptly(_ path: String) throws(DiskError) -> any DiskFile { try open(path, .create) }
 
     /// For a disk without hard links. The error is Linux's for such a file system: EPERM.

@@ -2,6 +2,7 @@
 
 import contextlib
 import random
+import subprocess
 import threading
 import time
 from collections.abc import Iterator
@@ -11,7 +12,7 @@ from disk_workload.clients import OffsetOutOfRange, Reader, Topic, Writer, reade
 from disk_workload.slow_link import SlowLink
 from harness.archive import QUICK
 from harness.cluster import Cluster
-from harness.mounts import on_loop_device
+from harness.mounts import LoopFileSystem, on_loop_device
 from harness.node import Node
 from harness.segments import PROMPT_REMOVAL, SEGMENT_BYTES
 from harness.store import VARIABLES
@@ -37,11 +38,24 @@ SEGMENT_RECORDS = SEGMENT_BYTES // VALUE_BYTES
 RESPONSE_RECORDS = 3
 
 
+def check_power_cut(disk: LoopFileSystem) -> None:
+    """Call it before the node starts, which may sync the whole file system."""
+    subprocess.run(["sync", "--file-system", disk.place], check=True)
+    unsynced = disk.place / "unsynced"
+    unsynced.write_text("written")
+    disk.cut_power()
+    disk.restore_power()
+    assert not unsynced.exists() or unsynced.read_text() != "written", "the power cut has kept a write that was not synced"
+    unsynced.unlink(missing_ok=True)
+
+
 class Stage:
     def __init__(self, cluster: Cluster, file_system: str, chance: random.Random, stack: contextlib.ExitStack) -> None:
         """Starts the cluster, which has certificates and NODE_SETTINGS. Closing the stack removes the disks and the links."""
         self.cluster, self.chance, self.flowing = cluster, chance, threading.Event()
         self.disks = {node: stack.enter_context(on_loop_device(node, file_system)) for node in cluster.nodes}
+        for disk in self.disks.values():
+            check_power_cut(disk)
         self.links = {node: [stack.enter_context(contextlib.closing(SlowLink(self.flowing))) for _ in range(2)] for node in cluster.nodes}
         for node, (plaintext, tls) in self.links.items():
             node.environment = VARIABLES
@@ -74,14 +88,10 @@ class Stage:
             node.check_alive()
             node.process.kill()
         for node in nodes:
-            (self.disks[node].place / "unsynced").write_text("written")
             self.disks[node].cut_power()
         for node in nodes:
             node.kill()
             self.disks[node].restore_power()
-            unsynced = self.disks[node].place / "unsynced"
-            assert not unsynced.exists() or unsynced.read_text() != "written", "the power cut has kept a write that was not synced"
-            unsynced.unlink(missing_ok=True)
         self.cluster.start()
 
     def stalled_responses(self, node: Node) -> int:

@@ -51,6 +51,28 @@ def test_delayed_batches_are_served_and_survive_a_power_cut(new_node: Callable[.
         assert all(is_in_a_segment(node, value(p, 2)) for p in used)
 
 
+@pytest.mark.parametrize(
+    ("kind", "is_shared", "partitions", "is_synced"),
+    [("ext4", False, PARTITIONS, True), ("ext4", True, PARTITIONS, False), ("ext4", False, 1, False), ("xfs", False, PARTITIONS, False)],
+)
+def test_only_a_delaying_node_with_its_own_ext4_syncs_the_file_system(
+    new_node: Callable[..., Node], kind: str, is_shared: bool, partitions: int, is_synced: bool
+) -> None:
+    node = new_node({"limits.record-log.tail-bytes-max": "32KiB"}, start=False)
+    calls = node.directory / "calls"
+    node.wrapper = ["strace", "-D", "-f", "--seccomp-bpf", "-o", str(calls), "-e", "trace=syncfs"]
+    with on_loop_device(node, kind) as disk:
+        if is_shared:
+            (disk.place / "other").mkdir()
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic("t", partitions) == 0
+            assert all(wire.produce("t", 0, batch([b"x" * 20_000])) == (0, offset) for offset in range(200))
+        assert node.stop() == 0
+    until("strace has seen the node's end", lambda: "exited with 0" in calls.read_text())
+    assert ("syncfs(" in calls.read_text()) == is_synced
+
+
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)
 def test_an_idle_segment_keeps_little_unused_space(new_node: Callable[..., Node], kind: str) -> None:
     """XFS allocates ahead for a growing file, and does not free that by itself once the file has been preallocated."""

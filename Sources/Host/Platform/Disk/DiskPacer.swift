@@ -11,7 +11,7 @@ final class DiskPacer: Sendable {
     /// Written by the journal's thread since its last sync.
     private let journalBytes = Atomic<Int>(0)
     /// Starting writeback blocks while the device's queue is full, so no event loop may do it.
-    private static let lane = ThreadLane(name: "writeback")
+    static let lane = ThreadLane(name: "writeback")
     private let isSyncing = Atomic(false)
     /// Held during a paced read, so that the device's queue has only one.
     private let reading = Mutex(())

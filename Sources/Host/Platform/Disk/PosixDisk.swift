@@ -16,6 +16,7 @@ package final class PosixDisk: Disk {
     /// Whether a write to allocated space needs no other space. A copy-on-write file system accepts `fallocate`, but does not keep that
     /// promise. An overlay or a network file system may be on top of one.
     private let canAllocate: Bool
+    private let metadataWriteback: MetadataWriteback?
     let spares = SpareFiles()
     private let shortages = ShortageRecorder()
     private let counters = TrafficCounters()
@@ -36,6 +37,7 @@ package final class PosixDisk: Disk {
             let fileSystem = try Self.fileSystem(of: root)
             countsLate = fileSystem == "btrfs"
             canAllocate = fileSystem == "ext4" || fileSystem == "xfs"
+            metadataWriteback = fileSystem == "ext4" ? try MetadataWriteback(below: root) : nil
         } catch {
             throw .unusable(directory: directory, error)
         }
@@ -53,6 +55,8 @@ package final class PosixDisk: Disk {
     package func list(_ directory: String) throws(DiskError) -> [String] {
         try shortages.watching { () throws(DiskError) in try PosixDirectory.names(in: directory, below: root.number) }
     }
+
+    package func noteDelayedWrite() { metadataWriteback?.noteWrite() }
 
     package func takeShortage() -> DiskError? { shortages.take() }
 

@@ -31,6 +31,7 @@ extension PartitionLog {
             if !run.isWritten, delayed == nil { try write(pieces[first...], of: run, writingBack: step) }
         }
         // All writes have succeeded. Nothing below can fail.
+        if step != nil, delayed == nil { disk.noteDelayedWrite() }
         for run in runs { commit(batches[run.batches], to: run.segment, at: run.position) }
         for piece in pieces { tail.append(piece) }
         if let delayed { tail.delay(delayed.count, from: batches[0].baseOffset) }
