@@ -62,9 +62,9 @@ def test_only_a_delaying_node_with_its_own_ext4_syncs_the_file_system(
     calls = node.directory / "calls"
     node.wrapper = ["strace", "-D", "-f", "--seccomp-bpf", "-o", str(calls), "-e", "trace=syncfs"]
     with on_loop_device(node, kind) as disk:
+        node.start()
         if is_shared:
             (disk.place / "other").mkdir()
-        node.start()
         with Wire(node.host, node.port) as wire:
             assert wire.create_topic("t", partitions) == 0
             assert all(wire.produce("t", 0, batch([b"x" * 20_000])) == (0, offset) for offset in range(200))

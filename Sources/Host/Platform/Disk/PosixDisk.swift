@@ -37,7 +37,7 @@ package final class PosixDisk: Disk {
             let fileSystem = try Self.fileSystem(of: root)
             countsLate = fileSystem == "btrfs"
             canAllocate = fileSystem == "ext4" || fileSystem == "xfs"
-            metadataWriteback = fileSystem == "ext4" ? try MetadataWriteback(below: root) : nil
+            metadataWriteback = fileSystem == "ext4" ? MetadataWriteback(below: root) : nil
         } catch {
             throw .unusable(directory: directory, error)
         }

@@ -4,6 +4,8 @@ struct Dump: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show the contents of a node's files, including any damage. Changes nothing; the node may be running.",
         discussion: """
+            Until a node has stopped gracefully, a partition's newest records may be only in the journal.
+
             EXAMPLES
               martlet dump journal ./martlet-data
               martlet dump segment ./martlet-data/partitions/4096/00000000000000000000.log --records
