@@ -21,6 +21,7 @@ from harness.certificates import Certificates
 from harness.cluster import Cluster
 from harness.figures import cpu
 from harness.node import Node
+from measurements import heap
 from measurements.soak_applications import Applications
 
 Sample = dict[str, float]
@@ -46,6 +47,7 @@ SETTINGS = {
     "limits.record-log.node-tail-bytes-max": "2MiB",
 }
 GROWTH_MAX = {
+    "heapBytes": 1.1,
     "memoryBytes": 1.1,
     "descriptors": 1.1,
     "mappings": 1.1,
@@ -58,6 +60,8 @@ GROWTH_MAX = {
     "idleCpuMsPerSecond": 1.25,
 }
 """By what factor the median of the last quarter may exceed that of the second."""
+MEMORY_BYTES_KEPT = 64 << 20
+"""A smaller node returns no free memory to the system (MemoryReturn.swift), so only `heapBytes` shows whether it leaks."""
 MINUTES_TO_JUDGE_GROWTH = 40
 MINUTES_BETWEEN_RESTARTS = 3
 MINUTES_BETWEEN_IDLE_SAMPLES = 5
@@ -70,7 +74,7 @@ def still_growing(samples: list[Sample]) -> dict[str, tuple[float, float]]:
     found = {}
     for figure, factor in GROWTH_MAX.items():
         early, late = (statistics.median(sample[figure] for sample in part if figure in sample) for part in parts)
-        if late > early * factor:
+        if late > early * factor and (figure != "memoryBytes" or late > MEMORY_BYTES_KEPT):
             found[figure] = (early, late)
     return found
 
@@ -92,6 +96,7 @@ def usage(node: Node, endpoint: str) -> Sample:
     pages = store.client(endpoint).get_paginator("list_objects_v2").paginate(Bucket=BUCKET)
     objects = [entry["Size"] for page in pages for entry in page.get("Contents", [])]
     return {
+        "heapBytes": heap.used_bytes(node.pid),
         "memoryBytes": node.resident_bytes(),
         "descriptors": len(os.listdir(process / "fd")),
         "mappings": len((process / "maps").read_text().splitlines()),
