@@ -218,7 +218,7 @@ public actor KafkaClient {
     private func anyConnection() async throws(KafkaClientError) -> KafkaConnection {
         var candidates = bootstrap
         for address in addresses where !candidates.contains(address) { candidates.append(address) }
-        if let open = candidates.lazy.compactMap({ self.connections[$0] }).first { return open }
+        if let open = candidates.lazy.compactMap({ self.connections[$0] }).first(where: \.isUsable) { return open }
         var failure = KafkaClientError.invalid("no address to connect to was given")
         let suspects = suspects.withLock { $0 }
         for address in candidates.filter({ !suspects.contains($0) }) + candidates.filter({ suspects.contains($0) }) {
@@ -233,7 +233,12 @@ public actor KafkaClient {
 
     func open(_ address: BrokerAddress) async throws(KafkaClientError) -> KafkaConnection {
         if let ending { throw ending }
-        if let connection = connections[address] { return connection }
+        if let connection = connections[address] {
+            if connection.isUsable { return connection }
+            // Whoever uses a connection directly does not report its failure.
+            connections[address] = nil
+            connection.close()
+        }
         let attempt = connecting[address] ?? Task { await connect(address) }
         connecting[address] = attempt
         return try await attempt.value.get()
@@ -257,13 +262,10 @@ public actor KafkaClient {
     }
 
     func forget(_ connection: KafkaConnection, after error: KafkaClientError) {
-        switch error {
-        case .cannotConnect, .closed, .timedOut, .badAnswer:
-            if connections[connection.address] === connection { connections[connection.address] = nil }
-            connection.close()
-            suspects.withLock { _ = $0.insert(connection.address) }
-            doubtView()
-        case .unwritable, .unsupported, .refused, .invalid: break
-        }
+        guard error.breaksConnection else { return }
+        if connections[connection.address] === connection { connections[connection.address] = nil }
+        connection.close()
+        suspects.withLock { _ = $0.insert(connection.address) }
+        doubtView()
     }
 }

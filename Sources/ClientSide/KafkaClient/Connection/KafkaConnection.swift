@@ -1,6 +1,7 @@
 import KafkaMessages
 public import KafkaProtocol
 public import NIOCore
+import Synchronization
 public import TransportSecurity
 
 /// One connection to a node, for `async` callers. Any task may use it, and concurrent requests are pipelined.
@@ -12,6 +13,10 @@ public final class KafkaConnection: Sendable {
     public let certificate: CertificateDetails?
     private let pipe: NIOLoopBound<RequestPipe>
     private let loop: any EventLoop
+    private let isBroken = Atomic(false)
+
+    /// False once a request has found the connection broken.
+    var isUsable: Bool { !isBroken.load(ordering: .relaxed) }
 
     private init(versions: ServedVersions, pipe: NIOLoopBound<RequestPipe>, loop: any EventLoop) {
         address = pipe.value.address
@@ -60,7 +65,7 @@ public final class KafkaConnection: Sendable {
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Request.Response, KafkaClientError>, Never>) in
             whenLoggedIn { self.pipe.value.send(request, version: version, timeout: timeout) { done.resume(returning: $0) } }
         }
-        return try result.get()
+        return try value(of: result)
     }
 
     /// Sends a request that has no response, and waits until it is written to the socket.
@@ -69,11 +74,26 @@ public final class KafkaConnection: Sendable {
         let result = await withCheckedContinuation { (done: CheckedContinuation<Result<Void, KafkaClientError>, Never>) in
             whenLoggedIn { self.pipe.value.sendWithoutAnswer(request, version: version) { done.resume(returning: $0) } }
         }
-        try result.get()
+        try value(of: result)
     }
 
     /// Closes the connection. Requests in flight fail.
     public func close() { loop.execute { self.pipe.value.close() } }
 
+    private func value<Value>(of result: Result<Value, KafkaClientError>) throws(KafkaClientError) -> Value {
+        if case .failure(let error) = result, error.breaksConnection { isBroken.store(true, ordering: .relaxed) }
+        return try result.get()
+    }
+
     private func whenLoggedIn(_ ask: @escaping @Sendable () -> Void) { loop.execute { self.pipe.value.whenLoggedIn(ask) } }
+}
+
+extension KafkaClientError {
+    /// Whether a connection is of no further use after this error.
+    var breaksConnection: Bool {
+        switch self {
+        case .cannotConnect, .closed, .timedOut, .badAnswer: true
+        case .unwritable, .unsupported, .refused, .invalid: false
+        }
+    }
 }
