@@ -1,7 +1,7 @@
 """Keeps three nodes with TLS and tiered storage under a light, mixed load: `python -m measurements.soak [--minutes 120] [--directory FOLDER]`.
 
 Nodes 2 and 3 are killed or stopped in turn. The soak fails if a record or offset is wrong, or if something on node 1, which is never restarted, keeps
-growing. Everything expires and every cache fills within ten minutes, so a run of 40 minutes or more can judge growth. It prints one JSON line a minute.
+growing. Caches fill within 20 minutes and the archive within 50, so only a run of two hours judges growth. It prints one JSON line a minute.
 """
 
 import argparse
@@ -62,7 +62,7 @@ GROWTH_MAX = {
 """By what factor the median of the last quarter may exceed that of the second."""
 MEMORY_BYTES_KEPT = 64 << 20
 """A smaller node returns no free memory to the system (MemoryReturn.swift), so only `heapBytes` shows whether it leaks."""
-MINUTES_TO_JUDGE_GROWTH = 40
+MINUTES_TO_JUDGE_GROWTH = 120
 MINUTES_BETWEEN_RESTARTS = 3
 MINUTES_BETWEEN_IDLE_SAMPLES = 5
 
