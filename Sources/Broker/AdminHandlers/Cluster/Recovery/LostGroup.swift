@@ -3,7 +3,7 @@ import Environment
 import Raft
 import Replication
 
-/// Decides whether a leaderless Raft group has permanently lost its majority, and finds the most complete remaining replica.
+/// Decides whether a Raft group has permanently lost its majority, and finds the most complete remaining replica.
 ///
 /// A member is lost when its node runs with a new data directory. A node that is only down may return with all its data, so the recovery
 /// waits for it.
@@ -35,8 +35,10 @@ struct LostGroup {
         return best.voters.count { !present.contains($0.node) || mayReturn($0) } <= best.voters.count / 2
     }
 
+    var isLed: Bool { reports.contains(where: \.isLed) }
+
     /// Whether a replica that has lost data is about to learn whether it can repair itself.
-    var isUndecided: Bool { reports.contains(where: \.isQuarantined) && !reports.contains(where: \.isLed) }
+    var isUndecided: Bool { reports.contains(where: \.isQuarantined) && !isLed }
 
     /// Whether a running node is about to open its replica, for example because it has only just received the metadata.
     var awaitsOpening: Bool {
@@ -60,7 +62,7 @@ struct LostGroup {
     }
 
     private func verdictOfOpenReplicas(_ order: [NodeID]) -> Verdict {
-        if reports.contains(where: \.isLed) { return .isWell }
+        if isLed { return .isWell }
         let unopened: [NodeID] = reports.filter(\.isOpening).map(\.member.node).sorted()
         guard unopened.isEmpty else { return .waits(for: unopened) }
         // The most complete log also has the newest list of voters.

@@ -163,7 +163,7 @@ final class UncleanElection {
         let reports = Dictionary(grouping: reports, by: \.group)
         let running = Set(Array(liveCluster.voters.values) + [image.voter(on: localNode.id)].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
-        var awaitsOpening = false
+        var isUnsettled = false
         for place in places {
             guard let group = place.group else { continue }
             // Every node has a copy of the metadata, and may have become a voter without this node's knowledge.
@@ -172,10 +172,14 @@ final class UncleanElection {
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
                 lastTerm: lostTermMax(of: group, in: topic, reports[group] ?? []), running: running)
-            if lost.hasLostMajority { forgetDeposedLeader(of: group, lost.reports) }
-            let verdict = liveCluster.leader(of: group) == nil ? lost.verdict(preferring: place.replicas) : .isWell
+            // Only the replicas know. A leader that steps down or restarts announces nothing, so this node may still name it.
+            let verdict = lost.verdict(preferring: place.replicas)
+            if let named = liveCluster.leader(of: group), !lost.isLed {
+                // Or it was elected after the reports were made.
+                if case .refound = verdict { liveCluster.forgetLeader(named.node, of: group) } else { isUnsettled = true }
+            }
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
-            if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
+            if verdict != .isWell, lost.awaitsOpening { isUnsettled = true }
             if case .waits(let nodes) = verdict {
                 unreadable[group] = lost.reports.filter(\.isUnreadable).map(\.member.node).filter(nodes.contains).min()
             }
@@ -185,9 +189,7 @@ final class UncleanElection {
             }
             verdicts.append((group, verdict))
         }
-        if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
-        // Before the notifications, because another core can elect a leader at once.
-        let started = Set(orphans.compactMap(\.group))
+        if !stillLed.isEmpty || isUnsettled, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
         var waits: [RaftGroupID: [NodeID]] = [:]
         var recovered: [RaftGroupID] = []
         for (group, verdict) in verdicts {
@@ -202,16 +204,8 @@ final class UncleanElection {
         }
         InterruptedTransactions(runtime: runtime, liveCluster: liveCluster, peerClient: peerClient) { [self] areAborted in
             mayCommitInPart = !areAborted
-            finish(waits, before: started)
+            finish(waits)
         }.abort(in: recovered, image)
-    }
-
-    /// A leader that steps down announces nothing, so other nodes believe in it until it has a successor.
-    private func forgetDeposedLeader(of group: RaftGroupID, _ reports: [MemberReport]) {
-        guard let node = liveCluster.leader(of: group)?.node, reports.contains(where: { $0.member.node == node && !$0.isLed }) else {
-            return
-        }
-        liveCluster.forgetLeader(node, of: group)
     }
 
     /// The topic `__consumer_offsets` loses nothing, because it is written again.
@@ -239,14 +233,13 @@ final class UncleanElection {
 
     /// Waits until the recoverable groups have leaders, or until the deadline.
     /// - Parameter waits: the groups that are not recovered now, with the nodes that they wait for.
-    private func finish(_ waits: [RaftGroupID: [NodeID]], before: Set<RaftGroupID>? = nil) {
-        let started = before ?? Set(orphans.compactMap(\.group))
+    private func finish(_ waits: [RaftGroupID: [NodeID]]) {
         let open = orphans.contains { place in place.group.map { waits[$0] == nil } ?? false }
         guard !open || runtime.now >= deadline else {
-            _ = runtime.setTimer(at: runtime.now + Self.retry) { [self] in finish(waits, before: started) }
+            _ = runtime.setTimer(at: runtime.now + Self.retry) { [self] in finish(waits) }
             return
         }
-        done(places.map { outcome(of: $0, waits, started) })
+        done(places.map { outcome(of: $0, waits) })
     }
 
     /// Never advises emptying a node that has responded, because its disk is not lost.
@@ -263,7 +256,7 @@ final class UncleanElection {
         "node \(node) has the most complete replica, but cannot open it: `martlet cluster status` says why, and what to do"
     }
 
-    private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]], _ started: Set<RaftGroupID>) -> Outcome {
+    private func outcome(of place: Place, _ waits: [RaftGroupID: [NodeID]]) -> Outcome {
         func made(_ code: ErrorCode, _ message: String? = nil) -> Outcome {
             Outcome(
                 topic: place.topic, index: place.index, code: code, message: message ?? (code.isNone ? nil : code.message),
@@ -273,13 +266,13 @@ final class UncleanElection {
         if stillLed.contains(group) {
             return made(.eligibleLeadersNotAvailable, "has lost its majority, but its replicas have not noticed that yet: try again")
         }
-        guard started.contains(group) else { return made(.electionNotNeeded) }
         if isRefused(group) { return made(.eligibleLeadersNotAvailable, "has no replica left") }
         if let nodes = waits[group] {
             let text = unreadable[group].map(Self.describeUnreadable) ?? Self.describeWait(for: nodes, present: present)
             return made(.eligibleLeadersNotAvailable, text)
         }
         guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
+        guard losses[group] != nil else { return made(.electionNotNeeded) }
         // The command takes any message with a success for this one (`RecoveryElection.Outcome.Status`).
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
     }

@@ -121,6 +121,40 @@ import Testing
         try expect(["the damaged one"], in: cluster)
     }
 
+    private func electOnNode1(topic: String, _ cluster: SmallCluster) throws -> ErrorCode? {
+        var request = ElectLeadersRequest.with { ($0.electionType, $0.timeoutMs) = (1, 10_000) }
+        request.topicPartitions = [.with { ($0.topic, $0.partitions) = (topic, [0]) }]
+        let response: ElectLeadersResponse = try cluster.fixture.send(request, version: 2)
+        return response.replicaElectionResults.first?.partitionResult.first?.errorCode
+    }
+
+    /// Node 1 names node 2 from its return until its first request for the histories of its replicas.
+    @Test func aNodeThatStillNamesTheFormerLeaderRecoversItsPartition() throws {
+        let cluster = try start(nodes: 3)
+        let group = try cluster.createTopic("sole", on: [2])
+        for value in ["first value", "second value"] { try cluster.write(value, to: group) }
+        try cluster.fixture.advance(by: .milliseconds(200))
+        let leaders = try #require(cluster.fixture.members[1]).cores[0].replication.leaders
+        let former = try #require(leaders.leader(of: group))
+        try cluster.fixture.stop(2, checkpoints: false)
+        try damage("first value".utf8, on: 2, of: cluster)
+        try cluster.startAll()
+        try cluster.fixture.advance(by: .seconds(5))
+        leaders.announce(group, former)
+        #expect(try electOnNode1(topic: "sole", cluster) == ErrorCode.none)
+        try cluster.awaitHealth()
+        #expect(try cluster.consume(group, on: 2) == ["second value"])
+    }
+
+    @Test func aNodeThatStillNamesALeaderWithoutAMajoritySaysThatThePartitionIsOffline() throws {
+        let cluster = try start(nodes: 3)
+        let group = try cluster.createTopic("pair", on: [2, 3])
+        try cluster.write("one", to: group)
+        try cluster.fixture.stop(cluster.replica(of: group, on: 2)?.leader?.node == NodeID(2) ? 3 : 2, checkpoints: false)
+        try cluster.fixture.advance(by: .seconds(10))
+        #expect(try electOnNode1(topic: "pair", cluster) == .eligibleLeadersNotAvailable)
+    }
+
     @Test func theEntriesOutlastARestartAndASecondDamageBeforeTheRecovery() throws {
         let cluster = try start(nodes: 3)
         let values = ["value 1", "value 2", "value 3", "value 4", String(repeating: "bypassing ", count: 400)]
