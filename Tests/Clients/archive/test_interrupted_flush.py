@@ -16,22 +16,23 @@ from harness.wire import Wire
 pytestmark = pytest.mark.sleeps
 
 
-def test_a_flush_reconnects_to_a_node_that_was_killed(new_cluster: Callable[..., Cluster], seaweed: RealStore) -> None:
+@pytest.mark.parametrize("position", [0, 2], ids=["the bootstrap node", "another node"])
+def test_a_flush_reconnects_to_a_node_that_was_killed(new_cluster: Callable[..., Cluster], seaweed: RealStore, position: int) -> None:
     cluster = archiving_cluster(new_cluster, seaweed.endpoint, QUICK)
-    first, _, last = cluster.nodes
+    first, victim = cluster.nodes[0], cluster.nodes[position]
     with Wire(first.host, first.port) as wire:
         assert wire.create_topic("t", 3, ARCHIVED, replicas=3) == 0
     first.martlet("archive", "flush")
-    begun = last.log.read_text().count("FlushArchive")
+    begun = victim.log.read_text().count("FlushArchive")
     command = [binary(), "archive", "flush", "--wait", "60", "--bootstrap", first.address]
     # A store that does not respond keeps the flush waiting.
     seaweed.process.send_signal(signal.SIGSTOP)
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as flush:
         try:
-            until("the last node takes part", lambda: last.log.read_text().count("FlushArchive") > begun)
-            last.kill()
+            until("the node takes part", lambda: victim.log.read_text().count("FlushArchive") > begun)
+            victim.kill()
         finally:
             seaweed.process.send_signal(signal.SIGCONT)
-        last.start()
+        victim.start()
         output = flush.communicate(timeout=DEADLINE)[0]
     assert flush.returncode == 0, output

@@ -59,7 +59,7 @@ package enum ClusterFlush {
     /// Asks every node to begin or continue the flush. A partition stays flushed when its leadership moves.
     private static func poll(_ id: Int64, _ client: KafkaClient, after before: Tally) async throws -> Tally {
         var tally = Tally()
-        let view = try await client.cluster(topics: [])
+        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster(topics: []) }
         try view.requireDirectListener()
         for broker in view.brokers {
             let status: NodeAccount
