@@ -119,8 +119,8 @@ extension ClientTraits {
     }
 }
 
-/// What a client id says about a request that both operators and applications send. It only labels entries of the audit log and the
-/// offset history.
+/// What a client id says about its sender. It only labels entries of the audit log and the offset history, and helps a mirror to find
+/// Kafka Streams applications.
 package enum ClientRole: Sendable {
     /// Java's `Admin` with its default id, Kafka Connect's, or Martlet's client.
     case tool
@@ -137,6 +137,8 @@ package enum ClientRole: Sendable {
     }
 
     static func isConsole(_ clientID: String) -> Bool { clientID == "martlet-console" }
+
+    package static func isStreamsThread(_ clientID: String) -> Bool { clientID.fits("*-StreamThread-*") }
 
     /// Whether each commit of the client is a reset.
     static func onlyResets(_ clientID: String) -> Bool { clientID.utf8.starts(with: "adminclient-".utf8) || isConsole(clientID) }

@@ -115,7 +115,7 @@ final class SourceCatalogCache {
     }
 
     private static func runsStreams(_ group: SourceGroup, named name: String) -> Bool {
-        group.kind == .streams || group.members.contains { $0.split(separator: "-").contains("StreamThread") }
+        group.kind == .streams || group.members.contains(where: ClientRole.isStreamsThread)
             || group.offsets.keys.contains { $0.topic.hasPrefix("\(name)-") && SourceCatalog.isPurged($0.topic) }
     }
 }
