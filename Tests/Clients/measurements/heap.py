@@ -25,6 +25,8 @@ def used_in(heap: bytes, start: int) -> int | None:
     """None if the heap has changed while it was copied."""
     arena = word(heap, 0) - start
     top = word(heap, arena + TOP_OFFSET) - start
+    if not 0 < top <= len(heap):
+        return None
     position, used = (arena + ARENA_BYTES + 15) // 16 * 16, 0
     while position < top:
         # The low bits of a chunk's size are flags. The lowest says that the previous chunk is in use.
@@ -50,7 +52,7 @@ def used_at(memory: BinaryIO, start: int) -> int:
 
 
 def used_bytes(pid: int) -> int:
-    """Leaves out the main thread, which only starts the node."""
+    """Leaves out the main arena, and blocks so large that they have their own mapping."""
     process = pathlib.Path(f"/proc/{pid}")
     mappings = [line.split() for line in (process / "maps").read_text().splitlines()]
     starts = [int(addresses.split("-")[0], 16) for addresses, access, *_ in mappings if access == "rw-p"]
