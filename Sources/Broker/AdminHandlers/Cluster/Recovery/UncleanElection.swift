@@ -59,6 +59,10 @@ final class UncleanElection {
     private var reports: [MemberReport] = []
     private var present: Set<NodeID> = []
     private var asked: Set<NodeID> = []
+    /// The leaders that this node named before it requested the reports.
+    private var presumed: [RaftGroupID: LeaderTable.Leader] = [:]
+    /// Those of them that no replica knows. A leader that steps down or restarts announces nothing, so other nodes may still name it.
+    private var deposed: [RaftGroupID: LeaderTable.Leader] = [:]
     /// The highest terms that other nodes have seen. This node may have lost its own memory of them.
     private var seenTerms: [RaftGroupID: Term] = [:]
     /// The nodes that have yet to report those terms.
@@ -119,6 +123,7 @@ final class UncleanElection {
     func start() {
         let groups = places.compactMap(\.group)
         guard !groups.isEmpty else { return finish([:]) }
+        for group in groups { presumed[group] = liveCluster.leader(of: group) }
         asked = cluster.presence.living.union([localNode.id])
         requestTerms(of: groups)
         for node in asked.sorted() {
@@ -144,7 +149,9 @@ final class UncleanElection {
         }
     }
 
-    private var orphans: [Place] { places.filter { place in place.group.map { liveCluster.leader(of: $0) == nil } ?? false } }
+    private func hasLeader(_ group: RaftGroupID) -> Bool { liveCluster.leader(of: group).map { $0 != deposed[group] } ?? false }
+
+    private var orphans: [Place] { places.filter { place in place.group.map { !hasLeader($0) } ?? false } }
 
     private func heard(_ reports: [MemberReport], from node: NodeID) {
         self.reports += reports
@@ -163,7 +170,7 @@ final class UncleanElection {
         let reports = Dictionary(grouping: reports, by: \.group)
         let running = Set(Array(liveCluster.voters.values) + [image.voter(on: localNode.id)].compactMap { $0 })
         var verdicts: [(RaftGroupID, LostGroup.Verdict)] = []
-        var isUnsettled = false
+        var awaitsOpening = false
         for place in places {
             guard let group = place.group else { continue }
             // Every node has a copy of the metadata, and may have become a voter without this node's knowledge.
@@ -172,14 +179,11 @@ final class UncleanElection {
             let lost = LostGroup(
                 places: holders, reports: reports[group] ?? [], present: present, wasRemoved: image.wasRemoved,
                 lastTerm: lostTermMax(of: group, in: topic, reports[group] ?? []), running: running)
-            // Only the replicas know. A leader that steps down or restarts announces nothing, so this node may still name it.
-            let verdict = lost.verdict(preferring: place.replicas)
-            if let named = liveCluster.leader(of: group), !lost.isLed {
-                // Or it was elected after the reports were made.
-                if case .refound = verdict { liveCluster.forgetLeader(named.node, of: group) } else { isUnsettled = true }
-            }
+            // A leader behind a broken link was not asked.
+            if !lost.isLed, let leader = presumed[group], asked.contains(leader.node) { deposed[group] = leader }
+            let verdict = hasLeader(group) ? .isWell : lost.verdict(preferring: place.replicas)
             if verdict == .isWell, lost.hasLostMajority || lost.isUndecided { stillLed.insert(group) }
-            if verdict != .isWell, lost.awaitsOpening { isUnsettled = true }
+            if verdict != .isWell, lost.awaitsOpening { awaitsOpening = true }
             if case .waits(let nodes) = verdict {
                 unreadable[group] = lost.reports.filter(\.isUnreadable).map(\.member.node).filter(nodes.contains).min()
             }
@@ -189,7 +193,7 @@ final class UncleanElection {
             }
             verdicts.append((group, verdict))
         }
-        if !stillLed.isEmpty || isUnsettled, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
+        if !stillLed.isEmpty || awaitsOpening, runtime.now + Self.stepDownCheck + Self.patience < deadline { return startAgainLater() }
         var waits: [RaftGroupID: [NodeID]] = [:]
         var recovered: [RaftGroupID] = []
         for (group, verdict) in verdicts {
@@ -198,6 +202,7 @@ final class UncleanElection {
             case .waits(let nodes): waits[group] = nodes
             case .refound where isRefused(group): waits[group] = []
             case .refound(let node, let term):
+                if let former = deposed[group] { liveCluster.forgetLeader(former.node, of: group) }
                 peerClient.notify(node, of: RefoundGroup(group: group, after: term))
                 recovered.append(group)
             }
@@ -271,7 +276,7 @@ final class UncleanElection {
             let text = unreadable[group].map(Self.describeUnreadable) ?? Self.describeWait(for: nodes, present: present)
             return made(.eligibleLeadersNotAvailable, text)
         }
-        guard liveCluster.leader(of: group) != nil else { return made(.eligibleLeadersNotAvailable) }
+        guard hasLeader(group) else { return made(.eligibleLeadersNotAvailable) }
         guard losses[group] != nil else { return made(.electionNotNeeded) }
         // The command takes any message with a success for this one (`RecoveryElection.Outcome.Status`).
         return made(.none, mayCommitInPart ? "recovered, but its open transactions may not be aborted: restart their producers" : nil)
