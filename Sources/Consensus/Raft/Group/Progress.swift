@@ -135,6 +135,12 @@ struct Progress: Sendable {
         inFlight.removeAll(keepingCapacity: true)
     }
 
+    /// Sends nothing until the member's next heartbeat response triggers a probe.
+    mutating func pauseUntilHeartbeat() {
+        becomeProbe()
+        isPaused = true
+    }
+
     /// Forgets what the member has acknowledged, and probes its log before `next`.
     mutating func restart(at next: LogIndex) {
         match = .zero

@@ -418,6 +418,9 @@ extension RaftGroup {
 /// The member may have been removed earlier, and have forgotten its vote. Older configurations in the log still count on that vote, and so
 /// does a member that has been partitioned since. So the newcomer first needs every entry that was committed at its first append, which
 /// includes its earlier removal. Until then it does not campaign, and it rejects candidates that lack any of those entries.
+///
+/// A restart lifts these limits from a member that has stored anything. So what it stores must never end in its former membership, where
+/// it could elect itself. The leader therefore offers it a snapshot in place of those entries (`sendAppend`).
 extension RaftGroup {
     /// A newcomer's target until its first append arrives. No candidate's log reaches it, so the newcomer votes for nobody.
     static let unknownCatchUpTarget = LogPosition(index: .limit, term: .limit)

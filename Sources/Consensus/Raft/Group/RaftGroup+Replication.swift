@@ -131,7 +131,14 @@ extension RaftGroup {
     ) {
         let first = leaderState.progress[i].next
         invariant(first > leaderState.progress[i].match, "a leader must not send entries that a member has acknowledged")
-        guard let term = log.term(at: first.previous) else { return sendOffer(i, into: &outbox) }
+        // A former voter may have deleted its log, and must not replay it: see "Newcomers" in RaftGroup+Election.swift.
+        if let removal = membership.removal(ofFormerVoter: leaderState.progress[i].id), first <= removal {
+            let hasReturned = !leaderState.progress[i].isLeaving
+            if hasReturned, removal <= commit, let mark = mark(at: removal) { return sendOffer(i, mark, into: &outbox) }
+            // Otherwise it has yet to learn of its removal.
+            if hasReturned || removal <= commit { return leaderState.progress[i].pauseUntilHeartbeat() }
+        }
+        guard let term = log.term(at: first.previous) else { return sendOffer(i, logStart, into: &outbox) }
         var entries: [LogEntry] = []
         if withEntries && first <= log.last.index {
             if shared.first != first {
@@ -150,10 +157,10 @@ extension RaftGroup {
         }
     }
 
-    /// Offers a snapshot, because the entries that the member needs were compacted.
-    private mutating func sendOffer(_ i: Int, into outbox: inout [RaftMessage]) {
+    /// Offers a snapshot that reaches at least `mark`, in place of the entries that the member needs.
+    private mutating func sendOffer(_ i: Int, _ mark: SnapshotMark, into outbox: inout [RaftMessage]) {
         leaderState.progress[i].becomeSnapshot()
-        outbox.append(RaftMessage(from: id, to: leaderState.progress[i].id, term: term, kind: .snapshotOffer(logStart)))
+        outbox.append(RaftMessage(from: id, to: leaderState.progress[i].id, term: term, kind: .snapshotOffer(mark)))
     }
 
     /// Reports that the ``AppendGate`` may now admit entries that it has held back.
@@ -317,10 +324,8 @@ extension RaftGroup {
         guard leaderState.progress[i].state == .snapshot else { return }
         switch progress {
         case .fetching: leaderState.progress[i].offerElapsed = 0
-        case .failed:
-            // The next heartbeat response triggers a probe, which leads to a new offer.
-            leaderState.progress[i].becomeProbe()
-            leaderState.progress[i].isPaused = true
+        // The next probe leads to a new offer.
+        case .failed: leaderState.progress[i].pauseUntilHeartbeat()
         }
     }
 

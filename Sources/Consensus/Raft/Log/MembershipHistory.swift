@@ -16,6 +16,14 @@ struct MembershipHistory: Sendable {
 
     func configuration(at index: LogIndex) -> Configuration { later.last { $0.index <= index }?.configuration ?? base }
 
+    /// The index of the entry that removed a member from the group after it had last been a voter. Nil if the log has no such entry.
+    func removal(ofFormerVoter member: VoterID) -> LogIndex? {
+        guard !later.isEmpty else { return nil }
+        let lastVoting = later.lastIndex { $0.configuration.isVoter(member) }
+        guard lastVoting != nil || base.isVoter(member) else { return nil }
+        return later[(lastVoting ?? 0)...].first { !$0.configuration.isMember(member) }?.index
+    }
+
     mutating func append(_ configuration: Configuration, at index: LogIndex) { later.append((index, configuration)) }
 
     mutating func truncate(from index: LogIndex) {

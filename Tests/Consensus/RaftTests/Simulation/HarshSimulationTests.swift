@@ -31,6 +31,23 @@ import Testing
         }
     }
 
+    /// Members leave, forget everything, return and restart while they catch up. No log is compacted.
+    @Test func returningMembersThatRestartBreakNoLaw() {
+        run { profile in
+            profile.voters = 1
+            profile.membership = 0.05
+            profile.crash = 0.004
+            profile.downMax = 5
+            profile.syncMax = 1
+            profile.delayMax = 2
+            profile.loss = 0
+            profile.partition = 0
+            profile.propose = 0.3
+            profile.limits.appendBytesMax = 1
+            profile.limits.inFlightAppendsMax = 1
+        }
+    }
+
     private func run(_ adjust: (inout Profile) -> Void) {
         for seed in SimulationTests.seeds(default: 1...30) {
             do {
