@@ -213,9 +213,6 @@ package final class Node: Sendable {
         if isNew { for inbox in inboxes { inbox.post { $0.openPostponed() } } }
     }
 
-    /// True from a restart until the metadata has caught up: the disk may hold Raft groups that the image lacks.
-    var isBehindItself: Bool { hadEarlierLife && !hasCaughtUp }
-
     /// The cluster's initial voters: the first members of the metadata group and of the coordinator shards.
     var founders: [VoterID] { configuration.firstVoters ?? [identity.voter] }
 

@@ -166,6 +166,7 @@ package final class NodeCore: CoreBody {
 
     /// Opens the replicas that waited for the metadata to catch up.
     func openPostponed() {
+        opener.stopPostponing()
         guard opener.hasPostponed else { return }
         let image = gateway.metadata
         do throws(StartError) {

@@ -519,7 +519,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable
     public static func directory(of group: RaftGroupID) -> String { "\(CoordinatorEntry.directory)/\(group)" }
 
-    /// The shard has moved to other nodes. Its checkpoint is kept, so the shard resumes from there if it moves back.
+    /// The shard has moved to other nodes. Its checkpoint stays, and a snapshot replaces it if the shard moves back.
     @inlinable
     public func remove(at now: Instant) { roleChanged(.follower(leader: nil), at: now) }
 }

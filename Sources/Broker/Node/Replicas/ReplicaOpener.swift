@@ -9,7 +9,8 @@ import Replication
 ///
 /// A node restarts with stale metadata. That may place Raft groups here which have since been moved or deleted, and have no files left.
 /// If such a replica were opened, it would have forgotten its vote and the entries that it acknowledged, and other members may still rely
-/// on both. It is therefore postponed until the metadata has caught up.
+/// on both. It is therefore postponed until the metadata has caught up. So is a replica without a log: only the metadata tells whether it
+/// founds its group, or has been given it back.
 final class ReplicaOpener {
     /// How a postponed replica will start.
     private enum Start {
@@ -22,11 +23,14 @@ final class ReplicaOpener {
     private let history: NodeHistory
     let unopened: RecoveredGroups
     private var postponed: [RaftGroupID: Start] = [:]
+    /// True from a restart until this core has applied the current metadata, which it does later than the home core.
+    private var awaitsMetadata: Bool
 
     init(_ context: CoreContext, history: NodeHistory, unopened: RecoveredGroups) {
         self.context = context
         self.history = history
         self.unopened = unopened
+        awaitsMetadata = context.hadEarlierLife
     }
 
     /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
@@ -52,10 +56,15 @@ final class ReplicaOpener {
     /// Postpones a replica if it must not be opened yet.
     /// - Returns: whether it was postponed.
     func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
-        guard context.isBehindItself, !unopened.contains(group) else { return false }
+        guard awaitsMetadata, !hasLog(group) else { return false }
         postponed[group] = isNewcomer ? .asNewcomer : .asMember
         return true
     }
+
+    /// Whether the journal has ever had an entry or a snapshot of this replica.
+    func hasLog(_ group: RaftGroupID) -> Bool { unopened.peek(group)?.hasLog ?? false }
+
+    func stopPostponing() { awaitsMetadata = false }
 
     var hasPostponed: Bool { !postponed.isEmpty }
 
@@ -135,6 +144,8 @@ extension RecoveredGroup {
 
     var last: LogPosition { entries.last?.position ?? released }
 
+    var hasLog: Bool { released != .zero || !entries.isEmpty }
+
     /// Whether the journal has nothing of the group at all.
-    var isForgotten: Bool { hardState == nil && released == .zero && entries.isEmpty }
+    var isForgotten: Bool { hardState == nil && !hasLog }
 }

@@ -72,20 +72,23 @@ final class CoordinatorHost: CoreService {
                 let isNewcomer = isNewcomer || opener.wasPostponedAsNewcomer(group)
                 if opener.postpones(group, isNewcomer: isNewcomer) { continue }
                 let first = Configuration(voters: founders)
+                // A removed replica leaves its checkpoint behind, in which this node still votes. After a loss, it may be the only copy.
+                let mayHaveLostLog = node.history.isRecovering && node.history.loss(of: group) == .proven
+                let startsEmpty = hasLeft && !opener.hasLog(group) && !mayHaveLostLog
                 if placement.first == .firstOfTransactions {
-                    try openTransactionShard(group, first, transactionSettings, isNewcomer: isNewcomer)
+                    try openTransactionShard(group, first, transactionSettings, isNewcomer: isNewcomer, startsEmpty: startsEmpty)
                 } else {
-                    try openGroupShard(group, first, groupSettings, isNewcomer: isNewcomer)
+                    try openGroupShard(group, first, groupSettings, isNewcomer: isNewcomer, startsEmpty: startsEmpty)
                 }
                 if image.preferredLeader(of: group) == node.configuration.id { context.replication.replica(group)?.campaign() }
             }
         }
     }
 
-    private func openGroupShard(_ group: RaftGroupID, _ first: Configuration, _ settings: GroupSettings, isNewcomer: Bool)
-        throws(StartError)
-    {
-        let checkpoint = try checkpoint(of: group, GroupShard.self)
+    private func openGroupShard(
+        _ group: RaftGroupID, _ first: Configuration, _ settings: GroupSettings, isNewcomer: Bool, startsEmpty: Bool
+    ) throws(StartError) {
+        let checkpoint = startsEmpty ? nil : try checkpoint(of: group, GroupShard.self)
         let logic = ConsumerGroups(
             settings: settings, limits: node.configuration.limits.groups, random: node.environment.random(for: "groups \(group)"),
             exportsOffsets: node.environment.archive != nil, meter: rebalances, load: heartbeatLoad,
@@ -101,9 +104,9 @@ final class CoordinatorHost: CoreService {
     }
 
     private func openTransactionShard(
-        _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool
+        _ group: RaftGroupID, _ first: Configuration, _ settings: TransactionSettings, isNewcomer: Bool, startsEmpty: Bool
     ) throws(StartError) {
-        let checkpoint = try checkpoint(of: group, TransactionShard.self)
+        let checkpoint = startsEmpty ? nil : try checkpoint(of: group, TransactionShard.self)
         let logic = Transactions(
             settings: settings, producerIDs: CoreProducerIDs(gateway: gateway),
             memory: .limited(for: "a transactional id", by: node.transactionBudget, on: node))

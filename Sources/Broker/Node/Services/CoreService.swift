@@ -88,7 +88,6 @@ package struct CoreContext {
     var home: Int { node.home }
     package var hasCaughtUp: Bool { node.hasCaughtUp }
     var isRegistered: Bool { node.isRegistered }
-    var isBehindItself: Bool { node.isBehindItself }
     package var hadEarlierLife: Bool { node.hadEarlierLife }
     package var restoredAt: WallTime? { node.restoredAt }
     package var imageAtStart: MetadataImage? { node.metadataCheckpoint?.image }

@@ -84,7 +84,7 @@ final class PartitionHost: CoreService {
     func openPostponed(of image: MetadataImage) {
         for name in image.topicNamesInOrder {
             for partition in image.topics[name]?.partitions ?? []
-            where opener.isPostponed(partition.group) && partition.replicas.contains(context.nodeID) {
+            where opener.isPostponed(partition.group) && isHere(partition) {
                 openOrCrash(partition, of: name, image)
             }
         }
@@ -210,7 +210,8 @@ final class PartitionHost: CoreService {
         partition.noteOrigin(isFromDisk: opened.applied != .none || !journaled.entries.isEmpty, restoredAt: context.restoredAt)
         context.engine.insert(partition)
         features.include(partition)
-        let comes = image.moves[group].map { !$0.contains(context.nodeID) } ?? false
+        // The move to this node may have been cancelled since `record` was made.
+        let comes = !(image.moves[group] ?? self.record(of: group, in: image)?.replicas ?? record.replicas).contains(context.nodeID)
         do throws(StartError) {
             partition.replica = try opener.add(
                 group, partition, mark, in: directory, journaled, isNewcomer: isNewcomer || comes,
