@@ -250,4 +250,43 @@ import Testing
         #expect(opened.journal.uncheckpointedBytes < 20_000)
         #expect(opened.client.takeWanted() == [])
     }
+
+    /// Every checkpoint is done by the next flush, so the journal's requests alone set the pace.
+    @Test(arguments: [400, 1000] as [UInt64]) func manyLogsThatPinTheOldestSegmentAreNotCheckpointedInOneBurst(count: UInt64) throws {
+        var limits = JournalLimits()
+        limits.segmentBytes = Int64(count) * 640
+        limits.uncheckpointedBytesMax = 2 * limits.segmentBytes
+        limits.reappendBytesMax = 100
+        let opened = try JournalTests.open(SimulatedDisk(seed: 21), limits: limits)
+        let payload = String(repeating: "x", count: 200)
+        var lastIndexes: [RaftGroupID: UInt64] = [:]
+        var checkpointsByFlush: [Int] = []
+        for flush in 0..<8 * count {
+            let wanted = Set(opened.client.takeWanted().joined()).sorted()
+            checkpointsByFlush.append(wanted.count)
+            let next = batch(flush) { next in
+                for group in wanted { next.release(group, through: JournalTests.position(lastIndexes[group, default: 0])) }
+                for turn in 4 * flush..<4 * flush + 4 {
+                    let (group, index) = (RaftGroupID(1 + turn % count), 1 + turn / count)
+                    next.append(group, [JournalTests.entry(index, 1, payload)])
+                    lastIndexes[group] = index
+                }
+            }
+            try opened.journal.submit(next)
+            opened.lane.drain()
+            try #require(opened.journal.statistics.totalBytes < 4 * limits.segmentBytes + limits.segmentBytes / 8)
+        }
+        let bursts = checkpointsByFlush.indices.map { checkpointsByFlush[$0...].prefix(10).reduce(0, +) }
+        #expect(try #require(bursts.max()) <= 80)
+        #expect(checkpointsByFlush.reduce(0, +) < 5 * count, "each log gets a checkpoint about once in three segments")
+    }
+
+    @Test(arguments: [1 << 62, .max] as [Int64]) func theLargestLimitsAskForNoCheckpoint(bytes: Int64) throws {
+        var limits = JournalLimits()
+        limits.uncheckpointedBytesMax = bytes
+        let opened = try JournalTests.open(SimulatedDisk(seed: 22), limits: limits)
+        try opened.journal.submit(batch(1) { $0.append(group, [JournalTests.entry(1, 1, "x")]) })
+        opened.lane.drain()
+        #expect(opened.client.takeWanted() == [])
+    }
 }

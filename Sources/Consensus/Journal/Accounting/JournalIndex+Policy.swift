@@ -4,7 +4,7 @@ import Raft
 
 extension JournalLimits {
     /// The size above which the journal works to shrink. Recovery reads all of it, so it should not stay near its hard limit.
-    var totalBytesWanted: Int64 { min(totalBytesMax, uncheckpointedBytesMax.multipliedReportingOverflow(by: 2).partialValue) }
+    var totalBytesWanted: Int64 { min(totalBytesMax, 2 * min(uncheckpointedBytesMax, .max / 2)) }
 
     /// Each election adds an entry to a group. With very many groups, failovers alone would reach the limit, and start tens of thousands of
     /// checkpoints that each free next to nothing.
@@ -73,6 +73,26 @@ extension JournalIndex {
         return wanted.isEmpty ? [] : Array(wanted.prefix(checkpointsAtOnce(limits: limits)))
     }
 
+    /// The groups to checkpoint before the journal reaches `totalBytesWanted`. Its size falls only by whole segments, so all logs that pin
+    /// the oldest one would be due together, and so would their next checkpoints. The oldest are instead due whenever those logs hold
+    /// more bytes than the journal has room, so that only a few are left at the limit.
+    func checkpointsAhead(limits: JournalLimits) -> [RaftGroupID] {
+        let room = limits.totalBytesWanted - totalBytes
+        guard room >= 0, room < uncheckpointedBytes, segments.count > 1 else { return [] }
+        // A short log waits, because it may still be copied forward, which costs less.
+        let copiedBytesMax = min(limits.reappendBytesMax, reappendStepBytes(limits: limits))
+        let logs = logs(pinning: segments[0]).filter { $0.bytes > copiedBytesMax }.dropLast(Self.checkpointsWithoutBurst)
+        var excess = logs.reduce(0) { $0 + $1.bytes } - room
+        var result: [RaftGroupID] = []
+        for log in logs.prefix(Self.checkpointsWithoutBurst) where excess > 0 {
+            result.append(log.group)
+            excess -= log.bytes
+        }
+        return result
+    }
+
+    private static let checkpointsWithoutBurst = 32
+
     /// A burst of checkpoints delays the journal's syncs, but each core needs several at once to share their syncs. Just over its limits
     /// the journal asks for 32, and an eighth over them for 256.
     private func checkpointsAtOnce(limits: JournalLimits) -> Int {
@@ -80,7 +100,7 @@ extension JournalIndex {
             Double(uncheckpointedBytes) / Double(max(1, limits.uncheckpointedBytesMax)),
             Double(totalBytes) / Double(max(1, limits.totalBytesWanted)),
             Double(uncheckpointedEntries) / Double(max(1, limits.entriesMax(groups: groupCount))))
-        return Int(min(256, max(32, (fullness - 1) * 8 * 256)))
+        return Int(min(256, max(Double(Self.checkpointsWithoutBurst), (fullness - 1) * 8 * 256)))
     }
 
     /// The groups with the most entries, if there are too many entries. A small entry costs as much to replay as a large one.
@@ -112,21 +132,30 @@ extension JournalIndex {
         let excess = max(uncheckpointedBytes - limits.uncheckpointedBytesMax / 4 * 3, total - limits.totalBytesWanted / 4 * 3)
         var result: [RaftGroupID] = []
         var found: Int64 = 0
+        var remaining = total
         for segment in segments where found < excess {
-            // The oldest logs go first. References fill a segment slowly, so it also holds those of groups that have just had a checkpoint.
-            var logs: [(position: Int64, group: RaftGroupID, bytes: Int64)] = []
-            for places in living(in: segment) {
-                guard let first = places.entries.first, first.segment == segment.number, !offline.contains(places.group) else { continue }
-                logs.append((first.position, places.group, places.entryBytes))
-                // The next flush waits for this search.
-                if logs.count == 1024 { break }
-            }
-            for log in logs.sorted(by: { $0.position < $1.position }) {
+            // A segment goes only some flushes after its last checkpoint. That wait must not make the logs of later ones due.
+            if remaining <= limits.totalBytesWanted, uncheckpointedBytes <= limits.uncheckpointedBytesMax { break }
+            remaining -= segment.end
+            for log in logs(pinning: segment) {
                 result.append(log.group)
                 found += log.bytes
                 if found >= excess || result.count == 256 { return result }
             }
         }
         return result
+    }
+
+    /// The logs that begin in a segment, oldest first. References fill a segment slowly, so it also holds those of groups that have just had
+    /// a checkpoint.
+    private func logs(pinning segment: SegmentUse) -> [(position: Int64, group: RaftGroupID, bytes: Int64)] {
+        var logs: [(position: Int64, group: RaftGroupID, bytes: Int64)] = []
+        for places in living(in: segment) {
+            guard let first = places.entries.first, first.segment == segment.number, !offline.contains(places.group) else { continue }
+            logs.append((first.position, places.group, places.entryBytes))
+            // The next flush waits for this search.
+            if logs.count == 1024 { break }
+        }
+        return logs.sorted { $0.position < $1.position }
     }
 }

@@ -378,6 +378,8 @@ struct JournalWriter: Sendable {
     private mutating func updateStatistics() {
         statistics.durableFlush = nextSequence - 1
         statistics.segments = index.segments.count
+        let step = max(1, limits.totalBytesWanted / 256)
+        let hasGrownByAStep = index.totalBytes / step > statistics.totalBytes / step
         statistics.totalBytes = index.totalBytes
         // While checkpoints are wanted, check again after each release, and otherwise every 16 flushes.
         let released = index.uncheckpointedBytes < statistics.uncheckpointedBytes
@@ -386,6 +388,10 @@ struct JournalWriter: Sendable {
         if checkpointPause <= 0 || released {
             wantedCheckpoints = index.checkpointWanted(limits: index.excusingOffline(limits))
             checkpointPause = wantedCheckpoints.isEmpty ? 0 : 16
+        }
+        // This search is too slow for every flush.
+        if wantedCheckpoints.isEmpty, hasGrownByAStep {
+            wantedCheckpoints = index.checkpointsAhead(limits: index.excusingOffline(limits))
         }
     }
 
