@@ -146,8 +146,8 @@ extension JournalIndex {
         return result
     }
 
-    /// The logs that begin in a segment, oldest first. References fill a segment slowly, so it also holds those of groups that have just had
-    /// a checkpoint.
+    /// The logs that begin in a segment, oldest first. References fill a segment slowly, so it also holds those of groups that have just
+    /// had a checkpoint.
     private func logs(pinning segment: SegmentUse) -> [(position: Int64, group: RaftGroupID, bytes: Int64)] {
         var logs: [(position: Int64, group: RaftGroupID, bytes: Int64)] = []
         for places in living(in: segment) {
