@@ -139,9 +139,14 @@ final class PartitionHost: CoreService {
         switch staleFiles[group] {
         case nil:
             staleFiles[group] = .beingRemoved
+            // A metadata change must not open the partition meanwhile, or the removal would take the new replica's files.
+            context.replication.leaving.insert(group)
             let inbox = context.inbox
             Partition.removeFiles(Self.directory(of: group), context.environment) {
-                inbox.post { $0.partitions.staleFiles[group] = .removed }
+                inbox.post {
+                    $0.replication.leaving.remove(group)
+                    $0.partitions.staleFiles[group] = .removed
+                }
             }
         case .beingRemoved: break
         case .removed:
