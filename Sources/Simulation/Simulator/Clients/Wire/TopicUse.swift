@@ -75,8 +75,10 @@ struct TopicUse {
         }
     }
 
-    /// Whether a replica that serves reads without a majority may have responded. It can lack acknowledged records.
+    /// Whether a replica that serves reads without a majority may have responded, or a follower behind a single address. Either can lack
+    /// acknowledged records.
     private func mayBeBehind(since requestedAt: Int64, _ world: SimulatedWorld) -> Bool {
+        if world.profile.hasSingleAddress { return true }
         let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.gateway.controller?.image }
         return images.contains { image in
             guard let record = image.topics[topic.name], record.id == id, partition < record.partitions.count else { return false }
