@@ -6,7 +6,7 @@ import Testing
 struct GrowthTests {
     @Test(.slow) func clustersGrowHealAndSurviveARack() {
         var reached: Set<GrowthSimulation.Situation> = []
-        for seed: UInt64 in 1...19 {
+        for seed: UInt64 in Array(1...19) + [34] {
             do {
                 reached.formUnion(try GrowthSimulation(seed: seed).run().situations)
             } catch {
