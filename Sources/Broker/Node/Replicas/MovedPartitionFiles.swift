@@ -2,7 +2,6 @@ import ClusterMetadata
 import Environment
 import Gateway
 import Replication
-import Storage
 
 /// Removes the files of reassigned replicas that the journal has already dropped. A crash between the two steps leaves them behind.
 struct MovedPartitionFiles {
@@ -29,11 +28,7 @@ struct MovedPartitionFiles {
                 continue
             }
             context.environment.log(.info, "Raft group \(group) has moved to other nodes: removing its leftover files")
-            // This keeps the partition from being opened during the removal.
-            replication.leaving.insert(group)
-            Partition.removeFiles(PartitionHost.directory(of: group), context.environment) { [inbox = context.inbox] in
-                inbox.post { _ = $0.replication.leaving.remove(group) }
-            }
+            PartitionHost.removeStaleFiles(of: group, context)
         }
         suspects = undecided
         return due

@@ -24,7 +24,7 @@ final class ReplicaOpener {
     let unopened: RecoveredGroups
     private var postponed: [RaftGroupID: Start] = [:]
     /// True from a restart until this core has applied the current metadata, which it does later than the home core.
-    private var awaitsMetadata: Bool
+    private(set) var awaitsMetadata: Bool
 
     init(_ context: CoreContext, history: NodeHistory, unopened: RecoveredGroups) {
         self.context = context

@@ -13,12 +13,6 @@ package import Storage
 
 /// Opens the replicas of a core's partitions as the metadata assigns them, and drops those of deleted topics.
 final class PartitionHost: CoreService {
-    /// The files of an earlier replica, which must be gone before the partition is opened here again.
-    private enum StaleFiles {
-        case beingRemoved
-        case removed
-    }
-
     private let context: CoreContext
     private let history: NodeHistory
     private let opener: ReplicaOpener
@@ -31,7 +25,10 @@ final class PartitionHost: CoreService {
     private let openSegments: OpenSegments
     /// The settings of the topic whose partition was opened last. Resolving them takes longer than opening an empty partition.
     private var lastSettings: (topic: KafkaUUID, version: UInt64, settings: PartitionSettings)?
-    private var staleFiles: [RaftGroupID: StaleFiles] = [:]
+    /// The missing partitions whose earlier files have been removed.
+    private var cleared: Set<RaftGroupID> = []
+    /// This core has been told of the creation of the partitions below this one. The node's metadata may already have more.
+    private var nextGroup = RaftGroupID.firstPartition
     private let tails: TailShares
     private var writeDelay: WriteDelaySwitch
 
@@ -59,6 +56,17 @@ final class PartitionHost: CoreService {
 
     static func directory(of group: RaftGroupID) -> String { "\(Node.partitionsDirectory)/\(group)" }
 
+    /// Removes the files of a partition that is not open. It cannot be opened meanwhile, or the new replica would lose its files.
+    static func removeStaleFiles(of group: RaftGroupID, _ context: CoreContext, then: @escaping @Sendable (NodeCore) -> Void = { _ in }) {
+        context.replication.leaving.insert(group)
+        Partition.removeFiles(directory(of: group), context.environment) { [inbox = context.inbox] in
+            inbox.post { core in
+                core.replication.leaving.remove(group)
+                then(core)
+            }
+        }
+    }
+
     /// Follows what the other cores have opened and closed.
     func turn(at now: Instant) -> Instant? {
         openSegments.returnBorrowed()
@@ -67,6 +75,7 @@ final class PartitionHost: CoreService {
     }
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) {
+        nextGroup = image.nextGroup
         for group in delta.removed where context.owns(group) { drop(group) }
         // Moved partitions come first, because one delta may report both that a partition was created and that it moved.
         for moved in delta.moved where isHere(moved.record) { openOrCrash(moved.record, of: moved.name, image) }
@@ -75,6 +84,7 @@ final class PartitionHost: CoreService {
 
     /// Opens the partitions when the node starts.
     func openAll(of image: MetadataImage) throws(StartError) {
+        nextGroup = image.nextGroup
         for name in image.topicNamesInOrder {
             for partition in image.topics[name]?.partitions ?? [] where isHere(partition) { try openPartition(partition, of: name, image) }
         }
@@ -122,9 +132,10 @@ final class PartitionHost: CoreService {
         return !missing.isEmpty
     }
 
-    /// Another node must lead a missing partition, so that the only copy is never removed.
+    /// Another node must lead a missing partition, so that the only copy is never removed. A new partition is left to the change that
+    /// creates it: that opens a voter, whereas a reopened replica waits for a leader to add it.
     private func mayReopen(_ group: RaftGroupID) -> Bool {
-        guard context.hasCaughtUp, !opener.isPostponed(group),
+        guard context.hasCaughtUp, !opener.awaitsMetadata, group < nextGroup,
             !context.replication.leaving.contains(group), context.replication.closedReplicas[group] == nil,
             let leader = context.liveCluster.leader(of: group)
         else { return false }
@@ -136,22 +147,10 @@ final class PartitionHost: CoreService {
     /// Such files remain if the partition was assigned back to this node during their removal, or if the node stopped during it.
     private func openMissing(_ partition: PartitionRecord, of topic: String, _ image: MetadataImage) {
         let group = partition.group
-        switch staleFiles[group] {
-        case nil:
-            staleFiles[group] = .beingRemoved
-            // A metadata change must not open the partition meanwhile, or the removal would take the new replica's files.
-            context.replication.leaving.insert(group)
-            let inbox = context.inbox
-            Partition.removeFiles(Self.directory(of: group), context.environment) {
-                inbox.post {
-                    $0.replication.leaving.remove(group)
-                    $0.partitions.staleFiles[group] = .removed
-                }
-            }
-        case .beingRemoved: break
-        case .removed:
-            staleFiles[group] = nil
+        if cleared.remove(group) != nil {
             openOrCrash(partition, of: topic, image, isNewcomer: true)
+        } else {
+            Self.removeStaleFiles(of: group, context) { $0.partitions.cleared.insert(group) }
         }
     }
 
@@ -188,6 +187,7 @@ final class PartitionHost: CoreService {
         guard let topic = image.topics[topic] else { return }
         let group = record.group
         if opener.postpones(group) { return }
+        cleared.remove(group)
         let directory = Self.directory(of: group)
         let journaled = opener.unopened.take(group)
         var settings = settings(of: topic, in: image)
