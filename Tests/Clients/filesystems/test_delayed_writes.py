@@ -1,11 +1,15 @@
 """On a node with many partitions, small batches wait in memory for a larger write. Readers see them, and no fault loses them."""
 
+import pathlib
 import shutil
 from collections.abc import Callable
 
 import pytest
 
+from harness.archive import ARCHIVED, QUICK, archiving_node, figure, listed, wait_until_archived
 from harness.batches import batch
+from harness.faulty_store import FaultyStore
+from harness.mirror import SETTINGS, Link, Site
 from harness.mounts import FILE_SYSTEMS, on_loop_device, take_every_block
 from harness.node import Node
 from harness.waiting import until
@@ -23,6 +27,101 @@ def value(partition: int, offset: int) -> bytes:
 
 def is_in_a_segment(node: Node, wanted: bytes) -> bool:
     return any(wanted in path.read_bytes() for path in node.directory.glob("data/partitions/*/*.log"))
+
+
+def write_four_batches(node: Node, settings: dict[str, str] | None = None) -> bytes:
+    """Creates the topic. Returns what a fetch gets of its first partition, whose last batch is in no segment yet."""
+    with Wire(node.host, node.port) as wire:
+        assert wire.create_topic("t", PARTITIONS, settings) == 0
+        for offset in range(4):
+            until("the partition accepts the batch", lambda: wire.produce("t", 0, batch([value(0, offset)])) == (0, offset))
+    assert not is_in_a_segment(node, value(0, 3)), "no batch was delayed"
+    return read_four_batches(node)
+
+
+def read_four_batches(node: Node) -> bytes:
+    found = b""
+    with Wire(node.host, node.port) as wire:
+        for offset in range(4):
+            found += until("the partition serves the batch", lambda: wire.fetch("t", 0, offset, max_bytes=1)[2])
+    assert all(value(0, offset) in found for offset in range(4))
+    return found
+
+
+def test_a_mirror_copies_delayed_batches(new_node: Callable[..., Node]) -> None:
+    source, target = new_node(SETTINGS), new_node(SETTINGS)
+    served = write_four_batches(source)
+    link = Link(Site(source), Site(target))
+    link.run("create", "--from", source.address, "--topics", "t")
+    link.wait_until_copied("t")
+    assert not is_in_a_segment(source, value(0, 3))
+    assert read_four_batches(target) == served
+    source.kill()
+    source.start()
+    assert read_four_batches(source) == served
+
+
+def test_tiered_storage_uploads_delayed_batches(store: FaultyStore, new_node: Callable[..., Node]) -> None:
+    node = archiving_node(new_node, store.endpoint, QUICK | {"limits.archive.delay-max-ms": "600000", "limits.archive.object-bytes-max": "8MiB"})
+    served = write_four_batches(node, ARCHIVED)
+    node.martlet("archive", "flush")
+    wait_until_archived([node], "t")
+    assert figure(node, "martlet_archive_bytes", "t") >= len(served)
+    node.martlet("topics", "alter", "t", "--config", "local.retention.bytes=0", "--config", "segment.ms=1000")
+    until("the local copies are gone", lambda: listed(node, "t", "earliest-local") == [4])
+    node.kill()
+    node.start()
+    assert read_four_batches(node) == served
+    node.kill()
+
+
+@pytest.mark.computes(seconds=60)
+def test_a_node_with_little_memory_and_ten_thousand_partitions_writes_sooner(new_node: Callable[..., Node]) -> None:
+    """A container of 256 MiB has this budget by default."""
+    node, partitions = new_node({"limits.memory.bytes-max": "64MiB"}, start=False), range(10_000)
+
+    def anonymous_bytes() -> int:
+        status = pathlib.Path(f"/proc/{node.pid}/status").read_text()
+        return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith("RssAnon:"))
+
+    def delayed(offset: int) -> int:
+        """How many of the first eight partitions have this batch in no segment."""
+        return sum(not is_in_a_segment(node, value(p, offset + 1)) for p in range(8))
+
+    def write(offset: int, used: range) -> None:
+        with Wire(node.host, node.port) as wire:
+            for start in range(0, len(used), 100):
+                some = used[start : start + 100]
+                for p in some:
+                    wire.send(0, 5, wire.produce_body("t", p, batch([value(p, offset + 1)])))
+                assert all(wire.produce_answer(wire.receive()[1]) == (0, offset if p < 8 else offset - 2) for p in some)
+
+    def check_all() -> None:
+        with Wire(node.host, node.port) as wire:
+            for p in partitions:
+                served = until("the partition serves its records", lambda: wire.fetch("t", p, 0)[2])
+                assert all(value(p, offset + 1) in served for offset in range(0 if p < 8 else 2, 6))
+
+    # A lack of space would end the delay too.
+    with on_loop_device(node, "ext4", size=16 << 30) as disk:
+        node.start()
+        with Wire(node.host, node.port) as wire:
+            assert wire.create_topic("t", len(partitions)) == 0
+            until("all partitions have a leader", lambda: wire.list_offset("t", partitions[-1], -1)[0] == 0)
+        for offset in range(2):
+            write(offset, range(8))
+        assert delayed(1) > 0
+        for offset in range(2, 6):
+            write(offset, partitions)
+            assert anonymous_bytes() < 128 << 20
+        assert delayed(5) == 0
+        check_all()
+        node.kill()
+        disk.cut_power()
+        disk.restore_power()
+        node.start()
+        check_all()
+        assert anonymous_bytes() < 128 << 20
 
 
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)

@@ -39,9 +39,9 @@ class LoopFileSystem:
     def __init__(self, kind: str, place: pathlib.Path) -> None:
         self.kind, self.place, self.image = kind, place, place.with_suffix(".image")
 
-    def create(self) -> None:
+    def create(self, size: int = IMAGE_BYTES) -> None:
         with self.image.open("wb") as file:
-            file.truncate(IMAGE_BYTES)
+            file.truncate(size)
         subprocess.run([f"mkfs.{self.kind}", "-q", self.image], check=True, timeout=DEADLINE)
         self.mount()
 
@@ -96,14 +96,14 @@ def data_below(node: Node, place: pathlib.Path) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def on_loop_device(node: Node, kind: str) -> Iterator[LoopFileSystem]:
+def on_loop_device(node: Node, kind: str, size: int = IMAGE_BYTES) -> Iterator[LoopFileSystem]:
     """Puts the data of a node that has not started yet on a new file system, and kills the node at the end."""
     if not os.access("/dev/loop-control", os.W_OK):
         pytest.skip("loop devices are not allowed here")
     disk = LoopFileSystem(kind, node.directory / "disk")
     try:
         with mount_point(disk.place):
-            disk.create()
+            disk.create(size)
             with data_below(node, disk.place):
                 yield disk
     finally:
