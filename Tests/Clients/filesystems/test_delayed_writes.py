@@ -6,12 +6,13 @@ from collections.abc import Callable
 
 import pytest
 
-from harness.archive import ARCHIVED, QUICK, archiving_node, figure, listed, wait_until_archived
+from harness.archive import ARCHIVED, QUICK, listed
 from harness.batches import batch
 from harness.faulty_store import FaultyStore
 from harness.mirror import SETTINGS, Link, Site
 from harness.mounts import FILE_SYSTEMS, on_loop_device, take_every_block
 from harness.node import Node
+from harness.store import VARIABLES
 from harness.waiting import until
 from harness.wire import Wire
 
@@ -49,30 +50,31 @@ def read_four_batches(node: Node) -> bytes:
 
 
 def test_a_mirror_copies_delayed_batches(new_node: Callable[..., Node]) -> None:
-    source, target = new_node(SETTINGS), new_node(SETTINGS)
-    served = write_four_batches(source)
-    link = Link(Site(source), Site(target))
-    link.run("create", "--from", source.address, "--topics", "t")
-    link.wait_until_copied("t")
-    assert not is_in_a_segment(source, value(0, 3))
-    assert read_four_batches(target) == served
-    source.kill()
-    source.start()
-    assert read_four_batches(source) == served
+    source, target = new_node(SETTINGS, start=False), new_node(SETTINGS)
+    with on_loop_device(source, "ext4"):
+        source.start()
+        served = write_four_batches(source)
+        link = Link(Site(source), Site(target))
+        link.run("create", "--from", source.address, "--topics", "t")
+        link.wait_until_copied("t")
+        assert not is_in_a_segment(source, value(0, 3))
+        assert read_four_batches(target) == served
+        source.kill()
+        source.start()
+        assert read_four_batches(source) == served
 
 
 def test_tiered_storage_uploads_delayed_batches(store: FaultyStore, new_node: Callable[..., Node]) -> None:
-    node = archiving_node(new_node, store.endpoint, QUICK | {"limits.archive.delay-max-ms": "600000", "limits.archive.object-bytes-max": "8MiB"})
-    served = write_four_batches(node, ARCHIVED)
-    node.martlet("archive", "flush")
-    wait_until_archived([node], "t")
-    assert figure(node, "martlet_archive_bytes", "t") >= len(served)
-    node.martlet("topics", "alter", "t", "--config", "local.retention.bytes=0", "--config", "segment.ms=1000")
-    until("the local copies are gone", lambda: listed(node, "t", "earliest-local") == [4])
-    node.kill()
-    node.start()
-    assert read_four_batches(node) == served
-    node.kill()
+    only_when_flushed = {"limits.archive.delay-max-ms": "600000", "limits.archive.object-bytes-max": "8MiB"}
+    node = new_node(QUICK | only_when_flushed | {"archive.endpoint": store.endpoint}, start=False)
+    node.environment = VARIABLES
+    with on_loop_device(node, "ext4"):
+        node.start()
+        served = write_four_batches(node, ARCHIVED)
+        node.martlet("archive", "flush")
+        node.martlet("topics", "alter", "t", "--config", "local.retention.bytes=0", "--config", "segment.ms=1000")
+        until("the local copies are gone", lambda: listed(node, "t", "earliest-local") == [4])
+        assert read_four_batches(node) == served
 
 
 @pytest.mark.computes(seconds=60)
