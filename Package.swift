@@ -86,7 +86,7 @@ var layers: [String: [Target]] = [:]
 
 layers["Base/C"] = [
     .target(name: "CChecksums", cSettings: [.unsafeFlags(["-O2"])]),
-    .target(name: "CBoringSSLBinding", dependencies: [nioSSL]),
+    .target(name: "CBoringSSLBinding", dependencies: ["COpenSSL", nioSSL]),
     .systemLibrary(name: "CLinuxFiles"),
     .systemLibrary(name: "CLinuxEvents"),
     .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
