@@ -3,7 +3,9 @@
 import contextlib
 import dataclasses
 import random
+import threading
 import time
+from collections.abc import Iterator
 
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 
@@ -64,6 +66,24 @@ class Writer:
         self.end += 1
 
 
+@contextlib.contextmanager
+def assigned_consumer(settings: dict[str, object], start: TopicPartition) -> Iterator[Consumer]:
+    """librdkafka 2.16 can deadlock if OFFSET_OUT_OF_RANGE arrives while it closes. So a close may hang, but only after a deletion."""
+    consumer = Consumer(settings)
+    try:
+        consumer.assign([start])
+        yield consumer
+    finally:
+        closing = threading.Thread(target=consumer.close, daemon=True)
+        closing.start()
+        closing.join(DEADLINE)
+    if closing.is_alive():
+        with contextlib.closing(Consumer(settings)) as other:
+            log_start, _ = other.get_watermark_offsets(start, DEADLINE)
+        assert log_start > start.offset, f"a consumer of {start.topic} does not close"
+        print(f"  a consumer of deleted records of {start.topic} hangs in close")
+
+
 @dataclasses.dataclass(frozen=True)
 class Reader:
     """A kind of consumer. It retries nothing beyond what its library does."""
@@ -103,8 +123,7 @@ class Reader:
             settings |= secure.librdkafka(self.certificates, None)
         records: list[Record] = []
         deadline = time.monotonic() + DEADLINE
-        with contextlib.closing(Consumer(settings)) as consumer:
-            consumer.assign([TopicPartition(topic, 0, offsets.start)])
+        with assigned_consumer(settings, TopicPartition(topic, 0, offsets.start)) as consumer:
             while len(records) < len(offsets):
                 message = consumer.poll(max(0, deadline - time.monotonic()))
                 assert message is not None, f"{self} got only {len(records)} records in {offsets} of {topic}"
