@@ -67,9 +67,9 @@ class Writer:
 
 
 @contextlib.contextmanager
-def assigned_consumer(settings: dict[str, object], start: TopicPartition) -> Iterator[Consumer]:
-    """librdkafka 2.16 can deadlock if OFFSET_OUT_OF_RANGE arrives while it closes. So a close may hang, but only after a deletion."""
-    consumer = Consumer(settings)
+def assigned_consumer(settings: dict[str, object], topic: str, offsets: range) -> Iterator[Consumer]:
+    """librdkafka 2.16 can deadlock if OFFSET_OUT_OF_RANGE arrives while it closes. So a close may hang, but only if the next record is deleted."""
+    consumer, start = Consumer(settings), TopicPartition(topic, 0, offsets.start)
     try:
         consumer.assign([start])
         yield consumer
@@ -80,8 +80,8 @@ def assigned_consumer(settings: dict[str, object], start: TopicPartition) -> Ite
     if closing.is_alive():
         with contextlib.closing(Consumer(settings)) as other:
             log_start, _ = other.get_watermark_offsets(start, DEADLINE)
-        assert log_start > start.offset, f"a consumer of {start.topic} does not close"
-        print(f"  a consumer of deleted records of {start.topic} hangs in close")
+        assert log_start > offsets.stop, f"a consumer of {topic} does not close"
+        print(f"  a consumer of deleted records of {topic} hangs in close")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -123,7 +123,7 @@ class Reader:
             settings |= secure.librdkafka(self.certificates, None)
         records: list[Record] = []
         deadline = time.monotonic() + DEADLINE
-        with assigned_consumer(settings, TopicPartition(topic, 0, offsets.start)) as consumer:
+        with assigned_consumer(settings, topic, offsets) as consumer:
             while len(records) < len(offsets):
                 message = consumer.poll(max(0, deadline - time.monotonic()))
                 assert message is not None, f"{self} got only {len(records)} records in {offsets} of {topic}"

@@ -1,6 +1,5 @@
 """On a node with many partitions, small batches wait in memory for a larger write. Readers see them, and no fault loses them."""
 
-import pathlib
 import shutil
 from collections.abc import Callable
 
@@ -72,6 +71,7 @@ def test_tiered_storage_uploads_delayed_batches(store: FaultyStore, new_node: Ca
         node.start()
         served = write_four_batches(node, ARCHIVED)
         node.martlet("archive", "flush")
+        assert not is_in_a_segment(node, value(0, 3))
         node.martlet("topics", "alter", "t", "--config", "local.retention.bytes=0", "--config", "segment.ms=1000")
         until("the local copies are gone", lambda: listed(node, "t", "earliest-local") == [4])
         assert read_four_batches(node) == served
@@ -81,10 +81,6 @@ def test_tiered_storage_uploads_delayed_batches(store: FaultyStore, new_node: Ca
 def test_a_node_with_little_memory_and_ten_thousand_partitions_writes_sooner(new_node: Callable[..., Node]) -> None:
     """A container of 256 MiB has this budget by default."""
     node, partitions = new_node({"limits.memory.bytes-max": "64MiB"}, start=False), range(10_000)
-
-    def anonymous_bytes() -> int:
-        status = pathlib.Path(f"/proc/{node.pid}/status").read_text()
-        return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith("RssAnon:"))
 
     def delayed(offset: int) -> int:
         """How many of the first eight partitions have this batch in no segment."""
@@ -102,28 +98,30 @@ def test_a_node_with_little_memory_and_ten_thousand_partitions_writes_sooner(new
         with Wire(node.host, node.port) as wire:
             for p in partitions:
                 served = until("the partition serves its records", lambda: wire.fetch("t", p, 0)[2])
-                assert all(value(p, offset + 1) in served for offset in range(0 if p < 8 else 2, 6))
+                assert all(value(p, offset + 1) in served for offset in (range(7) if p < 8 else range(2, 6)))
 
     # A lack of space would end the delay too.
     with on_loop_device(node, "ext4", size=16 << 30) as disk:
         node.start()
         with Wire(node.host, node.port) as wire:
             assert wire.create_topic("t", len(partitions)) == 0
-            until("all partitions have a leader", lambda: wire.list_offset("t", partitions[-1], -1)[0] == 0)
+            for p in partitions:
+                until("the partition has a leader", lambda: wire.list_offset("t", p, -1)[0] == 0)
         for offset in range(2):
             write(offset, range(8))
         assert delayed(1) > 0
         for offset in range(2, 6):
             write(offset, partitions)
-            assert anonymous_bytes() < 128 << 20
-        assert delayed(5) == 0
+            assert node.resident_bytes() < 128 << 20
+        write(6, range(8))
+        assert delayed(6) == 0
         check_all()
         node.kill()
         disk.cut_power()
         disk.restore_power()
         node.start()
         check_all()
-        assert anonymous_bytes() < 128 << 20
+        assert node.resident_bytes() < 128 << 20
 
 
 @pytest.mark.parametrize("kind", FILE_SYSTEMS)
