@@ -12,6 +12,7 @@ import ShareDelivery
 import SimulatedDisk
 import Storage
 import Synchronization
+import TestTraits
 import Testing
 import TransactionCoordinator
 
@@ -49,7 +50,7 @@ struct CheckpointChangesTests {
         #expect(isSame && isSameInPartition)
     }
 
-    @Test(arguments: kinds) func theStateSurvivesRestartsAndExpiry(kind: Leftover) throws {
+    @Test(.slow, arguments: kinds) func theStateSurvivesRestartsAndExpiry(kind: Leftover) throws {
         let node = try makeNode(kind)
         try expectSameAfterRestart(node)
         try node.add(100)

@@ -1,10 +1,11 @@
+import TestTraits
 import Testing
 
 @testable import Simulator
 
 /// Thousands of worlds run one after another in one process.
 @Suite struct WorldMemoryTests {
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...4 as ClosedRange<UInt64>)
     func noWorldOutlivesItsEndAndNoDiskKeepsItsFiles(seed: UInt64) throws {
         weak var gone: SimulatedWorld?
         var lives: [SimulatedNode.EndedIncarnation] = []

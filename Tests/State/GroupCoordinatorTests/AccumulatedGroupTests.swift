@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import GroupCoordinator
@@ -101,7 +102,7 @@ struct AccumulatedGroupTests {
         }
     }
 
-    @Test func aMassExpiryWithHistoriesAndTopicIDsIsSliced() {
+    @Test(.slow) func aMassExpiryWithHistoriesAndTopicIDsIsSliced() {
         expectBoundedTurns { count in
             let shard = Shard(Self.abandoned(count))
             shard.level = FeatureLevel.known.upperBound

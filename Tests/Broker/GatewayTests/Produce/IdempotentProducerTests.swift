@@ -7,6 +7,7 @@ import NIOCore
 import NodeFixtures
 import SimulatedDisk
 import Storage
+import TestTraits
 import Testing
 
 @testable import Node
@@ -153,7 +154,7 @@ import Testing
         return fixture.node.gateway.health.localProblems(fixture.node.gateway.metadata.current, diskRoomBytes: nil).map(\.kind)
     }
 
-    @Test func aProducerIsKeptUntilTheMemoryIsUsedUpAndTheNodeWarnsBeforeAndAfter() throws {
+    @Test(.slow) func aProducerIsKeptUntilTheMemoryIsUsedUpAndTheNodeWarnsBeforeAndAfter() throws {
         // Room for 875 producers beyond those that are assured.
         let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.memory.bytesMax = 8 * 320 * 1000 })
         try write(0..<8000, to: fixture)
@@ -176,7 +177,7 @@ import Testing
         #expect(try known(fixture) == 1 && problems(fixture) == [])
     }
 
-    @Test func producersOfEarlierLeadersExpireByTheirTimestamps() throws {
+    @Test(.slow) func producersOfEarlierLeadersExpireByTheirTimestamps() throws {
         let fixture = try NodeFixture(partitions: 1, limits: Self.limits())
         let now = fixture.environment.clock.wallTime.milliseconds
         try write(0..<5, to: fixture)

@@ -9,12 +9,13 @@ import PeerCalls
 import Raft
 import Replication
 import SimulatedDisk
+import TestTraits
 import Testing
 
 @testable import Storage
 
 /// Journals that are damaged where no replica is intact. Only the damaged entries may be lost.
-@Suite struct DamagedJournalTests {
+@Suite(.slow) struct DamagedJournalTests {
     private static let records = SmallCluster.early + SmallCluster.late
 
     /// A checkpoint covers all that was written so far.
