@@ -73,7 +73,7 @@ def terminal(certs_image: None, checkout: Path, tmp_path: Path, request: pytest.
         yield terminal
     finally:
         terminal.close()
-        print(docker("compose", "--project-name", "martlet", "logs", "--tail", "40"))
+        print(docker("compose", "--project-name", "martlet", "logs"))
         docker("compose", "--project-name", "martlet", "down", "--volumes", "--timeout", "0")
 
 
@@ -385,6 +385,8 @@ def test_the_manuals_commands_for_seaweedmq_work_after_the_readme(scratch: Path,
     printed = terminal.run("\n".join([start, *blocks("README.md")[0].splitlines()[1:], blocks("README.md")[1].rstrip(), *commands]))
     assert "0000-2520" in printed, "the directory of the partition's files"
     assert "imported first invoice" in printed
+    log = docker("compose", "--project-name", "martlet", "logs", "seaweedfs")
+    assert log.index("Start Seaweed Filer") < log.index("broker initialized"), "a broker that starts first may never find the filer"
 
 
 def test_a_mounted_file_another_admin_port_and_any_user_leave_the_node_healthy_and_reachable(scratch: Path) -> None:

@@ -121,10 +121,11 @@ def import_debian(scratch: Path) -> None:
 
 
 def import_seaweedfs(scratch: Path, version: str) -> None:
-    """Stands in for SeaweedFS's image, which has the same program and BusyBox."""
+    """Stands in for SeaweedFS's image, which has a newer release of the program, and BusyBox."""
     root = scratch / "seaweedfs"
     (root / "tmp").mkdir(parents=True)
-    files = {"bin/weed": Path(weed())} | {f"bin/{name}": Path("/bin/busybox") for name in ("sh", "cat", "sleep", "wget")}
+    files = {"weed": Path(weed()), "bin/weed": Path(__file__).with_name("weed-with-late-broker")}
+    files |= {f"bin/{name}": Path("/bin/busybox") for name in ("sh", "cat", "sleep", "wget")}
     # This build of the program needs no library, but the system's loader.
     files |= {str(loader.relative_to("/")): loader for loader in Path("/").glob("lib*/ld-linux*")}
     for name, source in files.items():

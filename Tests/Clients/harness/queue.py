@@ -32,7 +32,8 @@ class SeaweedQueue:
         master, volume, self.filer_port, self.broker_port, self.agent_port, second = free_pairs(6)
         self.master_port = master
         # The broker listens on all addresses: it has no flag for that.
-        broker = ["-ip=127.0.0.1", f"-master=127.0.0.1:{master}", f"-logFlushInterval={flush_seconds}"]
+        # Without the master's gRPC port it is redirected, after which 4.18 can flood it with empty updates.
+        broker = ["-ip=127.0.0.1", f"-master=127.0.0.1:{master}.{master + 10000}", f"-logFlushInterval={flush_seconds}"]
         self.commands = {
             "filer": weed_server(self.directory, master, volume, self.filer_port),
             "broker": [weed(), "mq.broker", *broker, f"-port={self.broker_port}"],
