@@ -119,6 +119,12 @@ def test_the_failover_benchmark_reports_no_result_without_a_failover(local: Loca
     assert "bench-failover" not in shell.run("topics", "list", "--bootstrap", address).stdout
 
 
+def test_the_failover_says_that_a_stopped_cluster_is_not_running(local: LocalCluster) -> None:
+    local.up()
+    local.run("down")
+    assert f"no node is running in {local.directory}" in local.run("failover", status=1)
+
+
 def test_ctrl_c_during_the_failover_leaves_three_nodes_and_no_topic_or_group(local: LocalCluster) -> None:
     local.up()
     terminal = Terminal(ROOT, dict(os.environ))
