@@ -91,6 +91,22 @@ def plant_entry(node: Node, text: bytes) -> None:
     journal(node).write_bytes(data)
 
 
+def crash_and_plant_entries(cluster: Cluster, texts: list[bytes]) -> None:
+    until("all nodes have the entries", lambda: all(text in journal(node).read_bytes() for node in cluster.nodes for text in texts))
+    for node in cluster.nodes:
+        cluster.pause(node)
+    for node in cluster.nodes:
+        node.kill()
+        for text in texts:
+            plant_entry(node, text)
+
+
+def expect_halts(nodes: list[Node], *names: str) -> None:
+    for node in nodes:
+        for name in names:
+            assert node.says(f"the replica of {name}")
+
+
 @pytest.mark.parametrize("remedy", ["rebuild", "rebuild without files", "delete"])
 def test_a_lost_manifest_costs_only_its_partition(new_node: Callable[..., Node], remedy: str) -> None:
     node = new_node()
@@ -146,24 +162,24 @@ def test_a_replica_that_cannot_be_opened_is_copied_once_it_is_moved_away(new_clu
     expect(cluster.address, "t", [*VALUES, b"late"])
 
 
-def test_entries_that_no_replica_can_apply_are_skipped_with_consent(new_cluster: Callable[..., Cluster]) -> None:
+@pytest.mark.parametrize("is_third_late", [False, True], ids=["together", "one node late"])
+def test_entries_that_no_replica_can_apply_are_skipped_with_consent(new_cluster: Callable[..., Cluster], is_third_late: bool) -> None:
     cluster = new_cluster()
     first = cluster.nodes[0]
     create(first, "payments", [b"payment"], replicas=3)
     create(first, "scratch", VALUES, replicas=3)
     assert commits(cluster, "unlucky-group", "payments")
-    texts = [VALUES[1], b"unlucky-group"]
-    until("all nodes have the entries", lambda: all(text in journal(node).read_bytes() for node in cluster.nodes for text in texts))
-    for node in cluster.nodes:
-        cluster.pause(node)
-    for node in cluster.nodes:
-        node.kill()
-        for text in texts:
-            plant_entry(node, text)
-    for node in cluster.nodes:
+    crash_and_plant_entries(cluster, [VALUES[1], b"unlucky-group"])
+    names = ("partition scratch-0 is offline", "coordinator shard")
+    *early, third = cluster.nodes
+    for node in early:
         node.launch()
+    if is_third_late:
+        # It misses their elections, so its logs are shorter, and it does not know that the entries are committed.
+        expect_halts(early, *names)
+    third.launch()
+    expect_halts(cluster.nodes, *names)
     for node in cluster.nodes:
-        assert node.says("the replica of partition scratch-0 is offline") and node.says("the replica of coordinator shard")
         until("the node stays in service", lambda: is_in_service(node))
     until("the verdict names all nodes", lambda: offline_nodes(first) == {1, 2, 3})
     write(cluster.address, "payments", [b"next"])
@@ -190,12 +206,7 @@ def test_an_offline_shard_does_not_hide_the_other_groups_from_a_recovery(new_clu
     create(first, "payments", [b"payment"], replicas=3)
     until("the node has its shards again", lambda: status(first)["shardsLacking"] == 0)
     assert commits(cluster, "readers-2", "payments"), "this group is in the other shard"
-    until("all nodes have the entry", lambda: all(b"readers-2" in journal(node).read_bytes() for node in cluster.nodes))
-    for node in cluster.nodes:
-        cluster.pause(node)
-    for node in cluster.nodes:
-        node.kill()
-        plant_entry(node, b"readers-2")
+    crash_and_plant_entries(cluster, [b"readers-2"])
     for node in cluster.nodes:
         node.launch()
     for node in cluster.nodes:

@@ -19,6 +19,8 @@ public final class HaltedReplicas {
     private static let interval: Duration = .milliseconds(200)
     /// A replica that can apply the entry would have been elected within this time.
     private static let leaderlessMin: Duration = .seconds(5)
+    /// A replica that may not skip its entry waits this long for the voters to take its log, from when it was first stuck.
+    private static let replicationMax: Duration = .seconds(30)
     /// A replica halts when this many of its checkpoints have failed in a row.
     private static let checkpointFailuresMax = 3
     private static let checkpointRetry: Duration = .seconds(1)
@@ -27,10 +29,12 @@ public final class HaltedReplicas {
     private var due: Instant?
     /// The last skipped entry of each replica, until a checkpoint covers it. A restart before that would halt there again.
     private var skipped: [RaftGroupID: LogIndex] = [:]
-    /// For the replicas that may skip their entry: since when all voters have been online, and none has led or sent a snapshot.
+    /// For the replicas that may campaign: since when all voters have been online, and none has led or sent a snapshot.
     private var stuckSince: [RaftGroupID: Instant] = [:]
     /// Those that have given their whole log to all voters.
     private var replicated: Set<RaftGroupID> = []
+    /// Those whose log a voter did not take. They try again once a voter has been offline, because its restart may remove the cause.
+    private var gaveUp: Set<RaftGroupID> = []
     private var snapshotRequests: [RaftGroupID: Int] = [:]
     /// The replicas whose last checkpoints have failed: how many, and when the next one is due.
     private var failing: [RaftGroupID: (count: Int, retry: Instant)] = [:]
@@ -45,6 +49,12 @@ public final class HaltedReplicas {
         if !groups.contains(group) { groups = (groups + [group]).sorted() }
         stuckSince[group] = nil
         due = .origin
+    }
+
+    /// What a replica did during an earlier halt must not count for the next.
+    fileprivate func forgetLeaderships(of group: RaftGroupID) {
+        replicated.remove(group)
+        gaveUp.remove(group)
     }
 
     /// Halts a replica whose checkpoints keep failing, because its entries would keep all later ones in the journal. The metadata cannot
@@ -102,10 +112,14 @@ public final class HaltedReplicas {
     private func attend(_ replica: Replica, _ halt: ReplicaHalt, at now: Instant) {
         guard replica.applied < halt.index else { return resume(replica) }
         let group = replica.group
-        let hasWaited = stuckSince[group].map { now - $0 >= Self.leaderlessMin } ?? false
-        if hasWaited, replica.raft.role == .leader { return lead(replica, halt, at: now) }
-        let hasConsent = acceptsLoss && halt.isCausedByEntry && halt.index <= replica.lastAtOpening
-        stuckSince[group] = hasConsent && isStuck(replica) ? stuckSince[group] ?? now : nil
+        let waited = now - (stuckSince[group] ?? now)
+        let hasWaited = waited >= Self.leaderlessMin
+        if hasWaited, replica.raft.role == .leader { return lead(replica, halt, waited: waited, at: now) }
+        if !areVotersOnline(of: replica) { gaveUp.remove(group) }
+        let hasLed = replicated.contains(group) || gaveUp.contains(group)
+        let hasLogToGive = halt.isCausedByEntry && replica.configuration.voters.count > 1 && !hasLed
+        let mayCampaign = hasLogToGive || maySkip(halt, in: replica)
+        stuckSince[group] = mayCampaign && isStuck(replica) ? stuckSince[group] ?? now : nil
         if hasWaited, stuckSince[group] != nil {
             allowCampaigns(of: replica)
         } else if !replica.raft.neverCampaigns {
@@ -117,20 +131,31 @@ public final class HaltedReplicas {
         if halt.isCausedByEntry { requestSnapshot(for: replica, including: halt.index) }
     }
 
-    /// The first leadership only makes the logs equal. A voter that can apply the entry then wins the election that follows.
-    private func lead(_ replica: Replica, _ halt: ReplicaHalt, at now: Instant) {
+    /// The first leadership only makes the logs equal, so it needs no consent. A voter with a shorter log can neither be elected nor learn
+    /// that the entry is committed. Afterwards it halts too, or applies the entry and wins the election that follows.
+    private func lead(_ replica: Replica, _ halt: ReplicaHalt, waited: Duration, at now: Instant) {
         let others = replica.members.filter(\.isVoter)
-        guard others.allSatisfy({ $0.match == replica.last }) else { return }
-        if others.isEmpty || replicated.contains(replica.group) { return skip(halt, in: replica, at: now) }
-        replicated.insert(replica.group)
+        let hasConsent = maySkip(halt, in: replica)
+        if others.allSatisfy({ $0.match == replica.last }) {
+            if hasConsent, others.isEmpty || replicated.contains(replica.group) { return skip(halt, in: replica, at: now) }
+            replicated.insert(replica.group)
+        } else {
+            guard !hasConsent, waited >= Self.replicationMax else { return }
+            gaveUp.insert(replica.group)
+        }
         stuckSince[replica.group] = nil
+    }
+
+    private func maySkip(_ halt: ReplicaHalt, in replica: Replica) -> Bool {
+        acceptsLoss && halt.isCausedByEntry && halt.index <= replica.lastAtOpening
     }
 
     /// Skipping an entry that another replica applies would make the two differ.
     private func isStuck(_ replica: Replica) -> Bool {
-        replica.leader == nil && (replica.fetch?.intake?.mark.index ?? .zero) <= replica.applied
-            && replica.configuration.voters.allSatisfy { core.presence.isHere($0.node) }
+        replica.leader == nil && (replica.fetch?.intake?.mark.index ?? .zero) <= replica.applied && areVotersOnline(of: replica)
     }
+
+    private func areVotersOnline(of replica: Replica) -> Bool { replica.configuration.voters.allSatisfy { core.presence.isHere($0.node) } }
 
     /// Without a leader it tries the voters in turn, because a healthy one with a shorter log cannot be elected.
     private func requestSnapshot(for replica: Replica, including index: LogIndex) {
@@ -148,7 +173,7 @@ public final class HaltedReplicas {
     private func resume(_ replica: Replica) {
         replica.halt = nil
         stuckSince[replica.group] = nil
-        replicated.remove(replica.group)
+        forgetLeaderships(of: replica.group)
         snapshotRequests[replica.group] = nil
         allowCampaigns(of: replica)
     }
@@ -177,6 +202,7 @@ extension Replica {
     /// Takes the replica out of service. For ``StateMachine/replay(_:at:)``, which has applied the entries before this one and nothing of
     /// it, and now returns.
     public func halt(at index: LogIndex, because reason: String, isCausedByEntry: Bool = true) {
+        if halt?.index != index { core.halted.forgetLeaderships(of: group) }
         halt = ReplicaHalt(index: index, reason: reason, isCausedByEntry: isCausedByEntry)
         core.halted.add(group)
     }

@@ -59,6 +59,23 @@ private final class BrokenPartition: PartitionScript {
         try cluster.advance(by: .seconds(acceptingLoss ? 25 : 5))
     }
 
+    /// Restarts nodes 1 and 2, on which the last entry crashes. Node 3 misses their election, so its log is shorter.
+    func haltMajority(thirdHaltsToo: Bool) throws {
+        let last = try #require(partition(on: 1)?.replica.appliedMark)
+        let span = EntrySpan(group: group, indexes: last.index.rawValue...last.index.rawValue, term: last.term.rawValue)
+        for node: Int32 in 1...(thirdHaltsToo ? 3 : 2) { cluster.witnesses[node] = EarlierCrashes(crashes: [span, span]) }
+        for node: Int32 in [3, 2, 1] { try cluster.stop(node, checkpoints: false) }
+        for node: Int32 in 1...2 { try cluster.start(node) }
+        try cluster.run(until: "both halt") { problem(on: 1) != nil && problem(on: 2) != nil && leader == nil }
+        try cluster.start(3)
+        try cluster.advance(by: .seconds(3))
+        let third = try #require(replica(of: group, on: 3))
+        let first = try #require(replica(of: group, on: 1))
+        try #require(third.halt == nil && third.leader == nil && third.last < first.last)
+    }
+
+    var leader: Int32? { cluster.members.keys.sorted().first { replica(of: group, on: $0)?.leader?.node.rawValue == $0 } }
+
     func awaitService() throws {
         try cluster.run(until: "node 1 leads, and no replica is offline") {
             partition(on: 1)?.isLeading == true && cluster.members.keys.allSatisfy { problem(on: $0) == nil }
@@ -137,6 +154,51 @@ private final class BrokenPartition: PartitionScript {
         try script.cluster.run(until: "node 1 halts") { script.partition(on: 1)?.replica.halt != nil }
         try script.awaitService()
         for node: Int32 in 1...3 { #expect(try script.committed(on: node) == BrokenPartition.records) }
+    }
+
+    @Test func aHealthyReplicaWithAShorterLogEndsTheHaltsWithoutConsent() throws {
+        let script = try BrokenPartition(nodes: 3, on: [1, 2, 3])
+        try script.haltMajority(thirdHaltsToo: false)
+        try script.awaitService()
+        for node: Int32 in 1...3 { #expect(try script.committed(on: node) == BrokenPartition.records) }
+    }
+
+    @Test func aReplicaWithAShorterLogHaltsTooAndTheElectionsEnd() throws {
+        let script = try BrokenPartition(nodes: 3, on: [1, 2, 3])
+        try script.haltMajority(thirdHaltsToo: true)
+        try script.awaitHalts()
+        try script.cluster.advance(by: .seconds(25))
+        let last = script.replica(of: script.group, on: 1)?.last
+        try script.cluster.advance(by: .seconds(10))
+        #expect(script.leader == nil && script.replica(of: script.group, on: 1)?.last == last)
+        #expect((1...3).allSatisfy { script.problem(on: $0) != nil }, "no replica has skipped the entry")
+    }
+
+    @Test func aHaltedLeaderGivesUpOnAClosedReplicaUntilItsNodeRestarts() throws {
+        let script = try BrokenPartition(nodes: 3, on: [1, 2, 3])
+        // The checkpoint creates the segment file.
+        try script.restart(3)
+        try script.write("c", "third")
+        try script.haltMajority(thirdHaltsToo: false)
+        try script.cluster.stop(3, checkpoints: false)
+        let disk = try #require(script.cluster.disks[3])
+        let segment = "partitions/\(script.group)/00000000000000000000.log"
+        try disk.rename(segment, to: "aside")
+        try disk.createDirectory(segment)
+        try script.cluster.start(3)
+        try script.cluster.advance(by: .seconds(15))
+        try #require(script.leader != nil && script.replica(of: script.group, on: 3) == nil)
+        for _ in 0..<3 { try script.cluster.advance(by: .seconds(20)) }
+        #expect(script.leader == nil && (1...3).allSatisfy { script.problem(on: $0) != nil })
+
+        try script.cluster.stop(3, checkpoints: false)
+        try script.cluster.advance(by: .seconds(3))
+        let stopped = try #require(script.cluster.disks[3])
+        try stopped.remove(segment)
+        try stopped.rename("aside", to: segment)
+        try script.cluster.start(3)
+        try script.awaitService()
+        for node: Int32 in 1...3 { #expect(try script.committed(on: node) == BrokenPartition.records + ["c=third"]) }
     }
 
     @Test func aRebuildKeepsAFileThatItCannotRead() throws {
