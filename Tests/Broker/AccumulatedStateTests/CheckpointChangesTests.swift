@@ -64,7 +64,7 @@ struct CheckpointChangesTests {
         if kind == .producers { #expect(try files(of: node).isEmpty) }
     }
 
-    @Test(arguments: [Leftover.groups, .producers]) func aPowerLossAtAnyStepOfACheckpointLosesNothing(kind: Leftover) throws {
+    @Test(.slow, arguments: [Leftover.groups, .producers]) func aPowerLossAtAnyStepOfACheckpointLosesNothing(kind: Leftover) throws {
         let node = try makeNode(kind)
         // The first amount is appended, and the second makes the checkpoint begin anew.
         for count in [60, 900] {
@@ -164,7 +164,7 @@ struct CheckpointChangesTests {
         try expectSameAfterRestart(node)
     }
 
-    @Test(arguments: [Leftover.groups, .producers]) func theBytesWrittenForEachChangeStayFlat(kind: Leftover) throws {
+    @Test(.slow, arguments: [Leftover.groups, .producers]) func theBytesWrittenForEachChangeStayFlat(kind: Leftover) throws {
         let node = try AgedNode(kind, count: 600)
         let whole = node.checkpoint()
         var bytes = 0

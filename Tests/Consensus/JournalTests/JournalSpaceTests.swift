@@ -2,6 +2,7 @@ import Environment
 import Journal
 import Raft
 import SimulatedDisk
+import TestTraits
 import Testing
 
 /// The journal bounds its size by recycling segments and by asking for checkpoints.
@@ -252,7 +253,8 @@ import Testing
     }
 
     /// Every checkpoint is done by the next flush, so the journal's requests alone set the pace.
-    @Test(arguments: [400, 1000] as [UInt64]) func manyLogsThatPinTheOldestSegmentAreNotCheckpointedInOneBurst(count: UInt64) throws {
+    @Test(.slow, arguments: [400, 1000] as [UInt64])
+    func manyLogsThatPinTheOldestSegmentAreNotCheckpointedInOneBurst(count: UInt64) throws {
         var limits = JournalLimits()
         limits.segmentBytes = Int64(count) * 640
         limits.uncheckpointedBytesMax = 2 * limits.segmentBytes

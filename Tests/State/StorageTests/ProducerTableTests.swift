@@ -1,5 +1,6 @@
 import Environment
 import NIOCore
+import TestTraits
 import Testing
 
 @testable import Storage
@@ -11,7 +12,7 @@ struct ProducerTableTests {
         return buffer
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func replicasAgreeHoweverFarTheyHaveSwept(seed: UInt64) {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func replicasAgreeHoweverFarTheyHaveSwept(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var (swept, lazy, saved) = (ProducerTable(), ProducerTable(), ProducerTable())
         var unsweptWrites = 0

@@ -1,6 +1,7 @@
 import Coordination
 import Environment
 import KafkaProtocol
+import TestTraits
 import Testing
 
 @testable import TransactionCoordinator
@@ -34,7 +35,7 @@ struct AccumulatedIDTests {
         return changes
     }
 
-    @Test(arguments: [2, 20]) func aNewLeaderCountsOneSliceInATurnAndServesMeanwhile(slices: Int) throws {
+    @Test(.slow, arguments: [2, 20]) func aNewLeaderCountsOneSliceInATurnAndServesMeanwhile(slices: Int) throws {
         let producer = try #require(host.initialize("zopen00")).get()
         #expect(host.join(producer, [5000], of: "zopen00") == ErrorCode.none)
         inherit(slices * slice - 1)
@@ -48,7 +49,7 @@ struct AccumulatedIDTests {
         #expect(host.logic.memory.bytes == (slices * slice + 2) * Self.idBytes, "no id is counted twice")
     }
 
-    @Test(arguments: [2, 20]) func expiryVisitsOneSliceInATurn(slices: Int) {
+    @Test(.slow, arguments: [2, 20]) func expiryVisitsOneSliceInATurn(slices: Int) {
         inherit(slices * slice)
         host.advance(.zero)
         #expect(turns { host.committed.transactions.count } == Array(repeating: 0, count: slices))

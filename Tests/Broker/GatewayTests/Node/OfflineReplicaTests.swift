@@ -9,6 +9,7 @@ import Raft
 import RecordLog
 import Replication
 import SimulatedDisk
+import TestTraits
 import Testing
 
 @testable import Storage
@@ -174,7 +175,7 @@ private final class BrokenPartition: PartitionScript {
         #expect((1...3).allSatisfy { script.problem(on: $0) != nil }, "no replica has skipped the entry")
     }
 
-    @Test func aHaltedLeaderGivesUpOnAClosedReplicaUntilItsNodeRestarts() throws {
+    @Test(.slow) func aHaltedLeaderGivesUpOnAClosedReplicaUntilItsNodeRestarts() throws {
         let script = try BrokenPartition(nodes: 3, on: [1, 2, 3])
         // The checkpoint creates the segment file.
         try script.restart(3)

@@ -4,6 +4,7 @@ import Gateway
 import Node
 import NodeFixtures
 import Raft
+import TestTraits
 import Testing
 
 @testable import Replication
@@ -54,7 +55,7 @@ import Testing
     }
 
     /// The checkpoint of node 1's metadata has neither reassignment.
-    @Test(arguments: [false, true]) func aPartitionKeepsItsRecords(isCancelled: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aPartitionKeepsItsRecords(isCancelled: Bool) throws {
         try create(on: [1], policy: "delete")
         try write("key", "value")
         try cluster.stop(1)

@@ -123,7 +123,7 @@ import TieredStorage
         #expect(try cluster.replica(on: 1)?.state.archive.segments.objects().map(\.baseOffset) == Array(start..<20))
     }
 
-    @Test func theFilesOfTheGroupsThatARecoveryHasLostAreKept() throws {
+    @Test(.slow) func theFilesOfTheGroupsThatARecoveryHasLostAreKept() throws {
         let cluster = try ScriptedCluster.archiving {
             ($0.delayMax, $0.keepInherited, $0.auditInterval) = (.seconds(1), .seconds(120), .seconds(5))
         }

@@ -1,6 +1,7 @@
 import Environment
 import NIOCore
 import SimulatedDisk
+import TestTraits
 import Testing
 
 @testable import RecordLog
@@ -59,7 +60,7 @@ import Testing
     }
 
     /// Two checkpoints in a row are interrupted, and the first may add and delete segments.
-    @Test(arguments: [true, false], [true, false]) func crashesLeaveACompleteCheckpoint(losesPower: Bool, deletes: Bool) throws {
+    @Test(.slow, arguments: [true, false], [true, false]) func crashesLeaveACompleteCheckpoint(losesPower: Bool, deletes: Bool) throws {
         var found: Set<UInt64> = []
         for seed: UInt64 in 0..<400 {
             let fixture = try fixture(seed: seed)

@@ -275,7 +275,7 @@ private final class Trial {
 }
 
 @Suite struct DamagedFileTests {
-    @Test(arguments: [1, 3] as [Int32], [false, true]) func theTableHasEveryKindOfFile(nodes: Int32, isAged: Bool) throws {
+    @Test(.slow, arguments: [1, 3] as [Int32], [false, true]) func theTableHasEveryKindOfFile(nodes: Int32, isAged: Bool) throws {
         let disk = try #require(try SmallCluster.prepare(nodes: nodes, isAged: isAged).latest[1])
         let unlisted = try disk.paths().filter { found in found.isFile && !table.contains { $0.matches(found.path) } }
         #expect(unlisted.map(\.path) == [])
