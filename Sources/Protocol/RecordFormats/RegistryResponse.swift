@@ -22,10 +22,13 @@ package struct RegistryResponse: Sendable {
 
     package var status: Int
     package var body: String
+    /// For the audit log: the subject to which the leader redirected a write, or empty if it followed no alias. Nil if no leader has said.
+    package var alias: String?
 
-    package init(status: Int = 200, _ body: String) {
+    package init(status: Int = 200, _ body: String, alias: String? = nil) {
         self.status = status
         self.body = body
+        self.alias = alias
     }
 
     package init(_ code: Code, _ message: String) {

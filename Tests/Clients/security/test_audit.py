@@ -1,11 +1,13 @@
 """The audit log: one line of JSON for each change, authentication and denial, on every port, and never a secret."""
 
+import http.client
 import json
 import os
 import pathlib
 import re
 import struct
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from typing import Any
 
 import pytest
@@ -273,6 +275,33 @@ def test_the_registry_the_console_and_the_admin_port(new_node: NewNode) -> None:
     ]
     assert ("AlterUserScramCredentials", "User:root", "succeeded", "bob") in of_kind("change", found)
     assert SECRET not in node.log.read_text() and TOKEN not in node.log.read_text()
+
+
+@pytest.mark.parametrize(("old", "new"), [("", "payments"), ("orders", "payments"), ("payments", "")])
+def test_a_node_that_has_missed_a_change_of_an_alias_logs_the_subject_that_was_deleted(new_cluster: Callable[..., Cluster], old: str, new: str) -> None:
+    cluster = new_cluster(3, schemas.REGISTRY)
+    subjects = ["orders", "payments", "scratch"]
+    for subject in subjects:
+        schemas.register(cluster.nodes[0], subject, schemas.record("id"))
+    leader = cluster.leader(schemas.TOPIC, 0)
+    behind = next(node for node in cluster.nodes if node is not leader)
+    schemas.call(leader, "PUT", "/config/scratch", {"alias": old})
+    assert schemas.call(behind, "GET", "/config/scratch").get("alias", "") == old
+
+    # The deletion waits in the node's socket, so the node reads it before it can fetch the change.
+    with closing(http.client.HTTPConnection(schemas.url(behind).removeprefix("http://"), timeout=DEADLINE)) as connection:
+        connection.connect()
+        cluster.pause(behind)
+        try:
+            schemas.call(leader, "PUT", "/config/scratch", {"alias": new})
+            connection.request("DELETE", "/subjects/scratch")
+        finally:
+            cluster.resume(behind)
+        assert connection.getresponse().status == 200
+
+    assert set(subjects) - set(schemas.call(leader, "GET", "/subjects")) == {new or "scratch"}
+    deletions = [event["resources"][0] for event in events(behind) if event["action"] == "DeleteSubject"]
+    assert [deletion.get("details", []) for deletion in deletions] == [[f"alias={new}"] if new else []]
 
 
 def test_oauth_tokens_are_logged_by_their_subject(new_node: NewNode, tmp_path: pathlib.Path) -> None:

@@ -89,21 +89,39 @@ import Testing
         try cluster.run(until: "the problem has ended") { !isReported() }
         #expect(try cluster.register("double", on: old)["id"]?.integer == 3)
     }
+
+    @Test func theLeaderTellsEveryNodeWhichAliasAWriteFollowed() throws {
+        let cluster = try ScriptedCluster(nodes: 3)
+        let schema = #"{"schema":"\"int\""}"#
+        for id in cluster.nodeIDs {
+            for alias in ["target-\(id)", ""] {
+                #expect(try cluster.response("PUT", "/config/s", #"{"alias":"\#(alias)"}"#, on: id % 3 + 1).alias == "")
+                let response = try cluster.response("POST", "/subjects/s/versions", schema, on: id)
+                #expect(response.status == 200)
+                #expect(response.alias == alias)
+            }
+        }
+    }
 }
 
 extension ScriptedCluster {
     private final class Reply: Sendable {
-        let body = Mutex<String?>(nil)
+        let response = Mutex<RegistryResponse?>(nil)
     }
 
-    fileprivate func request(_ method: String, _ target: String, _ body: String = "", on id: Int) throws -> JSONValue {
+    fileprivate func response(_ method: String, _ target: String, _ body: String, on id: Int) throws -> RegistryResponse {
         let reply = Reply()
         node(id)?.gateway.registry.serve(method, target, body: ByteBuffer(string: body), from: RegistryCaller(.anonymous, at: "")) {
             response in
-            reply.body.withLock { $0 = response.body }
+            reply.response.withLock { $0 = response }
         }
-        try run(until: "node \(id) responds") { reply.body.withLock { $0 != nil } }
-        return try JSONValue(parsing: ArraySlice(reply.body.withLock { $0 ?? "" }.utf8))
+        try run(until: "node \(id) responds") { reply.response.withLock { $0 != nil } }
+        let response = reply.response.withLock { $0 }
+        return try #require(response)
+    }
+
+    fileprivate func request(_ method: String, _ target: String, _ body: String = "", on id: Int) throws -> JSONValue {
+        try JSONValue(parsing: ArraySlice(response(method, target, body, on: id).body.utf8))
     }
 
     @discardableResult func register(_ type: String, on id: Int) throws -> JSONValue {

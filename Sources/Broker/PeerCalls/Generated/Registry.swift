@@ -134,21 +134,26 @@ package struct RegistryWriteCall: PeerCall {
 package struct RegistryWriteResult: PeerValue, Equatable {
     package var status: Int32
     package var body: String
+    /// As `RegistryResponse.alias`. Releases up to 0.7.0 neither send nor read it.
+    package var alias: String?
 
-    package init(status: Int32, body: String) {
+    package init(status: Int32, body: String, alias: String? = nil) {
         self.status = status
         self.body = body
+        self.alias = alias
     }
 
     package init(from reader: inout EntryReader) throws(EntryCodingError) {
         let status = try Int32(from: &reader)
         let body = try String(from: &reader)
-        self.init(status: status, body: body)
+        let alias = try reader.isAtEnd ? nil : String?(from: &reader)
+        self.init(status: status, body: body, alias: alias)
     }
 
     package func write(to writer: inout EntryWriter) {
         self.status.write(to: &writer)
         self.body.write(to: &writer)
+        if self.alias != nil { self.alias.write(to: &writer) }
     }
 }
 

@@ -77,7 +77,7 @@ final class RegistryHost {
 
     func handle(_ call: RegistryWriteCall, respond: @escaping @Sendable (RegistryWriteResult?) -> Void) {
         let reply: @Sendable (RegistryResponse?) -> Void = {
-            respond($0.map { RegistryWriteResult(status: Int32($0.status), body: $0.body) })
+            respond($0.map { RegistryWriteResult(status: Int32($0.status), body: $0.body, alias: $0.alias) })
         }
         do {
             let request = try RegistryRequest(method: call.method, target: call.target, body: call.body)
@@ -105,7 +105,7 @@ final class RegistryHost {
             }
             guard let delivered = reply ?? nil else { return request.isRepeatable ? retry(call) : call.respond(.outcomeUnknown) }
             guard let result = delivered else { return retry(call) }
-            let response = RegistryResponse(status: Int(result.status), result.body)
+            let response = RegistryResponse(status: Int(result.status), result.body, alias: result.alias)
             // Look-ups by id do not ask the leader, and the client may check its deletion with one.
             if request.method == "DELETE" { catchUp { _ in call.respond(response) } } else { call.respond(response) }
         }

@@ -97,7 +97,7 @@ final class RegistryWriter {
         guard let batch = batches.first else { return finish(decided) }
         log.append(batch, to: group) { [weak self] result in
             guard let self else { return }
-            if case .failure(let error) = result { return finish(decided.map { ($0.0, Self.response(to: $0.0.request, after: error)) }) }
+            if case .failure(let error) = result { return fail(decided, with: error) }
             guard batches.count == 1 else { return commit(Array(batches.dropFirst()), to: group, of: decided, skippingTo: id) }
             if let id {
                 context.environment.log(
@@ -109,6 +109,16 @@ final class RegistryWriter {
             }
             finish(decided)
         }
+    }
+
+    private func fail(_ decided: [(Write, RegistryResponse?)], with error: StorageError) {
+        let failed: [(Write, RegistryResponse?)] = decided.map { write, decision in
+            var response = Self.response(to: write.request, after: error)
+            // A write with an unknown outcome may still change the subject behind its alias.
+            response?.alias = decision?.alias
+            return (write, response)
+        }
+        finish(failed)
     }
 
     private static func response(to request: RegistryRequest, after error: StorageError) -> RegistryResponse? {

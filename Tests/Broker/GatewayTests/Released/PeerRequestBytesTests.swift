@@ -98,6 +98,8 @@ import TransactionCoordinator
         let write = RegistryWriteCall(method: "a", target: "b", body: ByteBuffer(string: "c"), principal: "d", address: "e")
         try expectRequest(write, "bf", "0000000161", "0000000162", "0000000163", "0000000164", "0000000165")
         try expectResponse(of: RegistryWriteCall.self, RegistryWriteResult(status: 200, body: "1"), "bf01", "000000c8", "0000000131")
+        let redirected = RegistryWriteResult(status: 200, body: "1", alias: "a")
+        try expectResponse(of: RegistryWriteCall.self, redirected, "bf01", "000000c8", "0000000131", "010000000161")
         try expectRequest(RegistryChangeReport(group: RaftGroupID(4096)), "c0", group)
     }
 

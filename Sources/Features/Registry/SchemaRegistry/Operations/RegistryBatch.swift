@@ -45,6 +45,13 @@ package struct RegistryBatch: Sendable {
 
     /// - Returns: the response, which is valid once the batch is committed; nil if the write must wait for the next id.
     package mutating func add(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
+        let alias = request.alias(in: image)
+        var response = decide(request, access: access)
+        response?.alias = alias
+        return response
+    }
+
+    private mutating func decide(_ request: RegistryRequest, access: RegistryAccess) -> RegistryResponse? {
         do {
             var operation = RegistryOperation(request, access: access, image: image, parser: parser, clock: clock)
             operation.guidFormula = issuesConfluentGUIDs ? .confluent : .firstRelease

@@ -68,17 +68,21 @@ package struct RegistryRequest: Sendable {
         if let change = route.change { try access.require(change.operation, on: change.subject) }
     }
 
+    /// The subject that a write changes in place of the one that it names; empty if it follows no alias.
+    func alias(in image: RegistryImage) -> String {
+        guard let change = route.change, change.operation != .alterConfigs else { return "" }
+        return image.configs[change.subject]?["alias"]?.string ?? ""
+    }
+
     /// How the audit log shows a write; nil for a read. It omits schemas, metadata and rules, which may hold secrets.
-    /// - Parameter image: from before the write.
+    /// - Parameter image: this node's copy from before the write. It may be outdated, so it counts only if no leader has named the alias.
     package func audited(_ response: RegistryResponse, in image: RegistryImage) -> (
         action: String, type: String, name: String, details: [String]
     )? {
         guard let change = route.change else { return nil }
         var details = ["permanent", "force"].filter(flag).map { "\($0)=true" }
-        // A write to an alias changes the subject that it stands for.
-        if change.operation != .alterConfigs, let alias = image.configs[change.subject]?["alias"]?.string {
-            details.append("alias=\(alias)")
-        }
+        let target = response.alias ?? alias(in: image)
+        if !target.isEmpty { details.append("alias=\(target)") }
         if case .deleteVersion(_, let version) = route { details.append("version=\(version.map { "\($0)" } ?? "latest")") }
         // The response to a registration repeats the schema, and an event loop has no time to parse a large one.
         if response.body.utf8.count <= 16 << 10, case .success(let json) = Result(catching: { try JSONValue(text: response.body) }) {
