@@ -100,6 +100,8 @@ import TransactionCoordinator
         try expectResponse(of: RegistryWriteCall.self, RegistryWriteResult(status: 200, body: "1"), "bf01", "000000c8", "0000000131")
         let redirected = RegistryWriteResult(status: 200, body: "1", alias: "a")
         try expectResponse(of: RegistryWriteCall.self, redirected, "bf01", "000000c8", "0000000131", "010000000161")
+        let direct = RegistryWriteResult(status: 200, body: "1", alias: "")
+        try expectResponse(of: RegistryWriteCall.self, direct, "bf01", "000000c8", "0000000131", "0100000000")
         try expectRequest(RegistryChangeReport(group: RaftGroupID(4096)), "c0", group)
     }
 

@@ -71,11 +71,13 @@ package struct RegistryRequest: Sendable {
     /// The subject that a write changes in place of the one that it names; empty if it follows no alias.
     func alias(in image: RegistryImage) -> String {
         guard let change = route.change, change.operation != .alterConfigs else { return "" }
-        return image.configs[change.subject]?["alias"]?.string ?? ""
+        // A write to an invalid alias fails, with the same error.
+        guard case .success(let target) = Result(catching: { try image.target(of: change.subject) }) else { return "" }
+        return target == change.subject ? "" : "\(target)"
     }
 
     /// How the audit log shows a write; nil for a read. It omits schemas, metadata and rules, which may hold secrets.
-    /// - Parameter image: this node's copy from before the write. It may be outdated, so it counts only if no leader has named the alias.
+    /// - Parameter image: this node's copy from before the write. It may be outdated, so it is used only if the response has no `alias`.
     package func audited(_ response: RegistryResponse, in image: RegistryImage) -> (
         action: String, type: String, name: String, details: [String]
     )? {
