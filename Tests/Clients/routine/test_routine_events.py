@@ -243,13 +243,14 @@ def write(producer: Producer, topic: str) -> None:
     assert producer.flush(DEADLINE) == 0 and not any(errors), errors
 
 
-def write_numbers(producer: Producer, topic: str) -> list[bytes]:
+def send_numbers(producer: Producer, topic: str) -> list[bytes]:
     """Takes five seconds. A default producer is not idempotent, so an election would repeat or reorder its records."""
-    values = [str(number).encode() for number in range(500)]
-    for value in values:
-        producer.produce(topic, value)
+    values: list[bytes] = []
+    end = time.monotonic() + 5
+    while time.monotonic() < end:
+        values.append(str(len(values)).encode())
+        producer.produce(topic, values[-1])
         time.sleep(0.01)
-    assert producer.flush(DEADLINE) == 0
     return values
 
 
@@ -282,7 +283,9 @@ def run_events(cluster: Cluster, applications: Applications, producer: Producer,
         topic = fresh("burst")
         other.martlet("topics", "create", topic, "--partitions", "1")
         with starved(cluster.nodes):
-            sent = write_numbers(producer, topic)
+            sent = send_numbers(producer, topic)
+        # Only now, because starved nodes may need 20 s for this. A thread can get no turn in all that time, and Kafka would fence its broker.
+        assert producer.flush(DEADLINE) == 0
         assert [record.value() for record in read_to_end(cluster.address, [(topic, 0)], "read_uncommitted")[topic, 0]] == sent
         other.martlet("topics", "delete", topic)
     for number, node in enumerate(cluster.nodes, 1):
