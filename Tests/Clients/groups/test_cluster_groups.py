@@ -1,6 +1,7 @@
 """Consumer groups on three real nodes: whoever dies, every record is dealt with, and nobody loses a partition."""
 
 import contextlib
+import re
 import time
 
 import pytest
@@ -10,7 +11,7 @@ from adapters.confluent import Confluent
 from harness.cluster import Cluster
 from harness.durability import create_topic, finish, wait_for_progress
 from harness.load import ConfluentLoad
-from harness.members import Group
+from harness.members import Group, MemberProcess
 from harness.records import Record, fresh
 from harness.waiting import DEADLINE, until
 from harness.wire import Wire
@@ -180,13 +181,21 @@ def test_members_leave_through_any_node(new_cluster):
             member.leave()
 
 
+def has_sent_leave(member: MemberProcess) -> bool:
+    """librdkafka sends no LeaveGroup if it is closed while it looks for its coordinator (rd_kafka_cgrp_leave), to Kafka either."""
+    states = re.findall(r"leave \(in state ([\w-]+)\)", member.log())
+    assert states, "the member has tried to leave, with debug=cgrp"
+    return "up" in states
+
+
 def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_cluster):
     """Their partitions would lie still until their sessions end."""
     cluster = new_cluster()
     victim, groups = cluster.nodes[0], []
     try:
         for library in LIBRARIES:
-            group = Group(cluster, library, session_ms=45000)
+            logging = {"settings": {"debug": "cgrp", "log_level": 7}} if library == "confluent" else {}
+            group = Group(cluster, library, session_ms=45000, **logging)
             while cluster.coordinator(group.name) is not victim:
                 group.name = fresh("g")
             groups.append(group)
@@ -206,6 +215,8 @@ def test_a_member_that_leaves_as_the_coordinator_changes_is_removed_at_once(new_
                     left.add(group)
         for group in groups:
             group.members[0].finish()
+            if group.library == "confluent" and not has_sent_leave(group.members[0]):
+                continue
             begun = time.monotonic()
             group.working(1)
             assert time.monotonic() - begun < 15, group.library
