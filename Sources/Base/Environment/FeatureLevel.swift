@@ -15,7 +15,7 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
     /// The levels that this release supports.
-    public static let known = first...FeatureLevel(19)
+    public static let known = first...FeatureLevel(20)
 
     /// The level at which a new cluster starts.
     public static let first = FeatureLevel(1)
@@ -144,4 +144,6 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     public static let checkpointPages = FeatureLevel(19)
     /// The archive lists the offset files that a coordinator is about to create or delete.
     public static let pendingOffsetFiles = FeatureLevel(19)
+    /// A restarted node learns from its peers that it may write to the archive. It depends on the peer, not on the cluster's level.
+    public static let soleOwnerCalls = FeatureLevel(20)
 }

@@ -164,9 +164,9 @@ extension NodeProblem.Kind {
     /// A node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there. Remedy: Correct the node's
     /// `archive` setting, and restart it. Alert: MartletArchiveNotOwned.
     package static let archiveMisplaced = Self("archive_misplaced", .degraded, mayStop: .anyNode)
-    /// The archive has changes that the cluster does not know, usually because it was started from a backup. It writes and deletes nothing
-    /// there. Remedy: Keep the cluster's history with `martlet archive reclaim`, or restore into a new cluster. Alert:
-    /// MartletArchiveNotOwned.
+    /// The archive has changes that the cluster does not know, usually because it was started from a backup or is a copy of a running
+    /// cluster. It only reads there. Remedy: A copy for a drill needs none. Otherwise keep the cluster's history with
+    /// `martlet archive reclaim`, or restore into a new cluster. Alert: MartletArchiveNotOwned.
     package static let archiveAhead = Self("archive_ahead", .degraded, mayStop: .anyNode)
     /// A restore from tiered storage is running or was interrupted, so consumers of its topics wait. Remedy: If it was interrupted, run the
     /// same `martlet archive restore` again. Alert: MartletBackgroundWorkFailing.

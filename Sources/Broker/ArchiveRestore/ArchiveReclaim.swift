@@ -44,8 +44,11 @@ package struct ArchiveReclaim: ArchiveProcedure {
         let epochKey = BrokerConfigs.archiveTakeoverEpoch.name
         switch phase {
         case .checking: phase = try check()
-        case .watchingOwner(let owner, let check):
-            guard try check.hasStopped() else { return .wait(OwnerCheck.interval) }
+        case .watchingOwner(let owner, var check):
+            guard try check.hasStopped() else {
+                phase = .watchingOwner(owner, check)
+                return .wait(OwnerCheck.interval)
+            }
             phase = .requestingEpoch(after: owner)
         case .requestingEpoch(let former) where isDryRun:
             let change = former == nil ? "begin a new archive" : "become the owner of the archive"

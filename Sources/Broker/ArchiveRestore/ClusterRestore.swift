@@ -35,8 +35,11 @@ package struct ClusterRestore: ArchiveProcedure {
             let plan = try RestorePlan(request, context)
             try validate(plan)
             phase = try ownerCheck(for: plan).map { .watchingOwner(plan, $0) } ?? .holdingConsumers(plan)
-        case .watchingOwner(let plan, let check):
-            guard try check.hasStopped() else { return .wait(OwnerCheck.interval) }
+        case .watchingOwner(let plan, var check):
+            guard try check.hasStopped() else {
+                phase = .watchingOwner(plan, check)
+                return .wait(OwnerCheck.interval)
+            }
             phase = .holdingConsumers(plan)
         case .holdingConsumers(let plan):
             let pending = request.isDryRun ? nil : try holdConsumers(of: plan)

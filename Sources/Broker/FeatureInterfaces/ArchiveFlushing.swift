@@ -2,4 +2,8 @@
 package protocol ArchiveFlushing: Sendable {
     /// Begins to upload everything that waits, or continues the flush with this id. Repeat it until no upload is waiting.
     func flush(_ id: Int64) -> (waiting: Int, failing: Int)
+
+    /// Notes in the archive that the whole cluster has stopped, so that neither its next start nor a restore waits for its heartbeat.
+    /// - Parameter done: called on any thread, with the error if the store failed.
+    func announceStop(done: @escaping @Sendable (String?) -> Void)
 }

@@ -11,6 +11,7 @@ import Synchronization
 /// Uploads what waits for the archive when a node stops. Its steps together take at most `limits.archive.stop-flush-max-ms`.
 struct FinalFlush {
     private static let pollInterval: Duration = .milliseconds(50)
+    private static let announcementTimeMax: Duration = .seconds(1)
 
     private let node: Node
     private let logger: Logger
@@ -32,8 +33,23 @@ struct FinalFlush {
     /// Uploads the last records of the partitions that this node still leads.
     mutating func flushNode() async { await flush(with: []) }
 
+    /// Spares the next start its wait for the owner's heartbeat. Only a single node knows that its whole cluster stops.
+    func announceStop() async {
+        guard let archive, node.gateway.metadata.current.nodes.count == 1 else { return }
+        let outcome = StopOutcome()
+        archive.announceStop { failure in outcome.failure.withLock { $0 = .some(failure) } }
+        let deadline = ContinuousClock.now + min(timeLeft, Self.announcementTimeMax)
+        while outcome.failure.withLock({ $0 == nil }), ContinuousClock.now < deadline {
+            do { try await Task.sleep(for: .milliseconds(5)) } catch { return }
+        }
+        if let failure = outcome.failure.withLock({ $0 }) ?? "the store has not responded" {
+            logger.info("the archive does not know of this stop, so uploads will wait after the next start: \(failure)")
+        }
+    }
+
+    private var archive: (any ArchiveFlushing)? { node.gateway.featureParts.compactMap { $0 as? any ArchiveFlushing }.first }
+
     private mutating func flush(with peers: [NodeID]) async {
-        let archive = node.gateway.featureParts.compactMap { $0 as? any ArchiveFlushing }.first
         guard let archive, node.environment.archive != nil, timeLeft > .zero,
             node.gateway.metadata.current.topics.values.contains(where: \.writesToArchive)
         else { return }
@@ -64,6 +80,11 @@ struct FinalFlush {
             }
             do { try await Task.sleep(for: Self.pollInterval) } catch { return }
         }
+    }
+
+    private final class StopOutcome: Sendable {
+        /// nil until the request has ended.
+        let failure = Mutex<String??>(nil)
     }
 
     private final class PeerResponses: Sendable {

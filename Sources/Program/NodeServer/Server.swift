@@ -203,6 +203,7 @@ package struct Server {
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             node.checkpointAll(until: deadline) { done.resume() }
         }
+        await flush.announceStop()
         probes?.cancel()
         try await entry.mesh?.stop()
         try await admin.close()

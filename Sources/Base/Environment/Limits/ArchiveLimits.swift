@@ -8,8 +8,8 @@ public struct ArchiveLimits: Sendable {
     /// The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines are lost.
     /// Setting: operational.
     public var delayMax: Duration = .seconds(600)
-    /// How often the controller writes a heartbeat to the archive. A restore waits for two missed ones before it takes the archive over.
-    /// Setting: operational.
+    /// How often the controller writes a heartbeat to the archive. A restore, and a cluster after a cold start, wait for two missed ones
+    /// before they change the archive. Setting: operational.
     public var heartbeatInterval: Duration = .seconds(10)
     /// Concurrent uploads per core. Setting: tuning.
     public var uploadsMax = 4
@@ -22,8 +22,8 @@ public struct ArchiveLimits: Sendable {
     /// How long after a restore or a takeover the previous owner's objects and manifests are kept, so that a restore can be repeated.
     /// Setting: operational.
     public var keepInherited: Duration = .seconds(7 * 86_400)
-    /// How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can finish.
-    /// Setting: operational.
+    /// How long objects are kept after merging or compaction has replaced them, so that a rehearsal or a verification can finish, and
+    /// after their topic is deleted, so that it can be restored. Setting: operational.
     public var keepReplaced: Duration = .seconds(86_400)
     /// Objects that one job deletes. The rest wait for the next job, so that uploads get their turn.
     public var removalsMax = 64

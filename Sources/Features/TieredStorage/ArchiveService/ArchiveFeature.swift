@@ -64,6 +64,7 @@ package struct ArchiveFeature: NodeFeature {
         let uploader = ArchiveUploader(context, status: status, features: context.partitionFeatures, memory: uploadMemory)
         return [
             homeStore.map { ArchiveOwnerWatch(context, status: status, health: context.gateway.shared.health, store: $0) },
+            homeStore.map { ColdStartWatch(context, store: $0) },
             homeStore.map { ArchiveMarker(context, status: status, store: $0) },
             homeStore.map { OwnerHeartbeatWriter(context, store: $0) },
             context.isHome ? RestoreWatch(context) : nil,
@@ -77,6 +78,9 @@ package struct ArchiveFeature: NodeFeature {
     package static func addPeerHandlers(to table: inout PeerHandlerTable, cores: CoreInboxes) {
         table.add(ArchiveFlushCall.self) { call, _, respond in
             cores.home.post { respond(Int32(clamping: $0.gateway.shared.archive.flushes.request(call.id).waiting)) }
+        }
+        table.add(SoleOwnerCall.self) { _, _, respond in
+            cores.home.post { respond($0.gateway.shared.archive.store?.isSoleOwner ?? false) }
         }
     }
 }

@@ -95,7 +95,7 @@ final class ArchiveMarker: CoreService {
         let scope: OwnedArchive.Scope
         switch standing {
         case .owned(let epoch): scope = OwnedArchive.Scope(archiveID: store.expected.archiveID, ownerEpoch: epoch)
-        case .outdated(let outdated, _, _): scope = outdated
+        case .unconfirmed(let own), .outdated(let own, _, _): scope = own
         // Only a former owner can take the archive back.
         case .foreign(let owner) where owner.archiveID == store.expected.archiveID:
             scope = OwnedArchive.Scope(archiveID: owner.archiveID, ownerEpoch: owner.epoch)
@@ -120,7 +120,7 @@ final class ArchiveMarker: CoreService {
             stopped.conflict = reason
             return .commit(stopped)
         }
-        guard controller.isLeading else { return nil }
+        guard controller.isLeading, standing.refusal == nil else { return nil }
         if let current, current != store.storedMark { return .publish(current) }
         return changes == committed ? nil : .commit(newMark(scope.archiveID, scope.ownerEpoch, sequence: (current?.sequence ?? 0) + 1))
     }

@@ -72,7 +72,12 @@ final class ArchiveOwnerWatch: CoreService {
         let image = context.gateway.metadata
         if hasMetadataChanged, image.clusterID != .zero { adopt(image, at: now) }
         let standing = store.standing
-        if standing.refusal == nil { pause.reset() }
+        switch standing {
+        case .owned: pause.reset()
+        // The heartbeat is read at a steady pace.
+        case .unconfirmed where check.failure == nil: pause.reset()
+        default: break
+        }
         if isFlushNew { flushSerial = serial ?? 0 }
         if isFlushNew && neededSince != nil || isCheckDue(standing, isFlushing: serial != nil, at: now) { beginCheck() }
         report(standing, at: now)
@@ -93,7 +98,7 @@ final class ArchiveOwnerWatch: CoreService {
         case .owned: return isFlushing && check.failure != nil
         case .foreign: return neededSince != nil || !store.expected.archiveID.isEmpty
         case .misplaced: return neededSince != nil
-        case .outdated: return true
+        case .unconfirmed, .outdated: return true
         case .unknown where store.expected.usesManifest: return neededSince != nil || !store.expected.archiveID.isEmpty
         case .unknown: return neededSince != nil && !hasAnswer
         }
@@ -103,6 +108,7 @@ final class ArchiveOwnerWatch: CoreService {
     private func flushProgress(_ image: MetadataImage) -> ArchiveFlushes.Progress {
         guard neededSince != nil else { return ArchiveFlushes.Progress() }
         guard !check.isRunning else { return ArchiveFlushes.Progress(waiting: 1) }
+        if case .unconfirmed = store.standing, check.failure == nil { return ArchiveFlushes.Progress(waiting: 1) }
         let hasLeaders = context.liveCluster.leader(of: .metadata) != nil && health.leaderlessShards(image) == 0
         return ArchiveFlushes.Progress(failing: check.failure == nil && status.obstacle == nil && hasLeaders ? 0 : 1)
     }
@@ -150,6 +156,7 @@ final class ArchiveOwnerWatch: CoreService {
         case .unknown:
             let isOverdue = neededSince.map { now - $0 >= Self.claimTimeMax } ?? false
             obstacle = usesManifest ? check.failure ?? (isOverdue ? obstacle : nil) : nil
+        case .unconfirmed: obstacle = check.failure
         case .outdated(_, _, let isRecorded):
             // A cluster at an older feature level cannot record it, but its controller does not lag behind.
             let isCertain = isRecorded || !usesManifest && context.gateway.controller?.isLeading == true
@@ -170,7 +177,7 @@ final class ArchiveOwnerWatch: CoreService {
     private func problem(with standing: OwnedArchive.Standing) -> NodeProblem? {
         let text = standing.refusal ?? ""
         switch standing {
-        case .unknown, .owned: return nil
+        case .unknown, .owned, .unconfirmed: return nil
         case .foreign where store.expected.archiveID.isEmpty:
             return NodeProblem(
                 .archiveNotOwned, text,
@@ -191,8 +198,9 @@ final class ArchiveOwnerWatch: CoreService {
             return NodeProblem(
                 .archiveAhead, text,
                 remedy:
-                    "if this is a copy of a running cluster, stop it; to get the archive's newer records, run `martlet archive restore` "
-                    + "on a new cluster; to discard them and continue from this cluster's state, run `martlet archive reclaim`")
+                    "a copy for a drill needs nothing, and can still read; to get the archive's newer records, run `martlet archive restore` "
+                    + "on a new cluster; to discard them and continue from this cluster's state, stop the other cluster and run "
+                    + "`martlet archive reclaim`")
         }
     }
 }

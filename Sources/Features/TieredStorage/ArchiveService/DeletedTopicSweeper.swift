@@ -8,8 +8,9 @@ import TieredStorage
 
 /// Deletes the objects of the topics that the manifest lists as deleted, one topic at a time. Lasts for one term of the controller.
 ///
-/// It sweeps each topic twice, because an upload that was running during the deletion may end after the first sweep. A topic that was
-/// restored a short time ago waits, because deleting it is how an operator begins to repeat a mistaken restore.
+/// The objects first stay for `ArchiveLimits.keepReplaced`, so that a cluster which became the owner by mistake does no final harm. A topic
+/// that was restored a short time ago waits longer, because deleting it is how an operator begins to repeat a mistaken restore. Each topic
+/// is swept twice, because an upload that was running during the deletion may end after the first sweep.
 final class DeletedTopicSweeper {
     private struct Pending {
         var topic: ClusterManifest.Topic
@@ -47,7 +48,9 @@ final class DeletedTopicSweeper {
     func adopt(_ topics: [ClusterManifest.Topic], ownerEpoch: UInt32, forgetting dropped: Set<String>) {
         swept.subtract(dropped)
         let known = Dictionary(pending.map { ($0.topic.id, $0) }) { first, _ in first }
-        pending = topics.filter { !swept.contains($0.id) }.map { known[$0.id] ?? Pending(topic: $0) }
+        pending = topics.filter { !swept.contains($0.id) }.map { topic in
+            known[topic.id].flatMap { $0.topic == topic ? $0 : nil } ?? Pending(topic: topic)
+        }
         self.ownerEpoch = ownerEpoch
         turn(at: context.environment.clock.now)
     }
@@ -58,15 +61,21 @@ final class DeletedTopicSweeper {
     }
 
     func turn(at now: Instant) {
-        guard !isRunning, !isStopped, store.standing == .owned(epoch: ownerEpoch), let next = pending.first(where: { now >= $0.due }) else {
-            return
-        }
-        guard let time = context.environment.clock.confirmedWallTime else { return }
-        // The first sweep has deleted the manifests, so the second goes by the listing alone.
+        guard !isRunning, !isStopped, store.standing == .owned(epoch: ownerEpoch), pending.contains(where: { now >= $0.due }),
+            let time = context.environment.clock.confirmedWallTime
+        else { return }
         let corrections = context.environment.clock.corrections
+        for index in pending.indices where now >= pending[index].due {
+            let deletedAt = corrections.actualTime(of: pending[index].topic.deletedAt ?? time)
+            if let left = ObjectAges.left(of: context.limits.archive.keepReplaced, since: deletedAt, at: time) {
+                pending[index].due = now + left
+            }
+        }
+        guard let next = pending.first(where: { now >= $0.due }) else { return }
         let store = store
         let epoch = ownerEpoch
         let topic = next.topic
+        // The first sweep has deleted the manifests, so the second goes by the listing alone.
         let partitions = next.isSweptOnce ? 0 : next.topic.partitions
         let keep = context.limits.archive.keepInherited
         isRunning = true

@@ -1,10 +1,10 @@
-import Node
-import TieredStorage
 import ArchiveFormat
 import ClusterMetadata
 import Environment
 import Gateway
+import Node
 import Replication
+import TieredStorage
 
 /// Writes the `OwnerHeartbeat` while this node is the controller of the archive's owner. Runs on the home core.
 final class OwnerHeartbeatWriter: CoreService {
@@ -15,8 +15,10 @@ final class OwnerHeartbeatWriter: CoreService {
     private let store: OwnedArchive
     private let interval: Duration
     /// nil while a write is running.
-    private var due: Instant?
+    private var due: Instant? = .origin
     private var failures = 0
+    /// The owner epoch of the latest attempt.
+    private var ownerEpoch: UInt32?
 
     init(_ context: CoreContext, store: OwnedArchive) {
         self.context = context
@@ -24,20 +26,20 @@ final class OwnerHeartbeatWriter: CoreService {
         interval = context.limits.archive.heartbeatInterval
         // Five more attempts.
         watch = context.environment.watchArchiveUpkeep(patience: interval * 5 / 4)
-        // A cluster that was started from a backup needs a moment to find that out, and should write nothing until then.
-        due = context.hadEarlierLife ? context.environment.clock.now + interval : .origin
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard let due, now >= due else { return due }
+        guard let due, now >= due || isNewEpoch else { return due }
         guard context.gateway.controller?.isLeading == true, context.replication.featureLevel >= .restoreInProgress,
             case .owned(let epoch) = store.standing
         else {
             note(failure: nil)
+            ownerEpoch = nil
             self.due = now + .milliseconds(250)
             return self.due
         }
         self.due = nil
+        ownerEpoch = epoch
         context.gateway.runtime.runOnLane(context.environment.archivingLane) { [store, interval] environment -> ObjectStoreError? in
             do throws(ObjectStoreError) {
                 try OwnerHeartbeat(writtenAt: environment.clock.wallTime, interval: interval).write(ownerEpoch: epoch, to: store)
@@ -54,10 +56,13 @@ final class OwnerHeartbeatWriter: CoreService {
         return nil
     }
 
+    /// A copy of the cluster does not wait in an owner epoch without a heartbeat.
+    private var isNewEpoch: Bool { ownerEpoch.map { store.standing != .owned(epoch: $0) } ?? false }
+
     private func note(failure: ObjectStoreError?) {
         guard failure != nil || failures > 0 else { return }
         failures = failure == nil ? 0 : failures + 1
-        let text = failure.map { "cannot write the archive's heartbeat, so a restore would not notice that this cluster is running: \($0)" }
+        let text = failure.map { "cannot write the archive's heartbeat, so a restore or a copy would not notice this cluster: \($0)" }
         if let text, failures == 1 { context.environment.log(.warning, text) }
         watch.noteOutcome(of: Self.subject, failure: text)
     }

@@ -35,7 +35,8 @@ package struct ObjectAges: Hashable, Sendable {
         return aged
     }
 
-    static func left(of keep: Duration, since start: WallTime, at now: WallTime) -> Duration? {
+    /// What remains of a period; nil if it is over.
+    package static func left(of keep: Duration, since start: WallTime, at now: WallTime) -> Duration? {
         let left = keep - .milliseconds(now.milliseconds) + .milliseconds(start.milliseconds)
         return left > .zero ? left : nil
     }

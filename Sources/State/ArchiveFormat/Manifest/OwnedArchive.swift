@@ -6,6 +6,9 @@ import Synchronization
 ///
 /// A write relies on a recent check of the owner. That is enough, because a former owner's objects and manifest files have other names
 /// than its successor's. Deleting needs more: update the manifest, then call ``confirmNow()``, and only then delete.
+///
+/// A copy of the owner passes every check of ids and marks until one of the two changes the archive. A node therefore writes nothing after
+/// its start until it knows that no such cluster is running: from the silence of the ``OwnerHeartbeat``, or from a peer that knows it.
 package final class OwnedArchive: ObjectStore {
     /// One owner epoch of one archive. What a node knows of the manifest is valid only within it.
     package struct Scope: Hashable, Sendable {
@@ -22,6 +25,8 @@ package final class OwnedArchive: ObjectStore {
         /// The store has not been asked, or the cluster has not yet recorded which archive it uses.
         case unknown
         case owned(epoch: UInt32)
+        /// The owner has this cluster's id and mark, but the node does not know yet whether its cluster is a copy of a running one.
+        case unconfirmed(Scope)
         /// Another cluster owns the archive.
         case foreign(ArchiveOwner)
         /// The node's prefix does not hold the archive that its cluster uses.
@@ -35,6 +40,7 @@ package final class OwnedArchive: ObjectStore {
             switch self {
             case .owned: nil
             case .unknown: "the cluster has not yet taken ownership of the archive"
+            case .unconfirmed: "the cluster has just started, and checks that no copy of it is writing to the archive"
             case .foreign(let owner):
                 "the archive belongs to cluster \(owner.clusterID) (owner epoch \(owner.epoch)), so this cluster writes and deletes nothing there"
             case .misplaced: "this node's bucket and prefix do not hold the cluster's archive, so it writes and deletes nothing there"
@@ -45,7 +51,7 @@ package final class OwnedArchive: ObjectStore {
         /// Whether the store is known not to follow this cluster, so that the cluster cannot rely on its objects.
         package var isBarred: Bool {
             switch self {
-            case .unknown, .owned: false
+            case .unknown, .owned, .unconfirmed: false
             case .foreign, .misplaced, .outdated: true
             }
         }
@@ -78,6 +84,19 @@ package final class OwnedArchive: ObjectStore {
         var checkedAt: Instant?
         /// What a partition's leader on this node has found.
         var conflict: (scope: Scope, reason: String)?
+        /// Whether no copy of this cluster was writing to the archive when the cluster started. Later owner epochs need no new proof,
+        /// because a restore and a takeover check the former owner themselves.
+        var isSoleOwner = false
+        /// nil before the first check, and once ``isSoleOwner`` is set.
+        var heartbeats: (ownerEpoch: UInt32, watch: HeartbeatWatch)?
+
+        /// An owner epoch that has just begun has no heartbeat yet, so a new owner does not wait.
+        mutating func see(_ heartbeat: OwnerHeartbeat?, ownerEpoch: UInt32, at now: Instant) {
+            var watch = heartbeats.flatMap { $0.ownerEpoch == ownerEpoch ? $0.watch : nil } ?? HeartbeatWatch(heartbeat, at: now)
+            watch.see(heartbeat, at: now)
+            isSoleOwner = watch.hasOwnerStopped
+            heartbeats = isSoleOwner ? nil : (ownerEpoch, watch)
+        }
 
         var standing: Standing {
             guard checkedAt != nil, !expected.clusterID.isEmpty else { return .unknown }
@@ -92,7 +111,8 @@ package final class OwnedArchive: ObjectStore {
             if let storedMark, expected.mark?.knows(storedMark) != true {
                 return .outdated(scope, reason: "a cluster with the same id has written to it since", isRecorded: false)
             }
-            return expected.archiveID.isEmpty ? .unknown : .owned(epoch: owner.epoch)
+            if expected.archiveID.isEmpty { return .unknown }
+            return isSoleOwner ? .owned(epoch: owner.epoch) : .unconfirmed(scope)
         }
     }
 
@@ -116,7 +136,7 @@ package final class OwnedArchive: ObjectStore {
         let (standing, id) = state.withLock { ($0.standing, $0.expected.archiveID) }
         switch standing {
         case .owned(let epoch): return Scope(archiveID: id, ownerEpoch: epoch)
-        case .unknown, .foreign, .misplaced, .outdated: return nil
+        case .unknown, .unconfirmed, .foreign, .misplaced, .outdated: return nil
         }
     }
 
@@ -141,16 +161,21 @@ package final class OwnedArchive: ObjectStore {
         state.withLock { if $0.conflict?.scope != scope { $0.conflict = (scope, reason) } }
     }
 
-    /// Reads the owner and its mark from the store. Blocks.
+    /// Reads the owner and its mark from the store, and its heartbeat while that matters. Blocks.
     @discardableResult
     package func check() throws(ObjectStoreError) -> Standing {
         let began = clock.now
         let asked = expected
         var owner = ArchiveOwner?.none
         var mark = ArchiveMark?.none
+        var heartbeat = OwnerHeartbeat?.none
+        let watchesHeartbeat = !isSoleOwner
         do {
             owner = try ArchiveOwner.read(in: base)
-            if let owner, owner.clusterID == asked.clusterID { mark = try ArchiveMark.read(of: owner, in: base) }
+            if let owner, owner.clusterID == asked.clusterID {
+                mark = try ArchiveMark.read(of: owner, in: base)
+                if watchesHeartbeat { heartbeat = try OwnerHeartbeat.read(ownerEpoch: owner.epoch, in: base) }
+            }
         } catch {
             throw error as? ObjectStoreError ?? .refused("\(error)")
         }
@@ -160,6 +185,9 @@ package final class OwnedArchive: ObjectStore {
             checked.owner = owner
             checked.storedMark = mark
             checked.checkedAt = began
+            if let owner, owner.clusterID == asked.clusterID, !state.isSoleOwner, began >= state.checkedAt ?? .origin {
+                checked.see(heartbeat, ownerEpoch: owner.epoch, at: began)
+            }
             if began >= state.checkedAt ?? .origin { state = checked }
             return checked.standing
         }
@@ -194,6 +222,25 @@ package final class OwnedArchive: ObjectStore {
         if case .owned(let epoch) = standing { return epoch }
         throw .notOwner(standing.refusal ?? "")
     }
+
+    // MARK: - Copies of the cluster
+
+    /// Whether this node knows that no copy of its cluster was writing to the archive when the cluster started.
+    package var isSoleOwner: Bool { state.withLock { $0.isSoleOwner } }
+
+    /// What the checks have seen of the heartbeat; nil before the first one, and once ``isSoleOwner`` is set.
+    package var heartbeatWatch: HeartbeatWatch? { state.withLock { $0.heartbeats?.watch } }
+
+    /// Takes a peer's word for ``isSoleOwner``.
+    package func noteSoleOwner() {
+        state.withLock { state in
+            state.isSoleOwner = true
+            state.heartbeats = nil
+        }
+    }
+
+    /// Disregards the heartbeats so far, because this cluster may have written them.
+    package func forgetHeartbeats() { state.withLock { $0.heartbeats?.watch.forgetChanges() } }
 
     // MARK: - The mark
 

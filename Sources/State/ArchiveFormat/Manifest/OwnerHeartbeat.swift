@@ -1,16 +1,20 @@
 package import Environment
 import NIOCore
 
-/// Shows that an archive's owner is running. It only protects operators from a mistake: the archive's consistency does not depend on it.
+/// Shows that an archive's owner is running, so that neither a restore nor a copy of the owner takes its place. The archive's consistency
+/// does not depend on it.
 package struct OwnerHeartbeat: Equatable, Sendable {
     package var writtenAt: WallTime
-    /// When the next one is due.
+    /// When the next one is due. Zero in the last one of a cluster that has stopped.
     package var interval: Duration
 
     package init(writtenAt: WallTime, interval: Duration) {
         self.writtenAt = writtenAt
         self.interval = interval
     }
+
+    /// How long no further one must appear to show that the owner has stopped.
+    package var silence: Duration { interval == .zero ? .zero : interval * 2 + .seconds(2) }
 
     package static func name(ownerEpoch: UInt32) -> String { "manifest/heartbeats/\(ManifestFile.digits(ownerEpoch))" }
 
@@ -31,37 +35,40 @@ package struct OwnerHeartbeat: Equatable, Sendable {
     }
 }
 
-/// Decides from repeated reads of its heartbeat whether an archive's owner is running.
-package struct OwnerLiveness: Sendable {
-    package enum Verdict: Sendable {
-        case running, stopped
-        /// Read the heartbeat again.
-        case undecided
-        /// The owner has written recently, but has no heartbeat, as in release 0.3.0.
-        case unknowable
-    }
+/// Finds out from repeated reads of its heartbeat whether an archive's owner is running. It compares no clocks.
+package struct HeartbeatWatch: Sendable {
+    /// The most that the time between two reads counts. A store that hangs for the reader may hang for the owner too.
+    private static let gapMax: Duration = .seconds(2)
 
-    /// Only a greater age proves anything, because two machines' clocks may differ. S3 rejects requests beyond this difference.
-    private static let clockErrorMax: Duration = .seconds(900)
-
-    private let first: OwnerHeartbeat?
-    private let isRecent: Bool
+    private var seen: [OwnerHeartbeat?]
+    private var lastRead: Instant
+    private var silentFor = Duration.zero
     /// How long the heartbeat must stay the same.
-    package let silence: Duration
+    package private(set) var silence: Duration
 
-    /// - Parameter lastWrite: the time of the owner's latest recovery point.
-    package init(_ heartbeat: OwnerHeartbeat?, lastWrite: WallTime?, at now: WallTime) {
-        let silence = (heartbeat?.interval ?? .zero) * 2 + .seconds(2)
-        let oldest = now.milliseconds - (Self.clockErrorMax + silence).milliseconds
-        first = heartbeat
-        self.silence = silence
-        isRecent = (heartbeat?.writtenAt ?? lastWrite).map { $0.milliseconds > oldest } ?? false
+    package init(_ first: OwnerHeartbeat?, at now: Instant) {
+        seen = [first]
+        lastRead = now
+        silence = first?.silence ?? .zero
     }
 
-    package func verdict(seeing heartbeat: OwnerHeartbeat?, after waited: Duration) -> Verdict {
-        guard heartbeat == first else { return .running }
-        guard isRecent else { return .stopped }
-        guard first != nil else { return .unknowable }
-        return waited < silence ? .undecided : .stopped
+    /// How many new heartbeats have appeared, up to ``changesMax``.
+    package var changes: Int { seen.count - 1 }
+
+    /// One new heartbeat can be the late request of a process that has ended. This many come from a running one.
+    package static let changesMax = 2
+
+    package var hasOwnerStopped: Bool { silentFor >= silence }
+
+    package mutating func see(_ heartbeat: OwnerHeartbeat?, at now: Instant) {
+        defer { lastRead = max(lastRead, now) }
+        guard heartbeat != seen.last else { return silentFor += min(max(now - lastRead, .zero), Self.gapMax) }
+        silentFor = .zero
+        silence = max(silence, heartbeat?.silence ?? .zero)
+        // A store whose reads lag may alternate between two versions.
+        seen = (seen.filter { $0 != heartbeat } + [heartbeat]).suffix(Self.changesMax + 1)
     }
+
+    /// Begins to count ``changes`` again.
+    package mutating func forgetChanges() { seen = seen.suffix(1) }
 }

@@ -28,6 +28,8 @@ package struct ClusterManifest: Equatable, Sendable {
         package var clusterID = ""
         /// Whether that cluster restored the topic from the archive.
         package var isRestored = false
+        /// When a manifest first listed the topic as deleted. nil for other topics, and if release 0.8.0 or an earlier one wrote it.
+        package var deletedAt: WallTime?
 
         package init(name: String, folder: String, id: String, partitions: Int32, configs: [String: String]) {
             self.name = name
@@ -124,6 +126,10 @@ extension ClusterManifest {
                 $0.int($1.value.bitPattern)
             }
         }
+        // Earlier releases ignore these bytes.
+        if !deletedTopics.isEmpty, deletedTopics.allSatisfy({ $0.deletedAt != nil }) {
+            for time in deletedTopics.compactMap(\.deletedAt) { writer.int(time.milliseconds) }
+        }
         return writer.buffer
     }
 
@@ -151,6 +157,8 @@ extension ClusterManifest {
             }
             return EntityQuotas(entity: entity, values: Dictionary(values) { _, last in last })
         }
+        guard reader.buffer.readableBytes > 0 else { return }
+        for index in deletedTopics.indices { deletedTopics[index].deletedAt = WallTime(milliseconds: try reader.int()) }
     }
 }
 

@@ -18,7 +18,7 @@ package struct ClusterManifestWriter: Sendable {
     }
 
     package struct Outcome: Sendable {
-        /// Their objects may be deleted now.
+        /// The stored manifest no longer needs their objects. Each has its ``ClusterManifest/Topic/deletedAt``.
         package var deletedTopics: [ClusterManifest.Topic]
         /// The cluster no longer has these topics, but this node has not seen their deletion. Their objects are left alone, because the
         /// metadata may have lost them in an unclean recovery.
@@ -49,6 +49,9 @@ package struct ClusterManifestWriter: Sendable {
         let previous = try stored ?? ClusterManifest.read(ownerEpoch: ownerEpoch - 1, in: store) ?? ClusterManifest()
         var (next, abandoned) = try continuing(previous, isTakeover: previous.ownerEpoch != ownerEpoch) { topic in
             try Self.hasOwnManifests(topic, ownerEpoch: ownerEpoch, in: store)
+        }
+        for index in next.deletedTopics.indices where next.deletedTopics[index].deletedAt == nil {
+            next.deletedTopics[index].deletedAt = now
         }
         next.ownerEpoch = ownerEpoch
         next.writtenAt = previous.writtenAt

@@ -9,6 +9,8 @@ package final class ArchiveStanding: Sendable {
 
     private let cores = Mutex<[Int: Reports]>([:])
 
+    private let clock: any Environment.Clock
+    private let lane: any Lane
     private let currentObstacle = Mutex<String?>(nil)
     private let clusterWriteCount = Mutex(0)
     /// nil if the node has no archive.
@@ -18,6 +20,22 @@ package final class ArchiveStanding: Sendable {
     package init(_ environment: any NodeEnvironment, limits: ArchiveLimits) {
         store = environment.archive.map { OwnedArchive($0, clock: environment.clock, checkAgeMax: limits.ownerCheckAgeMax) }
         flushes = ArchiveFlushes(environment)
+        clock = environment.clock
+        lane = environment.archivingLane
+    }
+
+    /// Writes the owner's last heartbeat, which says that no further one is due. Does nothing unless the cluster owns the archive.
+    /// - Parameter done: called on any thread, with the error if the store failed.
+    package func announceStop(done: @escaping @Sendable (String?) -> Void) {
+        guard let store, let scope = store.scope else { return done(nil) }
+        lane.run { [clock] in
+            do throws(ObjectStoreError) {
+                try OwnerHeartbeat(writtenAt: clock.wallTime, interval: .zero).write(ownerEpoch: scope.ownerEpoch, to: store)
+                done(nil)
+            } catch {
+                done("\(error)")
+            }
+        }
     }
 
     /// How often this node, as the controller, has changed the cluster's manifest or written a recovery point.

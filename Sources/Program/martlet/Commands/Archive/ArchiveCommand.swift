@@ -64,9 +64,9 @@ struct ListArchive: AsyncParsableCommand {
         commandName: "list", abstract: "List the topics in the archive, with its owner and its recovery point.",
         discussion: """
             The objects and records are those that the manifest names; `martlet archive verify` checks them. LEFT OVER counts unused \
-            objects, for example of a leader that lost its leadership during an upload. The nodes delete them. A topic is "deleted" \
-            if only some of its objects are left. It is restored only if you name its id. Exits with status 1 if the prefix \
-            holds no archive.
+            objects, for example of a leader that lost its leadership during an upload. The nodes delete them. A deleted topic is \
+            listed while objects of it are left, by default for a day. It is restored only if you name its id. Exits with status 1 \
+            if the prefix holds no archive.
 
             EXAMPLES
               martlet archive list --config /etc/martlet/martlet.yaml
