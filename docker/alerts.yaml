@@ -274,15 +274,6 @@ groups:
           summary: "The schema registry of node {{ $labels.affected_node }} serves only the schemas that it knows."
           description: martlet cluster status shows the details and what to do.
 
-      - alert: MartletListenerWaiting
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="listener_waiting"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: "The single-address listeners of node {{ $labels.affected_node }} serve no client until all nodes are upgraded."
-          description: martlet cluster status shows the details and what to do.
-
-      # Kinds that have no rule above, for example those of a newer release.
       - alert: MartletOtherProblem
         expr: >-
           max by (job, kind, affected_node) (martlet_health_problems{
@@ -307,7 +298,6 @@ groups:
             kind!~"serves_no_client|acls_not_enforced",
             kind!~"listener_missing|security_differs|anonymous_super_user|dead_letters_unchecked",
             kind!~"rebalance_stuck",
-            kind!~"listener_waiting",
             kind!~"slow_disk",
             kind!~"clock_skew",
             kind!~"out_of_files|writes_stalled|replica_stalled|transaction_stalled",

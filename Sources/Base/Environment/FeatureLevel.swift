@@ -1,8 +1,11 @@
 /// A feature level, which says which records, formats and messages all nodes of a cluster understand.
 ///
-/// A release supports a range of levels, and the cluster has one. The controller raises it when every registered node supports a later
-/// level, and never lowers it. A release that adds something an older release would not understand adds a level, and uses the addition only
-/// when the cluster has reached that level. This allows a rolling upgrade, and a rollback until the last node is upgraded.
+/// A release supports a range of levels, and the cluster has one. The controller raises it a day after every registered node supports a
+/// later level, and never lowers it. A release that adds something the last release would not understand adds a level, and uses the
+/// addition only when the cluster has reached that level. This allows a rolling upgrade, and a rollback until the level rises.
+///
+/// A node whose metadata is below ``known`` opens only the metadata, until a majority has raised the level. All other code assumes the
+/// lowest known level. The names of earlier levels remain for the formats that were stored at them.
 ///
 /// Level numbers appear only in this file. All other code compares with the name of the feature that it needs.
 public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -14,10 +17,10 @@ public struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConverti
     /// The level before this one, at which a cluster does not have this level's features yet.
     public var previous: FeatureLevel { FeatureLevel(rawValue - 1) }
 
-    /// The levels that this release supports.
-    public static let known = first...FeatureLevel(20)
+    /// The levels at which this release serves. The lowest is the last release's highest.
+    public static let known = FeatureLevel(19)...FeatureLevel(20)
 
-    /// The level at which a new cluster starts.
+    /// The level of empty metadata.
     public static let first = FeatureLevel(1)
     /// Logs are compacted.
     public static let compaction = FeatureLevel(2)

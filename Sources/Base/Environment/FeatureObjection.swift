@@ -6,5 +6,11 @@ public func featureObjection(to node: NodeID, knowing oldest: FeatureLevel, _ ne
     // [feature_level_unsupported] A node's release, or its `feature-level-max`, does not support the cluster's feature level. Remedy:
     // Upgrade the node, or remove the setting. See docs/reference/feature-levels.md.
     return "the cluster has feature level \(level), but node \(node) supports \(known): "
-        + (newest < level ? "upgrade it" : "upgrade the cluster to the previous release first") + " [feature_level_unsupported]"
+        + (newest < level ? "upgrade it" : FeatureLevel.waysFromOlderReleases) + " [feature_level_unsupported]"
+}
+
+extension FeatureLevel {
+    /// What to do with a cluster whose level is below ``known``.
+    public static let waysFromOlderReleases =
+        "stop all nodes and start them with the new release, or first roll through release 0.8.0 without feature-level-max"
 }

@@ -128,10 +128,6 @@ public enum Mutant: String, CaseIterable, Sendable {
     case beginningAtFormerLeaderForgotten
     /// A partition remembers only a producer's last five batches, even if a former leader has yet to respond to an earlier one.
     case overtakenBatchForgotten
-    /// A participant that was carried over into a transaction without a log record gets no marker.
-    case carriedForgotten
-    /// A transaction's records are written before the previous transaction's marker.
-    case outcomeOvertaken
     /// A leader rejects consumers whose fetch offset is past the end that it knows.
     case leaderRefusesAhead
     /// A replica removes tombstones although another replica may still have the records that they delete.

@@ -39,7 +39,6 @@ extension NodeProblem.Kind {
         Self("anonymous_super_user", .warning, mayStop: .anyNode),
         Self("dead_letters_unchecked", .warning, mayStop: .anyNode),
         Self("rebalance_stuck", .warning, mayStop: .anyNode),
-        Self("listener_waiting", .warning, mayStop: .anyNode),
         Self("slow_disk", .degraded, mayStop: .affectedNode),
         Self("clock_skew", .degraded, mayStop: .affectedNode),
         Self("out_of_files", .degraded, mayStop: .affectedNode),

@@ -114,9 +114,6 @@ extension NodeProblem.Kind {
     /// problem names. For a group in `Assigning`, read the coordinator's log. For one in `NotReady`, correct the topics or ACLs that the
     /// problem names. Alert: MartletRebalanceStuck.
     package static let rebalanceStuck = Self("rebalance_stuck", .warning, mayStop: .anyNode)
-    /// A node's single-address listeners serve no client, because other nodes run an older release. Remedy: Upgrade the other nodes. Alert:
-    /// MartletListenerWaiting.
-    package static let listenerWaiting = Self("listener_waiting", .warning, mayStop: .anyNode)
     /// A node's disk is slow or stalled. Remedy: Check the disk and other programs that use it, or replace it. A graceful stop waits for
     /// the disk; SIGKILL is safe. Alert: MartletSlowDisk.
     package static let slowDisk = Self("slow_disk", .degraded, mayStop: .affectedNode)

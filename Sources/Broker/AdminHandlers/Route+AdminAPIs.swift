@@ -25,7 +25,7 @@ extension Route {
             DescribeTopicPartitionsHandler(
                 localNode: $0.shared.localNode, liveCluster: $0.shared.liveCluster, cluster: $0.cluster, accessControl: $0.accessControl)
         },
-        Route(listedFrom: .streamsGroups) {
+        Route {
             StreamsGroupHeartbeatHandler(
                 localNode: $0.shared.localNode, cluster: $0.cluster, accessControl: $0.accessControl, quotas: $0.quotas,
                 topicCreator: $0.topicCreator, coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission

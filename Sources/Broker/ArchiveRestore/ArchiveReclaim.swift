@@ -98,10 +98,6 @@ package struct ArchiveReclaim: ArchiveProcedure {
         guard owner.archiveID == target.archiveID || target.archiveID.isEmpty && owner.clusterID == target.clusterID else {
             throw ArchiveProblem("this cluster has never owned that archive: check --bootstrap, or run `martlet archive restore`")
         }
-        guard owner.clusterID == target.clusterID || target.holdsConsumers else {
-            throw ArchiveProblem(
-                "this needs feature level \(FeatureLevel.restoreInProgress): upgrade the nodes that `martlet cluster status` names")
-        }
         if !acceptsLoss, owner.clusterID != target.clusterID, let loss = try firstLoss(before: owner) {
             throw ArchiveProblem(
                 "nothing was changed, because the archive is no longer as this cluster left it: \(loss). Run `martlet archive restore` "

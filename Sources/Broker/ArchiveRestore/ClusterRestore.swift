@@ -66,16 +66,11 @@ package struct ClusterRestore: ArchiveProcedure {
         return try OwnerCheck(of: owner, advice: "Add --read-only for a rehearsal", context)
     }
 
-    /// - Returns: nil if no consumer has to wait, or the cluster's feature level cannot make them.
+    /// - Returns: nil if no consumer has to wait.
     private func holdConsumers(of plan: RestorePlan) throws -> PendingRestore? {
         let target = context.target
         let cluster = context.cluster
         guard target.pending != nil || plan.newTopics.contains(where: { !$0.isCopy }) else { return nil }
-        guard target.holdsConsumers else {
-            context.report(
-                "keep the consumers stopped: before feature level \(FeatureLevel.restoreInProgress), they do not wait for their offsets")
-            return nil
-        }
         var pending = PendingRestore(id: restoreID, archiveID: plan.inventory.owner?.archiveID ?? "", isReadOnly: request.isReadOnly)
         pending.holdsAll =
             target.pending?.holdsAll == true || target.mayHoldAll && plan.newTopics.contains(where: plan.content.isEmptiedForGroups)

@@ -92,7 +92,7 @@ struct RestoreRun {
         case .releasingConsumers(let topics):
             if pending != nil { try context.cluster.record(nil) }
             let isOwner = topics.contains(where: \.usesArchive) || !topics.isEmpty && plan.inventory.owner?.clusterID == clusterID
-            return !request.isReadOnly && context.target.knowsOwners && isOwner ? .flushing(topics) : .finished
+            return !request.isReadOnly && isOwner ? .flushing(topics) : .finished
         case .flushing(let topics):
             do {
                 _ = try context.cluster.flush(within: Self.flushTimeMax)
@@ -169,7 +169,7 @@ struct RestoreRun {
         let emptied = pending?.holdsAll == true ? topics.filter { !$0.usesArchive }.map(\.name) : []
         let offsets = OffsetsRestore(
             topics: topics, content: plan.content, extents: extents, cluster: context.cluster, pending: pending, held: held.union(emptied),
-            unfinished: Set(topics.filter(isUnfinished).map(\.name)), takesDeliveries: context.target.takesDeliveries
+            unfinished: Set(topics.filter(isUnfinished).map(\.name))
         ).run(isDryRun: request.isDryRun)
         let groups = "\(offsets.restoredGroups) group\(offsets.restoredGroups == 1 ? "" : "s")"
         context.report("committed offsets of \(groups) \(request.isDryRun ? "would be restored" : "restored")")

@@ -204,7 +204,10 @@ package final class Node: Sendable {
         }
     }
 
+    func hasSupportedLevel(_ image: MetadataImage) -> Bool { image.featureLevel >= configuration.features.lowerBound }
+
     func noteCaughtUp() {
+        guard hasSupportedLevel(gateway.metadata.current) else { return }
         let isNew = progress.withLock { progress in
             defer { progress.hasCaughtUp = true }
             return !progress.hasCaughtUp
@@ -221,6 +224,12 @@ package final class Node: Sendable {
         NodeRecord(
             id: configuration.id, directory: identity.voter.directory, rack: configuration.rack, endpoints: configuration.endpoints,
             features: configuration.features)
+    }
+
+    /// The commands that bring this node's registration up to date.
+    func registration(in image: MetadataImage) -> [MetadataCommand] {
+        let window = configuration.limits.metadata.rollbackWindow
+        return image.rollbackWindow(for: record, of: window, at: environment.clock.wallTime) + record.registration(in: image)
     }
 
     /// Records a peer's voter id. A peer with a new data directory needs the metadata before it can register that id there.
@@ -266,7 +275,9 @@ package final class Node: Sendable {
             let problem = problems.all.first { $0.kind == .lostHistory }.map { "\($0.text): \($0.remedy)" }
             return gateway.recovery.lostMajority?.text ?? problem ?? "this node has lost data, and is catching up"
         }
-        guard isRegistered, image.shards != nil, image.nodes[configuration.id] == record.advertised(in: image) else {
+        if !hasSupportedLevel(image), hadEarlierLife, gateway.recovery.lostMajority == nil { return levelObstacle(image) }
+        guard isRegistered, hasSupportedLevel(image), image.shards != nil, image.nodes[configuration.id] == record.advertised(in: image)
+        else {
             if let lost = gateway.recovery.lostMajority { return lost.text }
             if image.wasRemoved(configuration.id) {
                 return "this node was removed from the cluster; to add it back, run `martlet cluster add-node \(configuration.id)`"
@@ -282,7 +293,7 @@ package final class Node: Sendable {
             return "this node has not received the latest ACLs and settings yet: a majority of the metadata quorum must be available"
         }
         // Clients treat a failed authentication as fatal.
-        if awaitsFirstUser { return "the first user has not been created yet: that needs feature level \(FeatureLevel.users) on all nodes" }
+        if awaitsFirstUser { return "the first user has not been created yet: that needs a majority of the metadata quorum" }
         if hasCaughtUp, awaitsClocks.load(ordering: .acquiring) {
             return "this node has not compared its clock with those of the other nodes yet"
         }
@@ -299,10 +310,16 @@ package final class Node: Sendable {
         return open.min().map { "\(open.count) Raft groups have no leader, including Raft group \($0)" }
     }
 
+    private func levelObstacle(_ image: MetadataImage) -> String {
+        "this node's metadata has feature level \(image.featureLevel), and it serves nothing until a majority of the metadata quorum has "
+            + "level \(configuration.features.lowerBound). Start the other nodes. If they run a release before 0.8.0 or hold the level, "
+            + "this node's former release still starts: \(FeatureLevel.waysFromOlderReleases) [feature_level_unsupported]"
+    }
+
     /// Whether the running nodes have yet to register, raise the feature level or create the transaction shards.
     private func isBootstrapping(_ image: MetadataImage) -> Bool {
-        let awaitsNode = image.featureLevel == .first && nodes.living.contains { image.nodes[$0]?.endpoints.isEmpty ?? false }
-        return awaitsNode || image.nextFeatureLevel != nil || image.transactionShards == nil && image.nextTransactionShards != nil
+        let awaitsNode = nodes.living.contains { image.nodes[$0]?.isPlaceholder ?? false }
+        return awaitsNode || image.dueFeatureLevel(at: nil) != nil || image.transactionShards == nil && image.nextTransactionShards != nil
     }
 
     /// Closes all inboxes and drops their jobs, for hosts whose process outlives the node. A queued job would keep its caller in memory.

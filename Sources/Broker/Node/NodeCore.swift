@@ -136,7 +136,7 @@ package final class NodeCore: CoreBody {
 
         try metadata?.open()
         let image = node.metadataCheckpoint?.image ?? MetadataImage()
-        replication.featureLevel = image.featureLevel
+        adoptLevel(of: image)
         connectionLimits?.applyLimits(of: image)
         try coordinators.openShards(of: image)
         try partitions.openAll(of: image)
@@ -160,21 +160,31 @@ package final class NodeCore: CoreBody {
 
     /// Passes a committed change of the metadata to the services.
     func apply(_ delta: MetadataDelta, _ image: MetadataImage) {
-        if delta.nodesChanged { replication.featureLevel = image.featureLevel }
+        if delta.nodesChanged { adoptLevel(of: image) }
         services.metadataChanged(delta, image)
+        // After the services, which have dropped the deleted partitions and postponed the new ones.
+        if opener.awaitsLevel, context.hasSupportedLevel(image) {
+            opener.stopAwaitingLevel()
+            openPostponed(of: image)
+        }
     }
+
+    private func adoptLevel(of image: MetadataImage) { replication.featureLevel = max(image.featureLevel, FeatureLevel.known.lowerBound) }
 
     /// Opens the replicas that waited for the metadata to catch up.
     func openPostponed() {
         opener.stopPostponing()
+        openPostponed(of: gateway.metadata)
+        opener.forgetPostponed()
+    }
+
+    private func openPostponed(of image: MetadataImage) {
         guard opener.hasPostponed else { return }
-        let image = gateway.metadata
         do throws(StartError) {
             try coordinators.openShards(of: image)
         } catch {
             context.environment.crash("coordinator shards: \(error)")
         }
         partitions.openPostponed(of: image)
-        opener.forgetPostponed()
     }
 }

@@ -41,9 +41,9 @@ package enum StartError: Error, Sendable, CustomStringConvertible {
             "\(evidence). Acknowledged data is lost, and no other node has a copy. Restore a backup, or start once with "
                 + "--accept-data-loss to continue without that data [data_lost]"
         case .lostHistory(let evidence, isAlone: false):
-            "\(evidence). Acknowledged data is lost, and nodes repair that only from feature level \(FeatureLevel.journalWitnesses). "
-                + "If the other nodes have a majority without this one, start it with an empty data directory. Otherwise upgrade them, "
-                + "and start this node once with --accept-data-loss [data_lost]"
+            "\(evidence). Acknowledged data is lost, and this data directory has never been checked by other nodes, as before release 0.4.0. "
+                + "If the other nodes have a majority without this one, start it with an empty data directory. Otherwise start this node "
+                + "once with --accept-data-loss [data_lost]"
         case .unreadableJournal(let evidence):
             "\(evidence). If the disk recovers, start the node again. Otherwise start it once with --accept-data-loss: it then copies "
                 + "what it lacks from the other nodes, and loses the damaged records of partitions that have no other replica [data_lost]"

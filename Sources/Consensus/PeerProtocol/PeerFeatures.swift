@@ -20,8 +20,20 @@ package struct PeerFeatures: Hashable, Sendable {
         self.newest = newest
     }
 
-    /// Why a node cannot join a cluster at this level; nil if it can, or if the level is unknown.
+    /// Whether the node serves nothing yet, because it does not know that its cluster has reached a level that it supports.
+    private var awaitsLevel: Bool { level < oldest }
+
+    /// What the node sends in its handshake.
+    ///
+    /// While it awaits its level, it sends its true range, so that the nodes of an older release reject it and go on undisturbed. Later it
+    /// accepts any lower level: a node of the last release announces that of its checkpoint, which may be far behind.
+    package var announced: PeerFeatures { awaitsLevel ? self : PeerFeatures(level: level, oldest: .first, newest: newest) }
+
+    /// Why a node cannot join a cluster at this level; nil if it can.
     func objection(to node: NodeID, knowing other: PeerFeatures) -> String? {
-        level == Self.unknown ? nil : featureObjection(to: node, knowing: other.oldest, other.newest, at: level)
+        guard awaitsLevel else { return featureObjection(to: node, knowing: other.oldest, other.newest, at: level) }
+        guard other.newest < oldest else { return nil }
+        return "node \(node) supports no feature level above \(other.newest), but this release needs level \(oldest): "
+            + "\(FeatureLevel.waysFromOlderReleases) [feature_level_unsupported]"
     }
 }

@@ -93,7 +93,7 @@ package struct PeerGreeting: Hashable, Sendable {
                 "node \(theirs) supports \(Self.text(versions)) of the peer protocol, but node \(ours) supports \(Self.text(ownVersions)): upgrade one release at a time"
         }
         return introduction.objection(of: own) ?? ownFeatures.objection(to: theirs, knowing: levels)
-            ?? levels.objection(to: ours, knowing: ownFeatures)
+            ?? levels.objection(to: ours, knowing: ownFeatures.announced)
     }
 
     private static func text(_ versions: ClosedRange<Int16>) -> String {

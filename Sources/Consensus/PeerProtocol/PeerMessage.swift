@@ -12,7 +12,7 @@ package enum PeerMessage: Sendable {
 
     /// The supported protocol versions. Two nodes use the newest that both support. A release that adds a version also supports the
     /// previous release's, to allow rolling upgrades.
-    package static let versions: ClosedRange<Int16> = 1...2
+    package static let versions: ClosedRange<Int16> = 2...2
 
     /// Reads a message that fills `bytes`, without the length before it. Byte fields share the memory of `bytes`.
     package init(decoding bytes: ByteBuffer, version: Int16) throws(ProtocolError) {

@@ -157,7 +157,7 @@ public final class Replica {
         isRarelyWritten = false
         guard latencySample == nil else { return }
         let now = core.environment.clock.now
-        isRarelyWritten = group.isPartition && now - lastSampleAt >= Ticker.rareWritePause && core.featureLevel >= .distantPeers
+        isRarelyWritten = group.isPartition && now - lastSampleAt >= Ticker.rareWritePause
         latencySample = (index, now)
     }
 

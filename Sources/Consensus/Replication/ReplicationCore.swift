@@ -57,7 +57,7 @@ public final class ReplicationCore {
     /// The groups that this node has begun to lead in the current turn.
     public private(set) var newlyLed: [RaftGroupID] = []
     /// The cluster's feature level, set by the code that reads the metadata.
-    public var featureLevel = FeatureLevel.first
+    public var featureLevel = FeatureLevel.known.lowerBound
     let limits: Limits
     public let voter: VoterID
     let journal: Journal

@@ -74,14 +74,13 @@ final class Ticker {
         guard let due = next, due <= now else { return }
         next = nil
         round += 1
-        let limit = core.featureLevel >= FeatureLevel.stretchedTicks ? ticksMax : .max
         let electing = counts[Queue.electing.rawValue]
         // The partitions that have a leader are slowed by the count of both queues. A partition whose leader this node does not know may
         // have one elsewhere. It adds to the load on that node, which then sends all its heartbeats less often.
-        let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], limit)
+        let stretch = Self.stretch(for: electing + counts[Queue.led.rawValue], ticksMax)
         let ticked =
             take(from: .control, stretch: 1, atMost: .max)
-            + take(from: .electing, stretch: Self.stretch(for: electing, limit), atMost: limit)
+            + take(from: .electing, stretch: Self.stretch(for: electing, ticksMax), atMost: limit)
             + take(from: .led, stretch: stretch, atMost: limit)
         let living = Set(core.nodes.living)
         slackMax = Int(Self.slack(for: living, on: core))

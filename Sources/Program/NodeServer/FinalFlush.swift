@@ -25,10 +25,7 @@ struct FinalFlush {
 
     /// Has all nodes upload, while they still have a majority. Without this node they may have none, and could then log no upload. A single
     /// node flushes too, because it may be unable to take a recovery point once its transaction coordinators have stopped.
-    mutating func flushCluster() async {
-        let peers = node.nodes.living
-        if node.gateway.metadata.current.featureLevel >= FeatureLevel.archiveManifest { await flush(with: peers) }
-    }
+    mutating func flushCluster() async { await flush(with: node.nodes.living) }
 
     /// Uploads the last records of the partitions that this node still leads.
     mutating func flushNode() async { await flush(with: []) }

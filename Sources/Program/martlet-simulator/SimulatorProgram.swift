@@ -139,7 +139,7 @@ struct SimulatorProgram: ParsableCommand {
     /// Runs each fault in a process of its own until it is caught; a broken invariant catches it, too.
     private func hunt() throws {
         var survivors = 0
-        for mutant in Mutant.allCases where Simulation.catches(mutant) && !RetiredMutants.needsPatch(mutant) {
+        for mutant in Mutant.allCases where Simulation.catches(mutant) && !mutant.needsPatch {
             let outcome = try SimulationProcess.start(
                 ["--seeds", options.seeds, "--mutant", mutant.rawValue, "--hunting", "--in-process"])
             switch outcome.status {
@@ -151,20 +151,16 @@ struct SimulatorProgram: ParsableCommand {
             }
         }
         print(
-            "\(Mutant.allCases.count(where: RetiredMutants.needsPatch)) more bugs are patches. In Martlet's sources, run: scripts/mutants")
+            "\(Mutant.allCases.count(where: \.needsPatch)) more bugs are patches. In Martlet's sources, run: scripts/mutants")
         if survivors > 0 { throw ExitCode.failure }
     }
 
     private static func parseMutant(_ name: String) throws -> Mutant {
-        if let known = Mutant(rawValue: name) {
-            guard RetiredMutants.needsPatch(known) else { return known }
-            print("The mutant \(name) is retired from this program, so no seed was run. In Martlet's sources, run: scripts/mutants \(name)")
-            throw notCaught
-        }
-        guard let suite = RetiredMutants.suite(replacing: name) else {
+        guard let known = Mutant(rawValue: name) else {
             throw ValidationError("unknown mutant \(name); known: \(Mutant.allCases.map(\.rawValue).joined(separator: ", "))")
         }
-        print("The mutant \(name) is retired, so no seed was run. The scripted tests in \(suite) cover its bug.")
+        guard known.needsPatch else { return known }
+        print("The mutant \(name) is retired from this program, so no seed was run. In Martlet's sources, run: scripts/mutants \(name)")
         throw notCaught
     }
 

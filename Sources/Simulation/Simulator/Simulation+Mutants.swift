@@ -259,25 +259,6 @@ extension Simulation {
         case .undecidedRead, .abortedNotTold, .markerWrittenTwice, .lateTransactionalBatchTaken, .fencedProducerHeard, .outcomeForgotten,
             .offsetsCountEarly:
             profile.traffic.transactors = 3
-        case .outcomeOvertaken:
-            // Markers are lost between nodes, so the next transaction's records arrive first.
-            quiet(&profile, nodes: 3)
-            profile.traffic.carrying = .always
-            profile.duration = .seconds(8)
-            profile.loss = 0.1
-            profile.traffic.transactors = 4
-            profile.traffic.hasTransformers = false
-        case .carriedForgotten:
-            // The fault needs no failure to show. A transformer would wait for its offsets forever, and that hang would hide the lost
-            // records.
-            profile.faultPause = nil
-            profile.delayMax = .milliseconds(2)
-            profile.syncMax = .milliseconds(2)
-            profile.duration = .seconds(5)
-            profile.traffic = .none
-            profile.traffic.carrying = .always
-            profile.traffic.transactors = 4
-            profile.traffic.hasTransformers = false
         case .rightsKept, .quotasKept: profile.traffic.guests = 2
         case .publishedTooEarly:
             profile.traffic.isArchived = true

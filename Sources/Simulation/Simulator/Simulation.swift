@@ -53,7 +53,7 @@ package struct Simulation: Sendable {
             if seed > 100 ? !seed.isMultiple(of: 5) : seed % 4 == 1, mutant == nil { profile.bypassJournal(seed: seed) }
             if seed % 9 == 7, mutant == nil { Shortages.adjust(&profile) }
             // Tests rely on what the first hundred seeds do.
-            if seed > 100, seed % 10 == 3, mutant == nil, profile.traffic.carrying == .never { profile.registrars = 3 }
+            if seed > 100, seed % 10 == 3, mutant == nil { profile.registrars = 3 }
             if seed > 100, seed.isMultiple(of: 2), mutant == nil { profile.traffic.groups.hasRejoiningMembers = true }
             if seed > 100, mutant == nil { profile.addCores(seed: seed) }
             if let nodes { profile.resize(to: nodes) }
@@ -64,7 +64,7 @@ package struct Simulation: Sendable {
             if seed > 40, seed % 19 == 6, mutant == nil { ProcessKills.adjust(&profile) }
             if seed > 100, seed % 10 == 9, mutant == nil { profile.traffic.shortenTimeouts(seed: seed) }
             if seed > 100, seed.isMultiple(of: 3), mutant == nil { NetworkDrill.adjust(&profile) }
-            if seed > 2000, seed % 29 < 4, mutant == nil, profile.traffic.carrying == .never { profile.hasOffsetsTopic = true }
+            if seed > 2000, seed % 29 < 4, mutant == nil { profile.hasOffsetsTopic = true }
             if seed > 2000, seed % 23 == 1, mutant == nil { StreamsGroupWorkload.adjust(&profile) }
             if seed >= Self.firstCombinedSeed, seed.isMultiple(of: 4), mutant == nil { Self.combineFeatures(&profile) }
             if seed > 100, seed % 7 < 3, mutant == nil {
@@ -224,7 +224,7 @@ extension SimulatedWorld {
             try run(until: queue.now + 200_000_000)
             level = committed(.metadata).featureLevels
         }
-        if level.now > FeatureLevel.first { saw(.featureLevelRaised) }
+        if level.now > FeatureLevel.known.lowerBound, upgrades { saw(.featureLevelRaised) }
     }
 
     /// Waits until every replica has caught up.

@@ -29,9 +29,6 @@ package enum OffsetsTopic {
             return MetadataDecision(existing.map { [.deleteTopic(id: $0.id)] } ?? [], nil)
         }
         guard existing == nil else { return MetadataDecision([], nil) }
-        guard image.featureLevel >= FeatureLevel.offsetsTopic else {
-            return MetadataDecision([], "it needs feature level \(FeatureLevel.offsetsTopic), and so release 0.6.0 or later on every node")
-        }
         var configs = [TopicConfigs.segmentBytes.name: "\(16 << 20)"]
         for config in fixedConfigs { configs[config.name] = config.value }
         let factor = min(3, image.nodesForReplicas.count)

@@ -22,11 +22,11 @@ public protocol CoordinatorImage: Sendable {
     init(from reader: inout EntryReader) throws(EntryCodingError)
 
     /// The record that an unclean election logs before the shard serves again; nil if there is none.
-    static func recordOfUncleanElection(at time: WallTime, featureLevel: FeatureLevel) -> Record?
+    static func recordOfUncleanElection(at time: WallTime) -> Record?
 }
 
 extension CoordinatorImage {
-    public static func recordOfUncleanElection(at time: WallTime, featureLevel: FeatureLevel) -> Record? { nil }
+    public static func recordOfUncleanElection(at time: WallTime) -> Record? { nil }
 }
 
 /// One replicated state change. Its encoding starts with its kind (UInt8) and the version (UInt8) for the writer's feature level. Replaying

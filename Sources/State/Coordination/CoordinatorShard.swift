@@ -56,7 +56,7 @@ public struct Decision<Record, Effect> {
     @usableFromInline var needsCurrentState = false
 
     @inlinable
-    public init(now: Instant, wallTime: WallTime, featureLevel: FeatureLevel = .first) {
+    public init(now: Instant, wallTime: WallTime, featureLevel: FeatureLevel = FeatureLevel.known.lowerBound) {
         self.now = now
         self.wallTime = wallTime
         expiryTime = wallTime
@@ -433,7 +433,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
     @inlinable
     public func noticeOfUncleanElection() -> ByteBuffer? {
         let level = replica.featureLevel
-        let record = Logic.Image.recordOfUncleanElection(at: environment.clock.wallTime, featureLevel: level)
+        let record = Logic.Image.recordOfUncleanElection(at: environment.clock.wallTime)
         return record.map { CoordinatorEntry.payload(of: $0, featureLevel: level) }
     }
 
@@ -441,7 +441,7 @@ public final class CoordinatorShard<Logic: CoordinatorLogic>: StateMachine {
 
     @inlinable
     public func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
-        checkpoints.begin(mark, at: replica.featureLevel, on: environment.disk, encodeImage: captureImage())
+        checkpoints.begin(mark, on: environment.disk, encodeImage: captureImage())
     }
 
     @inlinable

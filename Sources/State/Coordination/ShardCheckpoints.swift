@@ -5,7 +5,7 @@ public import Replication
 
 /// Decides what each checkpoint of a coordinator shard writes. Confined to the shard's core.
 ///
-/// From `FeatureLevel.checkpointPages`, a shard with a large image appends the entries since its last checkpoint to a `ChangeFile`. It
+/// A shard with a large image appends the entries since its last checkpoint to a `ChangeFile`. It
 /// writes the image again when those entries are as large as the image, so the bytes written for each entry do not depend on the image.
 ///
 /// Each frame names the position that it continues. A reader stops at the first that is torn, damaged or left from an older image. If the
@@ -54,11 +54,11 @@ public final class ShardCheckpoints {
     }
 
     public func begin(
-        _ mark: SnapshotMark, at level: FeatureLevel, on disk: any Disk, encodeImage: @escaping @Sendable () -> ByteBuffer
+        _ mark: SnapshotMark, on disk: any Disk, encodeImage: @escaping @Sendable () -> ByteBuffer
     ) -> Checkpoint {
         let former = saved.take()
         let entries = unsaved
-        unsaved = level >= .checkpointPages ? ByteBuffer() : nil
+        unsaved = ByteBuffer()
         return Checkpoint(work: { [directory, magic] in
             do throws(DiskError) {
                 if var saved = former, let entries, try disk.exists(ImageCheckpoint.path(directory)),

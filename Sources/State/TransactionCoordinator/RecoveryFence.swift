@@ -24,8 +24,6 @@ package final class RecoveryFence {
     func fenceIfRestored(_ decision: inout TransactionDecision) {
         guard isDue else { return }
         transactions.retryAt = transactions.retryAt ?? decision.now + Transactions.retryPause
-        // A starting node learns the feature level only when it has replayed the metadata.
-        guard decision.featureLevel >= FeatureLevel.fencingAfterRecovery else { return }
         isDue = false
         transactions.log(.allFenced, of: "", in: &decision)
         for (name, aborted) in transactions.image.active where aborted.endedAs != nil && transactions.open[name] == nil {

@@ -38,13 +38,13 @@ final class AgedNode {
     private static let offsetsPerGroup = 20
     private static let firstTimestamp: Int64 = 1_700_000_000_000
 
-    init(_ kind: Leftover, count: Int, features: ClosedRange<FeatureLevel> = FeatureLevel.known) throws {
+    init(_ kind: Leftover, count: Int) throws {
         var limits = Limits()
         limits.groups.shards = 1
         // The cache of recent records has a limit of its own, which these tiny batches would not reach.
         if kind == .segments { limits.recordLog.tailBytesMax = 16 << 10 }
         self.kind = kind
-        fixture = try NodeFixture(partitions: kind == .offsets ? Int32(Self.offsetsPerGroup) : 1, limits: limits, features: features)
+        fixture = try NodeFixture(partitions: kind == .offsets ? Int32(Self.offsetsPerGroup) : 1, limits: limits)
         switch kind {
         case .exportedGroups: try set(BrokerConfigs.offsetsTopicEnable.name, to: "true", ofType: 4, named: "")
         case .segments: try set("segment.ms", to: "1", ofType: 2, named: NodeFixture.topic)

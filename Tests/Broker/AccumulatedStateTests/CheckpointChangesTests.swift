@@ -177,14 +177,6 @@ struct CheckpointChangesTests {
         #expect(try files(of: node).count <= 1)
         try expectSameAfterRestart(node)
     }
-
-    @Test(arguments: [Leftover.groups, .producers]) func anOlderFeatureLevelKeepsItsFormats(kind: Leftover) throws {
-        let node = try AgedNode(kind, count: 800, features: FeatureLevel.first...FeatureLevel.checkpointPages.previous)
-        node.checkpoint()
-        try node.add(100)
-        node.checkpoint()
-        #expect(try files(of: node).isEmpty)
-    }
 }
 
 private final class DiskCopies: Sendable {

@@ -49,11 +49,6 @@ struct HealthVerdictTests {
         #expect(summary(excluded) == ["listener_missing warning 2", "serves_no_client degraded 3"])
     }
 
-    @Test func aListenerThatWaitsForAnUpgradeKeepsNoScriptWaiting() {
-        let waiting = verdict { $0.nodes[1].report?.problems = [.init(.listenerWaiting, "it waits", remedy: "upgrade")] }
-        #expect(summary(waiting) == ["listener_waiting warning 2"])
-    }
-
     @Test func aDrainedNodeIsNotHealthyButBlocksNoScript() {
         let drained = verdict { $0.nodes[1].state = .drained }
         #expect(summary(drained) == ["node_drained warning 2"])

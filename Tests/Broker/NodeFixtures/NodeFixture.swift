@@ -20,21 +20,17 @@ package final class NodeFixture {
     package private(set) var cores: [NodeCore] = []
     private let limits: Limits
     private let partitions: Int32
-    private let features: ClosedRange<FeatureLevel>
     /// Changes the configuration at each restart.
     package var reconfigure: (inout NodeConfiguration) -> Void = { _ in }
     package var featuresAfterRestart = allFeatures
 
-    /// - Parameter features: the feature levels that the node knows.
     package init(
-        partitions: Int32 = 3, limits: Limits = Limits(), features: ClosedRange<FeatureLevel> = FeatureLevel.known,
-        disk: SimulatedDisk = SimulatedDisk(seed: 3), seed: UInt64 = 0
+        partitions: Int32 = 3, limits: Limits = Limits(), disk: SimulatedDisk = SimulatedDisk(seed: 3), seed: UInt64 = 0
     ) throws {
         self.limits = limits
-        self.features = features
         self.partitions = partitions
         environment = NodeFixtureEnvironment(disk: disk, now: .origin, seed: seed)
-        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
+        node = try Node(Self.configuration(limits), features: allFeatures, environment: environment)
         try begin()
         let made = CreateTopicsRequest.with {
             $0.timeoutMs = 1000
@@ -51,15 +47,14 @@ package final class NodeFixture {
 
     /// One that goes on with what is on a disk.
     package init(on disk: SimulatedDisk) throws {
-        (limits, partitions, features) = (Limits(), 0, FeatureLevel.known)
+        (limits, partitions) = (Limits(), 0)
         environment = NodeFixtureEnvironment(disk: disk, now: .origin)
-        node = try Node(Self.configuration(limits, features), features: allFeatures, environment: environment)
+        node = try Node(Self.configuration(limits), features: allFeatures, environment: environment)
         try begin()
     }
 
-    private static func configuration(_ limits: Limits, _ features: ClosedRange<FeatureLevel>) -> NodeConfiguration {
+    private static func configuration(_ limits: Limits) -> NodeConfiguration {
         var configuration = NodeConfiguration()
-        configuration.features = features
         configuration.limits = limits
         configuration.endpoints = [Endpoint(listener: "PLAINTEXT", host: "node.example", port: 9092)]
         return configuration
@@ -77,7 +72,7 @@ package final class NodeFixture {
     package func restart(over befall: (SimulatedDisk) throws -> SimulatedDisk = { $0 }, opened: () throws -> Void = {}) throws {
         environment = NodeFixtureEnvironment(
             disk: try befall(environment.simulatedDisk.crash()), now: environment.clock.now, seed: environment.seed)
-        var configuration = Self.configuration(limits, features)
+        var configuration = Self.configuration(limits)
         reconfigure(&configuration)
         node = try Node(configuration, features: featuresAfterRestart, environment: environment)
         try begin(opened)

@@ -79,9 +79,6 @@ import Testing
                 PeerFeatures(known: FeatureLevel(1)...FeatureLevel(2)),
                 PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2))) == nil)
         #expect(
-            objection(PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)), PeerFeatures(known: FeatureLevel(3)...FeatureLevel(4)))
-                == nil, "neither knows of a cluster")
-        #expect(
             objection(
                 PeerFeatures(known: FeatureLevel(1)...FeatureLevel(1)),
                 PeerFeatures(level: FeatureLevel(2), known: FeatureLevel(1)...FeatureLevel(2)))
@@ -94,9 +91,25 @@ import Testing
         #expect(
             objection(
                 PeerFeatures(known: FeatureLevel(3)...FeatureLevel(4)),
-                PeerFeatures(level: FeatureLevel(1), known: FeatureLevel(1)...FeatureLevel(2)))
-                == "the cluster has feature level 1, but node 2 supports levels 3 to 4: upgrade the cluster to the previous release first [feature_level_unsupported]"
-        )
+                PeerFeatures(level: FeatureLevel(1), known: FeatureLevel(1)...FeatureLevel(2))
+            )?.hasPrefix("the cluster has feature level 1, but node 2 supports levels 3 to 4: stop all nodes and start them") == true)
+    }
+
+    /// Each row has a node of this release and a peer, with their stored levels. Level 0 is that of a node which is still starting.
+    @Test(arguments: [
+        (own: 9, peer: 9, range: 19...20, connects: true), (own: 9, peer: 19, range: 19...20, connects: true),
+        (own: 1, peer: 19, range: 1...19, connects: true), (own: 19, peer: 1, range: 1...19, connects: true),
+        (own: 0, peer: 19, range: 1...19, connects: true), (own: 18, peer: 18, range: 1...19, connects: false),
+        (own: 18, peer: 18, range: 1...18, connects: false), (own: 0, peer: 0, range: 1...18, connects: false),
+        (own: 19, peer: 18, range: 1...18, connects: false), (own: 20, peer: 19, range: 1...19, connects: false),
+    ] as [(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool)])
+    func onlyTheLastReleaseConnectsToThisOne(own: Int16, peer: Int16, range: ClosedRange<Int16>, connects: Bool) {
+        let ours = PeerFeatures(level: FeatureLevel(own), known: FeatureLevel(19)...FeatureLevel(20))
+        let theirs = PeerFeatures(level: FeatureLevel(peer), known: FeatureLevel(range.lowerBound)...FeatureLevel(range.upperBound))
+        var (sent, received) = (Self.greeting(1), Self.greeting(2))
+        (sent.levels, received.levels) = (ours.announced, theirs.announced)
+        #expect((received.objection(of: Self.introduction(1), features: ours) == nil) == connects)
+        #expect((sent.objection(of: Self.introduction(2), features: theirs) == nil) == connects)
     }
 
     @Test func anIncompatiblePeerGetsTheReason() throws {

@@ -8,13 +8,12 @@ import Testing
 @Suite struct ManyGroupsTests {
     private let groups = (0..<40 as Range<UInt64>).map { RaftGroupID(RaftGroupID.firstPartition.rawValue + $0) }
 
-    private func cluster(_ count: Int32, _ limits: Limits, level: FeatureLevel = .stretchedTicks) throws -> [TestNode] {
+    private func cluster(_ count: Int32, _ limits: Limits) throws -> [TestNode] {
         let first = Configuration(voters: (1...count).map { VoterID(node: NodeID($0), directory: UInt64($0)) })
         let nodes = try (1...count).map { try TestNode($0, first: first, limits: limits, seed: UInt64($0)) }
         for node in nodes {
             for other in nodes where other !== node { _ = node.core?.nodes.heard(other.id.node, at: .origin) }
             node.core?.presenceChanged()
-            node.core?.featureLevel = level
             for group in groups { _ = try node.add(group) }
         }
         for group in groups { nodes[0].core?.replica(group)?.campaign() }
@@ -63,18 +62,6 @@ import Testing
         run(nodes, turns: 300)
         #expect(core.activeLeaderships.isEmpty && groups.allSatisfy(core.isLed))
         #expect(run(nodes, turns: 100) == 0)
-    }
-
-    @Test func ticksAreNotStretchedWhileAnOlderReleaseMayFollow() throws {
-        var limits = Limits()
-        limits.raft.ticksMax = 1
-        let nodes = try cluster(3, limits, level: FeatureLevel(9))
-        _ = nodes[0].core?.nodes.lose(nodes[2].id.node, at: .origin)
-        nodes[0].core?.peerCame(nodes[1].id.node)
-        let living = Array(nodes[..<2])
-        run(living, turns: 20)
-        // Within the shortest election timeout, both members of every group get a heartbeat.
-        #expect(run(living, turns: 50) >= 2 * groups.count)
     }
 
     @Test func leadershipsAreRepeatedOnlyToANodeWithoutReplicas() throws {

@@ -206,13 +206,6 @@ import Testing
         #expect(abs(ids[0] - ids[1]) > 1 << 40 && ids.allSatisfy { (1 << 44..<1 << 53).contains($0) })
     }
 
-    @Test func producerIDsFollowOnlyTheClockWhileARollbackIsPossible() throws {
-        let node = try NodeFixture(features: .first...FeatureLevel.mirrors.previous)
-        let request = InitProducerIdRequest.with { $0.transactionalId = nil }
-        let id = try node.ask(request, version: 1, on: node.connect(), as: InitProducerIdResponse.self).producerId
-        #expect(abs(id - node.environment.clock.wallTime.milliseconds) < 10_000)
-    }
-
     @Test func aDryRunFailsWhileTheSourceDeniesRecordsOrOffsets() throws {
         let pair = try withAuthorizer()
         try pair.produce(1, on: pair.source)

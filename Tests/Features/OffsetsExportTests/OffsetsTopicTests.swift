@@ -20,10 +20,10 @@ struct OffsetsTopicTests {
 
     init() throws { fixture = try Self.makeFixture() }
 
-    private static func makeFixture(features: ClosedRange<FeatureLevel> = FeatureLevel.known) throws -> NodeFixture {
+    private static func makeFixture() throws -> NodeFixture {
         var limits = Limits()
         limits.groups.shards = 2
-        return try NodeFixture(limits: limits, features: features)
+        return try NodeFixture(limits: limits)
     }
 
     private var topic: TopicRecord? { fixture.node.gateway.metadata.current.topics[OffsetsTopic.name] }
@@ -177,16 +177,5 @@ struct OffsetsTopicTests {
         #expect(topic != nil)
         try enable(false)
         #expect(fixture.node.gateway.metadata.current.topicNamesInOrder == [similar, NodeFixture.topic])
-    }
-
-    @Test func theHealthVerdictSaysThatAnOlderFeatureLevelPreventsTheTopic() throws {
-        let old = try Self.makeFixture(features: FeatureLevel.first...FeatureLevel.offsetsTopic.previous)
-        try enable(on: old)
-        pass(seconds: 30, on: old)
-        #expect(old.node.gateway.metadata.current.topics[OffsetsTopic.name] == nil)
-        let problem = try #require(old.node.problems.all.first { $0.kind.rawValue == "offsets_topic_stalled" })
-        #expect(problem.text.contains("needs feature level"))
-        try enable(false, on: old)
-        #expect(old.node.problems.all.isEmpty)
     }
 }

@@ -167,18 +167,6 @@ struct ClusterReportTests {
         #expect(ClusterReport(survey).problems.map(\.kind) == [.advertisedWrongly, .advertisedWrongly])
     }
 
-    @Test func releasesThatDoNotStateTheirVersionAreRecognised() {
-        var survey = view([])
-        survey.responses = [1: response(of: 1), 2: response(of: 2) { $0.metadataAge = .zero }]
-        survey.legacyStates = [2: "drained"]
-        #expect(survey.legacyNodes == [1, 2])
-        #expect(ClusterReport(survey).nodes.map(\.release) == ["0.1.0", "0.2.0"])
-        #expect(ClusterReport(survey).problems.map(\.kind) == [.nodeDrained])
-        survey.responses[1] = response(of: 1) { ($0.release, $0.nodeStates) = ("1.2.3", [1: "active", 2: "leaving"]) }
-        #expect(survey.legacyNodes == [])
-        #expect(ClusterReport(survey).nodes.map { "\($0.release ?? "") \($0.state)" } == ["1.2.3 active", "0.2.0 leaving"])
-    }
-
     @Test func aClusterWithoutAControllerIsUnhealthy() {
         #expect(!ClusterReport(view([], controller: -1)).isWell)
     }

@@ -120,6 +120,36 @@ struct UpgradeCommandTests {
         #expect(UpgradeOutcome(restarted: [1], last).isSuccess)
     }
 
+    /// Each row has the releases of nodes 1 to 3 before and after the run, and the nodes that it has restarted.
+    @Test(arguments: [
+        (before: "8 8 8", after: "9 9 9", restarted: [1, 2, 3], behind: ""), (before: "9 9 9", after: "9 9 9", restarted: [1, 2, 3], behind: ""),
+        (before: "9 9 9", after: "8 8 8", restarted: [1, 2, 3], behind: ""), (before: "8 8 8", after: "9 8 8", restarted: [1], behind: ""),
+        (before: "9 9 9", after: "8 9 9", restarted: [1], behind: ""), (before: "8 8 8", after: "9 9 8", restarted: [1, 2, 3], behind: "3"),
+        (before: "9 9 8", after: "9 9 8", restarted: [3], behind: "3"), (before: "9 9 9", after: "8 9 8", restarted: [1, 2, 3], behind: "2"),
+        (before: "10 9 10", after: "10 9 10", restarted: [1, 2, 3], behind: "2"),
+    ] as [(before: String, after: String, restarted: [Int32], behind: String)])
+    func anUpgradeFailsIfARestartedNodeIsLeftBehind(before: String, after: String, restarted: [Int32], behind: String) {
+        func releases(_ text: String) -> [Int32: String] {
+            Dictionary(uniqueKeysWithValues: zip(1..., text.split(separator: " ").map { "0.\($0).0" }))
+        }
+        var last = observation { _ in }
+        last.releases = releases(after)
+        let outcome = UpgradeOutcome(restarted: restarted, last, before: releases(before))
+        #expect(outcome.isSuccess == behind.isEmpty)
+        #expect(outcome.lines.last?.hasSuffix("repeat the command with --node \(behind)") == !behind.isEmpty)
+    }
+
+    @Test func theStatusSaysWhenTheFeatureLevelRises() {
+        func outlook(_ supported: String, risesAt: String? = nil) -> String? {
+            var facts = ["cluster.feature.level": "19", "cluster.feature.levels": supported]
+            facts["cluster.feature.level.rises.ms"] = risesAt
+            return FeatureLevels(facts: facts)?.outlook
+        }
+        #expect(outlook("1@1-19,2@19-19") == nil)
+        #expect(outlook("1@1-19,2@19-20") == "20 when these nodes are upgraded: 1")
+        #expect(outlook("1@19-20,2@19-20", risesAt: "86400000")?.hasPrefix("it rises to 20 at 1970-01-02T00:00:00Z, or with") == true)
+    }
+
     @Test func aRestartedNodeThatServesNoClientStopsItAtOnce() {
         var answer = UpgradeObservation.Answer(view: ClusterView(MetadataResponse()), account: NodeAccount(), state: .active)
         answer.account.securityProblems[2] = [NodeAccount.Problem(kind: "serves_no_client", text: "the text", remedy: "the remedy")]

@@ -16,7 +16,7 @@ import Testing
     @Test func eachMutantWithoutASwitchHasAPatch() throws {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../../mutant-patches.txt")
         let patched = try String(contentsOf: file, encoding: .utf8).components(separatedBy: "\n").filter { $0.hasPrefix("mutant ") }
-        let expected = Mutant.allCases.filter(RetiredMutants.needsPatch).map { "mutant \($0)" }
+        let expected = Mutant.allCases.filter(\.needsPatch).map { "mutant \($0)" }
         #expect(patched.sorted() == expected.sorted())
     }
 }

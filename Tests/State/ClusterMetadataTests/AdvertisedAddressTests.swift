@@ -39,11 +39,4 @@ struct AdvertisedAddressTests {
         let refusal = set(value)
         #expect(refusal?.contains("(A, B)") == true && image.nodes[record.id] == record && image.brokerConfigs.isEmpty)
     }
-
-    @Test mutating func aNodeOfAnOlderReleasePreventsTheChange() {
-        let older = FeatureLevel.first...FeatureLevel.dynamicAddresses.previous
-        image.replay(.registerNode(NodeRecord(id: NodeID(2), directory: 1, rack: nil, endpoints: [], features: older)))
-        let refusal = set("A://h:1")
-        #expect(refusal?.contains("all nodes support feature level") == true)
-    }
 }

@@ -12,7 +12,7 @@ import Testing
 
     /// The owner after alice has changed one of the settings that the administrator made.
     private func ownerAfter(
-        setting name: String, to value: String?, copies: Bool = false, replacesAll: Bool = false, at level: FeatureLevel = .deadLetterOwners
+        setting name: String, to value: String?, copies: Bool = false, replacesAll: Bool = false
     ) -> String? {
         let old = [topic: "dlq.jobs", copy: "\(copies)", owner: admin]
         let operation = ConfigOperation(name: name, verb: value == nil ? .delete : .set, value: value)
@@ -20,7 +20,7 @@ import Testing
         alteration.client = ConfigOwner(alice)
         var new = replacesAll ? [:] : old
         new[name] = value
-        ConfigOwner.assign(in: &new, after: alteration, from: old, at: level)
+        ConfigOwner.assign(in: &new, after: alteration, from: old)
         return new[owner]
     }
 
@@ -38,9 +38,8 @@ import Testing
 
     @Test func aRestoreCanNameTheOwner() { #expect(ownerAfter(setting: owner, to: "User:bob") == "User:bob") }
 
-    @Test func noOwnerIsStoredWithoutDeadLettersOrBelowItsFeatureLevel() {
+    @Test func noOwnerIsStoredWithoutDeadLetters() {
         #expect(ownerAfter(setting: topic, to: nil) == nil)
-        #expect(ownerAfter(setting: topic, to: "dlq.own", at: FeatureLevel.deadLetterOwners.previous) == nil)
     }
 
     @Test(arguments: ["User:alice", "User:CN=Alice at Home, O=Example"]) func aPrincipalSurvivesItsText(principal: String) {

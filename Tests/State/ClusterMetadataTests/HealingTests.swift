@@ -16,7 +16,7 @@ struct HealingTests {
             image.replay(.registerNode(NodeRecord(id: id, directory: 1, rack: "\(rack)", endpoints: [], features: FeatureLevel.known)))
             conditions.disks[id] = DiskSpace(volumeBytes: 1 << 40, storedBytes: 0, roomBytes: 1 << 40)
             guard index == 2 else { continue }
-            apply(image.featureLevelRaise(isFirstStart: true))
+            apply(image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: true))
             image.replay(.placeShards(ShardPlacement(count: 4, replicas: [1, 2, 3].map { NodeID($0) })))
             create(TopicCreation(name: "t", id: KafkaUUID(high: 1, low: 1), partitions: partitions, replicationFactor: 3))
         }
@@ -56,7 +56,7 @@ struct HealingTests {
             image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [], features: FeatureLevel.known)))
             let partition = PartitionRecord(group: .firstPartition, replicas: [NodeID(1)])
             image.replay(.createTopic(TopicRecord(name: "t", id: KafkaUUID(high: 1, low: 1), partitions: [partition], configs: [:])))
-            for command in image.featureLevelRaise(isFirstStart: isFirstStart) { image.replay(command) }
+            for command in image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: isFirstStart) { image.replay(command) }
             return BalanceMode(BrokerSettings(staticConfigs: settings), in: image)
         }
         #expect(mode(from: .first, isFirstStart: true) == .heal)
@@ -314,7 +314,7 @@ struct HealingTests {
 
     @Test mutating func aFailingListenerCountsIfItWorksOnTheNodeThatBootstrappedAlone() {
         form("a")
-        apply(image.featureLevelRaise(isFirstStart: true))
+        apply(image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: true))
         image.replay(.placeShards(ShardPlacement(count: 4, replicas: [NodeID(1)])))
         apply(rules().upkeep())
         for id: Int32 in 2...3 { register(id, rack: "a") }
@@ -432,7 +432,7 @@ struct HealingTests {
     @Test mutating func aSingleNodeAwaitsNoAddressCheck() {
         conditions.isCheckingAddress = true
         form("a")
-        apply(image.featureLevelRaise(isFirstStart: true))
+        apply(image.featureLevelRaise(toAtLeast: FeatureLevel.known.lowerBound, at: nil, isFirstStart: true))
         #expect(rules(.balance).scope == .balance)
     }
 

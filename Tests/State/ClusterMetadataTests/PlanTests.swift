@@ -148,27 +148,4 @@ struct PlanTests {
         #expect(decide([]).value[0]?.kind == .invalidAssignment)
         #expect(decide([NodeID(9)]).value[0]?.kind == .invalidAssignment)
     }
-
-    @Test("the feature level rises when every node knows the next, and never goes back")
-    func featureLevel() throws {
-        var image = Self.cluster(1...3, coordinators: [1, 2, 3])
-        let all = Set((1...3).map { NodeID($0) })
-        func upgrade(_ id: Int32, _ features: ClosedRange<FeatureLevel>) {
-            image.replay(.registerNode(NodeRecord(id: NodeID(id), directory: UInt64(id), rack: nil, endpoints: [], features: features)))
-            Self.settle(&image, living: all)
-        }
-        upgrade(1, .first...FeatureLevel(2))
-        upgrade(2, .first...FeatureLevel(3))
-        #expect(image.featureLevel == FeatureLevel(1) && image.objection(to: NodeID(4), knowing: FeatureLevel(1)...FeatureLevel(1)) == nil)
-        upgrade(3, .first...FeatureLevel(2))
-        #expect(image.featureLevel == FeatureLevel(2))
-        #expect(
-            image.objection(to: NodeID(4), knowing: FeatureLevel(1)...FeatureLevel(1))
-                == "the cluster has feature level 2, but node 4 supports level 1: upgrade it [feature_level_unsupported]")
-        #expect(image.objection(to: NodeID(4), knowing: FeatureLevel(2)...FeatureLevel(5)) == nil)
-        let copy = try MetadataImage(decoding: image.encoded)
-        #expect(copy.featureLevel == FeatureLevel(2) && copy.nodes == image.nodes)
-        image.replay(.raiseFeatureLevel(FeatureLevel(1)))
-        #expect(image.featureLevel == FeatureLevel(2))
-    }
 }

@@ -42,14 +42,6 @@ struct SecurityTests {
 
     private func listening(_ listeners: NodeSecurity.Listener...) -> NodeSecurity { NodeSecurity(listeners: listeners, exemptions: nil) }
 
-    @Test func nothingIsRegisteredBelowTheFeatureLevel() {
-        var image = MetadataImage()
-        image.replay(.registerNode(NodeRecord(id: NodeID(1), directory: 1, rack: nil, endpoints: [])))
-        image.replay(.raiseFeatureLevel(FeatureLevel(9)))
-        #expect(image.registration(of: closed, on: NodeID(1)) == nil)
-        #expect(image.encoded.getInteger(at: 0, as: Int16.self) == 8, "the checkpoint format of release 0.2.0")
-    }
-
     @Test func aNewOrUpgradedClusterFollowsItsMajority() throws {
         #expect(try Cluster([open, closed, closed]).excluded == [1])
         for settings in [[closed, open, open], [closed, open]] {

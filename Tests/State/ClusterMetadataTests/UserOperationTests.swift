@@ -8,9 +8,9 @@ import Testing
 
 /// Rules, quotas and tokens: what can be made of them.
 struct UserOperationTests {
-    private static func image(at level: FeatureLevel = FeatureLevel.known.upperBound) -> MetadataImage {
+    private static func image() -> MetadataImage {
         var image = MetadataImage()
-        image.replay(.raiseFeatureLevel(level))
+        image.replay(.raiseFeatureLevel(FeatureLevel.known.upperBound))
         return image
     }
 
@@ -156,14 +156,5 @@ struct UserOperationTests {
         token.requester = Name("User:bob")
         #expect(image.createToken(token).value == nil)
         #expect(image.createToken(Self.token("later", issued: 101)).value == nil, "expired tokens do not count")
-    }
-
-    /// Nodes of an earlier release could not read them.
-    @Test func nothingIsStoredBeforeEveryNodeKnowsIt() {
-        let image = Self.image(at: FeatureLevel.rules.previous)
-        #expect(image.createRules([Self.rule()]).value.map { $0?.kind } == [.tooEarly])
-        #expect(image.createToken(Self.token("a")).value?.kind == .tooEarly)
-        let quotas = image.alterQuotas([QuotaChange(QuotaEntity(user: .default), ["producer_byte_rate": 5])], validateOnly: false)
-        #expect(quotas.value.map { $0?.kind } == [.tooEarly] && quotas.commands.isEmpty)
     }
 }

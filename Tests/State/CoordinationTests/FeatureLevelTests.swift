@@ -20,6 +20,7 @@ struct FeatureLevelTests {
 
     @Test func newFormatsAreNeitherLoggedNorSentBelowTheirFeatureLevel() throws {
         let cluster = try ShardCluster(3)
+        for node in cluster.nodes { node.core.featureLevel = .first }
         let leader = try #require(cluster.elect())
         add(1, at: leader)
         cluster.advance(by: .seconds(1))
@@ -37,6 +38,7 @@ struct FeatureLevelTests {
     /// The metadata and the groups come by different ways, and one may be late.
     @Test func aNodeThatHasNotHeardOfTheLevelKeepsWhatItWasGiven() throws {
         let cluster = try ShardCluster(3)
+        for node in cluster.nodes { node.core.featureLevel = .first }
         let leader = try #require(cluster.elect())
         leader.core.featureLevel = FeatureLevel(2)
         add(1, at: leader)
@@ -47,6 +49,7 @@ struct FeatureLevelTests {
         cluster.nodes[late].core.checkpoint([ShardCluster.group])
         cluster.settle()
         try cluster.restart(late)
+        cluster.nodes[late].core.featureLevel = .first
         #expect(cluster.nodes[late].shard.image.times == leader.shard.image.times)
         #expect(snapshotVersion(of: cluster.nodes[late]) == 2)
     }

@@ -44,7 +44,7 @@ struct AccumulatedGroupTests {
             longestTurn = max(longestTurn, steps - before)
         }
 
-        var level = FeatureLevel.first
+        var level = FeatureLevel.known.lowerBound
 
         func advance(_ duration: Duration) {
             let end = now + duration

@@ -227,12 +227,6 @@ struct ShareGroupTests {
         #expect(try small.heartbeat("a").errorCode == .coordinatorLoadInProgress && small.host.log.isEmpty)
     }
 
-    @Test func nothingIsLoggedBelowTheFeatureLevel() throws {
-        host.featureLevel = FeatureLevel.shareGroups.previous
-        #expect(try heartbeat("a").errorCode == .coordinatorLoadInProgress)
-        #expect(try reset(to: 0).value?.code == .coordinatorLoadInProgress && host.log.isEmpty)
-    }
-
     @Test func anEmptyGroupNeverExpires() throws {
         try start("a")
         host.advance(.seconds(8 * 86_400))

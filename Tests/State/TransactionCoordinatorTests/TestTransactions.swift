@@ -30,7 +30,7 @@ final class TestTransactions {
     var wallOrigin: Int64 = 1_700_000_000_000
 
     /// - Parameter level: the cluster's.
-    init(level: FeatureLevel = FeatureLevel.carriedParticipants.lowerBound, bytesMax: Int = .max) {
+    init(level: FeatureLevel = FeatureLevel.known.lowerBound, bytesMax: Int = .max) {
         logic = Transactions(
             settings: TransactionSettings(), producerIDs: producerIDs, memory: ShardMemory(bytesMax: bytesMax))
         self.level = level

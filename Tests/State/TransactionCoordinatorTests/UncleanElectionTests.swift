@@ -9,7 +9,7 @@ import Testing
     private let host = TestTransactions(level: .fencingAfterRecovery)
 
     private func recover() throws {
-        let record = try #require(TransactionsImage.recordOfUncleanElection(at: WallTime(milliseconds: 5), featureLevel: host.level))
+        let record = try #require(TransactionsImage.recordOfUncleanElection(at: WallTime(milliseconds: 5)))
         host.commitWithoutLeader(record)
         host.changeLeader()
         host.advance(.zero)
@@ -90,10 +90,5 @@ import Testing
         #expect(try pending(last) == [5000])
         host.write()
         #expect(try pending(last).isEmpty)
-    }
-
-    @Test func nothingIsLoggedThatAnOlderReleaseCannotRead() {
-        let level = FeatureLevel.fencingAfterRecovery.previous
-        #expect(TransactionsImage.recordOfUncleanElection(at: WallTime(milliseconds: 5), featureLevel: level) == nil)
     }
 }

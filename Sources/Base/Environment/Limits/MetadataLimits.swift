@@ -37,23 +37,23 @@ public struct MetadataLimits: Sendable {
     /// Partitions in a Metadata response that a core describes itself. A worker thread describes and encodes a larger one.
     public var inlinePartitionsMax = 2000
 
+    /// How long the feature level stays after the last node's upgrade, so that the nodes can be rolled back. It then rises.
+    public var rollbackWindow: Duration = .seconds(86_400)
+
     public init() {}
 
     /// How many partitions the cluster may have, and what to change to get more.
-    public func partitionLimit(at level: FeatureLevel) -> (count: Int, remedy: String) {
+    public var partitionLimit: (count: Int, remedy: String) {
         let raise = "raise the open file limit of \(processFilesMax) (ulimit -n, LimitNOFILE)"
         if isEphemeral, processFilesMax / 8 < partitionsMax {
             return (processFilesMax / 8, "\(raise), because an ephemeral node keeps all files open")
-        }
-        if level < FeatureLevel.filesOnDemand, processFilesMax / 2 < partitionsMax {
-            return (processFilesMax / 2, "upgrade all nodes or \(raise), because older releases keep a file open for each partition")
         }
         return (partitionsMax, "raise `limits.metadata.partitions-max`")
     }
 
     /// Names the limit that rejects `count` new partitions in a cluster that has `existing` ones.
-    public func refusal(ofPartitions count: Int, beside existing: Int, at level: FeatureLevel) -> String {
-        let limit = partitionLimit(at: level)
+    public func refusal(ofPartitions count: Int, beside existing: Int) -> String {
+        let limit = partitionLimit
         let cause =
             count > limit.count - existing
             ? "the cluster has \(existing) and may have at most \(limit.count); delete unused topics, or \(limit.remedy)"

@@ -52,9 +52,9 @@ struct PublishingTargets {
     func attributed(_ configs: [ConfigUpdate]) -> [ConfigUpdate] {
         let name = TopicConfigs.seaweedmqOwner.name
         let others = configs.filter { $0.name != name }
-        guard access.metadata.featureLevel >= FeatureLevel.publishingPositions,
-            let value = configs.first(where: { $0.name == Self.setting })?.value, NamespacedName(setting: value) != nil
-        else { return others }
+        guard let value = configs.first(where: { $0.name == Self.setting })?.value, NamespacedName(setting: value) != nil else {
+            return others
+        }
         if others.count < configs.count, access.hasOnCluster(.alter) { return configs }
         return access.asConfigOwner.map { others + [ConfigUpdate(name: name, value: $0.description)] } ?? others
     }

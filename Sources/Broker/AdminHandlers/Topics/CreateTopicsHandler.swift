@@ -102,7 +102,6 @@ struct CreateTopicsHandler: RequestHandler {
     private static func restoresRegistry(_ topic: TopicCreation, _ access: Access) -> Bool {
         let configs = Dictionary(topic.configs.map { ($0.name, $0.value ?? "") }) { $1 }
         return access.hasOnCluster(.alter) && topic.partitions == 1 && RegistryTopic.problem(with: configs) == nil
-            && access.metadata.featureLevel >= FeatureLevel.schemaRegistry
     }
 
     private func creation(of topic: CreateTopicsRequest.CreatableTopic, _ request: Request) -> TopicCreation {

@@ -19,9 +19,7 @@ enum RegistryRestore {
             .planned(PlannedTopic(restore: restore, name: source.name, state: state, isCopy: isCopy))
         }
         guard let id = target.topics[source.name] else {
-            if !target.servesSchemas {
-                self = .impossible("they need feature level \(FeatureLevel.schemaRegistry). Upgrade all nodes")
-            } else if request.isReadOnly, owner == target.clusterID {
+            if request.isReadOnly, owner == target.clusterID {
                 // New schemas would never be archived.
                 self = .impossible("the archive's owner cannot use a read-only registry. Restore \(source.name) without --read-only")
             } else {

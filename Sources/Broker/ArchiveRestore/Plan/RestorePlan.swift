@@ -57,7 +57,6 @@ struct RestorePlan {
         options.isLatest = request.isLatest
         options.isReadOnly = request.isReadOnly
         options.skipsGaps = request.accepted.contains(.gaps)
-        options.passesEnds = target.takesOriginOptions
         var topics: [PlannedTopic] = []
         var schemaLosses: [String] = []
         let ids = Set(target.topics.values)
@@ -84,7 +83,7 @@ struct RestorePlan {
         self.topics = topics
         self.schemaLosses = schemaLosses
         changesOwner =
-            !request.isReadOnly && inventory.owner?.clusterID != target.clusterID && target.knowsOwners
+            !request.isReadOnly && inventory.owner?.clusterID != target.clusterID
             && topics.contains(where: \.restore.entry.topic.isArchived)
         content = try RestoreContent(
             topics, of: inventory, options, restoresAll: request.topics.isEmpty, takesOver: changesOwner, in: store)

@@ -7,18 +7,8 @@ package struct RestoreTarget: Sendable {
     let clusterID: String
     /// The ids of its topics, by name.
     let topics: [String: String]
-    /// False while a node runs release 0.2.0 or earlier.
-    let knowsOwners: Bool
-    /// Whether the cluster's feature level allows options in `archive.origin`.
-    let takesOriginOptions: Bool
-    /// Whether the cluster's feature level lets it record a `PendingRestore`.
-    let holdsConsumers: Bool
-    /// Whether a restore may hold all topics: the feature level allows it, and the cluster has none besides the registry's.
+    /// Whether a restore may hold all topics, because the cluster has none besides the registry's.
     let mayHoldAll: Bool
-    /// Whether the cluster's feature level allows a schema registry.
-    let servesSchemas: Bool
-    /// Whether the cluster's feature level lets a share group get more than its start offsets back.
-    let takesDeliveries: Bool
     /// The id of the archive that the cluster uses; empty if it has used none.
     let archiveID: String
     /// An earlier run that has not finished.
@@ -28,32 +18,18 @@ package struct RestoreTarget: Sendable {
     let isOutdated: Bool
 
     /// - Parameter settings: the cluster-wide settings.
-    package init(
-        clusterID: String, nodes: [Int32], featureLevel: Int, settings: [String: String], topics: [String: String], knowsOwners: Bool,
-        isOutdated: Bool
-    ) {
+    package init(clusterID: String, nodes: [Int32], settings: [String: String], topics: [String: String], isOutdated: Bool) {
         self.clusterID = clusterID
         self.nodes = nodes
         self.topics = topics
-        self.knowsOwners = knowsOwners
         self.isOutdated = isOutdated
-        takesOriginOptions = featureLevel >= Int(FeatureLevel.archiveManifest.rawValue)
-        holdsConsumers = featureLevel >= Int(FeatureLevel.restoreInProgress.rawValue)
-        mayHoldAll = featureLevel >= Int(FeatureLevel.uncoveredGroups.rawValue) && topics.keys.allSatisfy { $0 == RegistryTopic.name }
-        servesSchemas = featureLevel >= Int(FeatureLevel.schemaRegistry.rawValue)
-        takesDeliveries = featureLevel >= Int(FeatureLevel.archivedDeliveries.rawValue)
+        mayHoldAll = topics.keys.allSatisfy { $0 == RegistryTopic.name }
         archiveID = BrokerConfigs.archiveID.value(in: settings)
         pending = PendingRestore(BrokerConfigs.archiveRestore.value(in: settings))
     }
 
     /// Checks that every node would read the archive that the command reads. Otherwise the topics would come back empty.
     func requireArchive(ownedBy owner: ArchiveOwner?, readOnly: Bool, in cluster: any RestoreCluster) throws {
-        guard knowsOwners else {
-            guard owner == nil else {
-                throw ArchiveProblem("this archive has a manifest, which release 0.2.0 cannot use: upgrade all nodes")
-            }
-            return
-        }
         try cluster.requireSameArchive(on: nodes)
         guard readOnly || archiveID.isEmpty || archiveID == owner?.archiveID else {
             throw ArchiveProblem("the cluster already owns another archive: restore into a new cluster, or use --read-only")

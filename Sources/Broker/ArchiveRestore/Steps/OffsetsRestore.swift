@@ -15,8 +15,6 @@ struct OffsetsRestore {
     let held: Set<String>
     /// The topics whose offsets no earlier run has restored.
     let unfinished: Set<String>
-    /// See ``RestoreTarget/takesDeliveries``.
-    let takesDeliveries: Bool
 
     struct Outcome {
         var restoredGroups = 0
@@ -128,6 +126,6 @@ struct OffsetsRestore {
     /// New records may get the offsets of missing ones, and must not count as finished.
     private func keepsDeliveries(in topic: String, _ partition: Int32) -> Bool {
         let part = topics.first { $0.name == topic }?.restore.parts.dropFirst(Int(partition)).first
-        return takesDeliveries && held.contains(topic) && part?.missing.isEmpty == true
+        return held.contains(topic) && part?.missing.isEmpty == true
     }
 }

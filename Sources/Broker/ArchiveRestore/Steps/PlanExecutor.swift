@@ -52,8 +52,7 @@ struct PlanExecutor {
     /// - Returns: the offsets of each partition.
     func awaitRecords(of topic: PlannedTopic) throws -> [Int32: Range<Int64>] {
         let extents = try context.cluster.awaitExtents(ofTopic: topic.name)
-        // Without the ends in `archive.origin`, an earlier run may have left a partition empty.
-        for part in topic.restore.parts where topic.state == .new || !context.target.takesOriginOptions {
+        for part in topic.restore.parts where topic.state == .new {
             let partition = part.history.place.partition
             // Compaction may have removed the offsets right before a cut.
             let needed =

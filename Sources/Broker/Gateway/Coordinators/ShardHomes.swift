@@ -22,7 +22,7 @@ final class ShardHomes: Sendable {
     /// Call it with each heartbeat, and before a listing.
     /// - Parameter isListed: whether all nodes advertise this one to Java.
     func observe(_ image: MetadataImage, at now: Instant, isListed: (NodeID) -> Bool) {
-        let voters: [NodeID] = image.featureLevel >= FeatureLevel.shardHomes ? image.transactionShards?.replicas ?? [] : []
+        let voters: [NodeID] = image.transactionShards?.replicas ?? []
         let homes: Homes = voters.map { isListed($0) ? $0 : nil }
         state.withLock { state in
             state.former.removeAll { $0.until <= now }

@@ -113,11 +113,7 @@ struct ShardLister {
         guard let leader = liveCluster.leader(of: call.shard)?.node else { return finish(nil) }
         guard leader != localNode.id else { return call.run(on: coordinatorClient, done: finish) }
         runtime.ask(for: PeerTiming.electionMax, { peerClient.send(call, to: leader, done: $0) }) { (outcome: Call.Response??) in
-            if case .some(.some(let entries)) = outcome { return finish(entries) }
-            let mayLackCall = cluster.metadata.featureLevel < FeatureLevel.shardHomes
-            guard case .some = outcome, mayLackCall, !liveCluster.isLost(leader) else { return finish(nil) }
-            // The leader runs a release without the call, and lists the shard in its own response.
-            done([])
+            finish((outcome ?? nil) ?? nil)
         }
     }
 }

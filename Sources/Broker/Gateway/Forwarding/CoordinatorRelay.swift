@@ -126,7 +126,7 @@ final class CoordinatorRelay {
 
     /// Nil if the request must not be forwarded.
     private func openSession(for request: Request) -> ForwardingSession? {
-        guard request.connection.isOpen, forwarder.cluster.nodeCount > 1, forwarder.cluster.expects(.forwarding) else { return nil }
+        guard request.connection.isOpen, forwarder.cluster.nodeCount > 1 else { return nil }
         let session = session ?? ForwardingSession(request.connection, forwarder: forwarder)
         if hasMembers {
             guard hasServed, forwarder.relaysMembers, !session.wasPaused else { return nil }

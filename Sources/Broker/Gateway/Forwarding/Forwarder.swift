@@ -67,13 +67,6 @@ final class Forwarder {
 
     private func forward(_ request: Request, in session: ForwardingSession) -> Bool {
         session.releaseHeldHeartbeat()
-        guard request.apiKey == .apiVersions || cluster.expects(.forwarding) else {
-            request.connection.close(
-                .server(
-                    "the single-address listener \(request.context.listener) serves no client until all nodes run a release with feature "
-                        + "level \(FeatureLevel.forwarding): see martlet cluster status"))
-            return true
-        }
         return forwardByRule(request, in: session)
     }
 

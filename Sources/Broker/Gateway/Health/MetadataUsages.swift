@@ -12,7 +12,7 @@ extension MetadataImage {
             StoredLimit(name, counts: unit ?? what, effect: "rejects new \(what)", remedy: remedy)
         }
         let cluster = "the cluster"
-        let partitions = limits.partitionLimit(at: featureLevel)
+        let partitions = limits.partitionLimit
         // Expired tokens make room for new ones.
         let valid = tokens.unordered.filter { $0.expires >= now }
         let ofOneUser = Dictionary(valid.lazy.map { ($0.requester, 1) }, uniquingKeysWith: +).values.max() ?? 0

@@ -22,13 +22,6 @@ struct SettingProblems: ProblemSource {
                         + "writes fail unless a majority of their replicas has space",
                     remedy: "enlarge the disk, delete topics or shorten their retention; the node resumes by itself"))
         }
-        if localNode.hasSingleAddressListeners, !ClusterState.expects(.forwarding, in: image) {
-            problems.append(
-                .init(
-                    .listenerWaiting,
-                    "its single-address listeners serve no client until all nodes run a release with feature level \(FeatureLevel.forwarding)",
-                    remedy: "upgrade the other nodes, which `martlet cluster status` names; until then, use a direct listener"))
-        }
         // Every node has the same metadata, so one of them reports its problems.
         if liveCluster.leader(of: .metadata)?.node == localNode.id { problems += featureParts.flatMap { $0.problems(in: image) } }
         return problems

@@ -73,15 +73,6 @@ package final class ClusterState {
         return newest
     }
 
-    /// Whether the cluster has a feature level, or is about to reach it. A client asks for the API versions once for each connection, and
-    /// fails for good without its API. A node without endpoints has not registered its features yet, because the cluster is still
-    /// bootstrapping.
-    package func expects(_ level: FeatureLevel) -> Bool { Self.expects(level, in: metadata) }
-
-    static func expects(_ level: FeatureLevel, in image: MetadataImage) -> Bool {
-        image.featureLevel >= level || image.nodes.values.allSatisfy { $0.endpoints.isEmpty || $0.features.contains(level) }
-    }
-
     package func policy(of topic: TopicRecord) -> TopicPolicies.Policy {
         policies.policy(of: topic, in: metadata, node: localNode.id, staticConfigs: localNode.staticConfigs)
     }

@@ -17,12 +17,11 @@ package struct MoveSurvey {
 
     package func plan(_ rules: PlacementRules, done: @escaping (MovePlan) -> Void) {
         func planWithSizes() { withSizes(rules, { MovePlan(rules, sizes: $0) }, done: done) }
-        let hasSizes = rules.image.featureLevel >= .balancing
-        if hasSizes, rules.scope == .balance { return planWithSizes() }
+        if rules.scope == .balance { return planWithSizes() }
         // Most plans for healing are empty, and need no sizes.
         runtime.runOnLane(
             runtime.environment.planningLane, work: { _ in MovePlan(rules, sizes: nil) },
-            done: { $0.isEmpty || !hasSizes ? done($0) : planWithSizes() })
+            done: { $0.isEmpty ? done($0) : planWithSizes() })
     }
 
     /// Finds the nodes whose replicas would not fit on the other disks.

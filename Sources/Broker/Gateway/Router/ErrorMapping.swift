@@ -108,7 +108,6 @@ extension ErrorCode {
             case .unknownToken: .delegationTokenNotFound
             case .foreignToken: .delegationTokenOwnerMismatch
             case .expiredToken: .delegationTokenExpired
-            case .tooEarly: .unsupportedVersion
             case .deletionDisabled: .topicDeletionDisabled
             case .limitExceeded, .topicProtected: .policyViolation
             }

@@ -45,16 +45,16 @@ extension Route {
         Route { OffsetForLeaderEpochHandler(partitions: $0.partitions) },
 
         // Consumer groups
-        Route(listedFrom: .consumerProtocol) {
+        Route {
             ConsumerGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
         },
-        Route(listedFrom: .consumerProtocol) {
+        Route {
             ConsumerGroupHeartbeatHandler(
                 runtime: $0.runtime, localNode: $0.shared.localNode, peerClient: $0.shared.peerClient, cluster: $0.cluster,
                 coordinatorClient: $0.coordinatorClient,
                 disconnects: $0.disconnects, gate: $0.groupAdmission)
         },
-        Route(listedFrom: .streamsGroups) {
+        Route {
             StreamsGroupDescribeHandler(cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
         },
         Route { DeleteGroupsHandler(coordinatorClient: $0.coordinatorClient) },

@@ -6,17 +6,14 @@ package struct Route: Sendable {
     let apiKey: ApiKey
     let versions: ClosedRange<Int16>
     let forwarding: ForwardingRule
-    /// ApiVersions omits the API until the cluster expects this level.
-    let listedFrom: FeatureLevel?
     fileprivate let makeHandler: @Sendable (GatewayCore) -> any RequestHandler
 
-    package init<Handler: RequestHandler>(listedFrom: FeatureLevel? = nil, _ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
+    package init<Handler: RequestHandler>(_ makeHandler: @escaping @Sendable (GatewayCore) -> Handler) {
         apiKey = Handler.Answer.apiKey
         versions = Handler.versions
         var forwarding = Handler.forwarding
         if Handler.isAudited { forwarding.audit = { Handler.auditForwarded($0, $1, accessControl: $2) } }
         self.forwarding = forwarding
-        self.listedFrom = listedFrom
         self.makeHandler = { makeHandler($0) }
     }
 }

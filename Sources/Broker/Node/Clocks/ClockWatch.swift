@@ -24,8 +24,6 @@ final class ClockWatch: CoreService {
     private var caughtUpAt: Instant?
     private var wrongNodes: Set<NodeID> = []
     private var hasProblem = false
-    /// A probe shows that the cluster has the feature level. A new node needs its round trips before it has the metadata.
-    private var wasProbed = false
 
     /// Nil if the node cannot have peers, or its clock cannot be calibrated.
     init?(_ context: CoreContext, node: Node, heartbeats: PeerHeartbeats) {
@@ -42,21 +40,14 @@ final class ClockWatch: CoreService {
         if hasJustCaughtUp { caughtUpAt = now }
         guard heartbeats.didBeat || hasJustCaughtUp || now >= nextDecision else { return nil }
         nextDecision = now + Self.idleInterval
-        if wasProbed || context.gateway.metadata.featureLevel >= FeatureLevel.clockReports {
-            decide()
-            for peer in node.nodes.living where agreement.needsProbe(of: peer, at: now) {
-                node.peerClient.notify(peer, of: ClockProbe(sentAt: clock.now.nanoseconds))
-            }
-        } else if caughtUpAt != nil {
-            // Until the metadata has caught up, the level may be higher than this node knows.
-            clock.calibrate(.trustingMachine)
-            admitClients()
+        decide()
+        for peer in node.nodes.living where agreement.needsProbe(of: peer, at: now) {
+            node.peerClient.notify(peer, of: ClockProbe(sentAt: clock.now.nanoseconds))
         }
         return nil
     }
 
     func receive(_ probe: ClockProbe, from peer: NodeID) {
-        wasProbed = true
         var report = agreement.respond(to: probe, machineTime: clock.machine.wallTime, at: clock.now)
         report.corrections = clock.corrections.periods
         node.peerClient.notify(peer, of: report)

@@ -90,7 +90,7 @@ final class OfflineReplicas: CoreService {
     /// A partition without a successor keeps its last leader in the other nodes' tables. This call makes them forget it.
     private func disclaimLeaderships() {
         let call = ReplicaHistoriesCall(sender: context.voter, groups: context.replication.closedReplicas.keys.sorted())
-        guard !call.groups.isEmpty, context.replication.featureLevel >= FeatureLevel.journalWitnesses else { return }
+        guard !call.groups.isEmpty else { return }
         for node in context.liveCluster.living {
             let stopWaiting = context.peerClient.send(call, to: node) { _ in }
             stopWaiting()

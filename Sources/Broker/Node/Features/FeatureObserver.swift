@@ -25,9 +25,6 @@ package protocol FeatureObserver: CoreService {
     /// Called with the partitions of compacted topics, before the core chooses the next local log to compact.
     func compact(_ partitions: [Partition], at now: WallTime, _ budget: CompactionBudget)
 
-    /// Called before the replica of a deleted partition is dropped.
-    func partitionDeleted(_ partition: Partition)
-
     /// A snapshot for ``CoreReport/metrics(_:)``, which finds it by its type.
     var metrics: (any Sendable)? { get }
 }
@@ -45,8 +42,6 @@ extension FeatureObserver {
     package func freeSpace(of partition: Partition, at now: WallTime) {}
 
     package func compact(_ partitions: [Partition], at now: WallTime, _ budget: CompactionBudget) {}
-
-    package func partitionDeleted(_ partition: Partition) {}
 
     package var metrics: (any Sendable)? { nil }
 }

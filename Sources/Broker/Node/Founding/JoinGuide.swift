@@ -17,7 +17,7 @@ final class JoinGuide: CoreService {
 
     /// The heartbeats between the nodes cause enough turns.
     func turn(at now: Instant) -> Instant? {
-        guard now >= next, context.hasCaughtUp, context.replication.featureLevel >= .memberAddresses else { return nil }
+        guard now >= next, context.hasCaughtUp else { return nil }
         next = now + Self.interval
         let image = context.gateway.metadata
         let newcomers = context.acquaintances.filter { image.voter(on: $0.node) != $0 }

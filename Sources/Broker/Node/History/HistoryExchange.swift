@@ -77,10 +77,10 @@ final class HistoryExchange: CoreService {
     }
 
     private func exchange(at now: Instant) {
-        if context.gateway.metadata.featureLevel >= .journalWitnesses { ledger.update { $0.isWitnessed = true } }
+        if context.hasSupportedLevel(context.gateway.metadata) { ledger.update { $0.isWitnessed = true } }
         guard ledger.current.isWitnessed else {
             for peer in node.peerVoters.all.keys.sorted() where node.gate.expectsReport(from: peer) { report(to: peer) }
-            return noteUnwitnessedActivity()
+            return
         }
         let progress = progress
         let living = node.nodes.living
@@ -109,21 +109,12 @@ final class HistoryExchange: CoreService {
         node.peerClient.notify(peer, of: report)
     }
 
-    /// Records that this run has taken part in the cluster. Without the gate, it may do so before any peer has checked it.
+    /// Records that this run has taken part in the cluster. A majority of backups has thereby begun a second history.
     private func noteActivity() {
-        guard let run = ledger.current.starts.last?.run, ledger.current.lastActiveRun != run, node.gate.isEnabled, node.gate.isOpenToAny,
-            node.hasCaughtUp
+        guard let run = ledger.current.starts.last?.run, ledger.current.lastActiveRun != run, node.gate.isOpenToAny, node.hasCaughtUp
         else { return }
         ledger.update { $0.lastActiveRun = run }
         nextSave = nextSave.map { _ in .origin }
-    }
-
-    /// A majority that works below the level of the reports may consist of backups. If so, it has begun a second history.
-    private func noteUnwitnessedActivity() {
-        guard node.hasCaughtUp, !node.gate.expectsReports, let level = context.gateway.controller?.image.featureLevel,
-            level < .journalWitnesses, context.replication.replica(.metadata)?.configuration.voters.count ?? 0 > 1
-        else { return }
-        ledger.update { $0.lastActiveRun = $0.starts.last?.run ?? 0 }
     }
 
     private func saveIfDue(at now: Instant) {

@@ -6,7 +6,7 @@ package import Replication
 
 /// What a node stores so that it and its peers notice a loss of history: the file `history/checkpoint`.
 package struct HistoryLedger: Equatable, Sendable {
-    /// Whether the cluster has reached ``FeatureLevel/journalWitnesses`` and has other nodes.
+    /// Whether the cluster has other nodes, and has exchanged reports with them. Releases before 0.4.0 did not.
     package var isWitnessed = false
     /// Where the journal ended at the latest starts of this node, oldest first.
     package private(set) var starts: [JournalWitness] = []

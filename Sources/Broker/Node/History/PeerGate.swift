@@ -12,7 +12,7 @@ final class PeerGate: Sendable {
         /// While any of these is not cleared, all peers are held back: it may be the only one that knows.
         var awaited: Set<NodeID>
         var hasStoppedWaiting = false
-        /// If the gate is not enabled: the peers whose handshakes have shown that they send reports. It applies to them nevertheless.
+        /// If the gate is not enabled: the peers that have sent a handshake. It applies to them nevertheless.
         var reporting: Set<NodeID> = []
         var held: [(peer: NodeID, frame: PeerFrame)] = []
 
@@ -22,7 +22,7 @@ final class PeerGate: Sendable {
     /// Further frames are dropped, as are those with records. Raft sends them again.
     private static let heldMax = 256
 
-    /// False if the node had no witnesses when it started. Its peers may then run a release that sends no reports.
+    /// False if the node had no witnesses when it started: it is new or alone, or its data is from before release 0.4.0.
     let isEnabled: Bool
     private let state: Mutex<State>
 
@@ -39,20 +39,16 @@ final class PeerGate: Sendable {
         }
     }
 
-    /// Records what a peer's latest handshake has shown.
-    func note(_ peer: NodeID, sendsReports: Bool) {
+    /// Records a peer's handshake.
+    func expectReport(from peer: NodeID) {
         guard !isEnabled else { return }
         state.withLock { state in
-            if sendsReports {
-                state.reporting.insert(peer)
-                if state.cleared.isEmpty, !state.hasStoppedWaiting { state.awaited.insert(peer) }
-            } else if state.reporting.remove(peer) != nil {
-                state.held.removeAll { $0.peer == peer }
-            }
+            state.reporting.insert(peer)
+            if state.cleared.isEmpty, !state.hasStoppedWaiting { state.awaited.insert(peer) }
         }
     }
 
-    /// Whether this node's data directory, or a peer's handshake, shows that the cluster exchanges reports.
+    /// Whether this node's data directory, or a handshake, shows that it has peers.
     var expectsReports: Bool { isEnabled || state.withLock { !$0.reporting.isEmpty || !$0.awaited.isEmpty } }
 
     func expectsReport(from peer: NodeID) -> Bool { isEnabled || state.withLock { $0.reporting.contains(peer) } }

@@ -28,13 +28,12 @@ extension Node {
     /// this node may be a backup from before the cluster grew. Until that is known, the peer does not count as live and is not admitted.
     func isUncheckedStranger(_ peer: NodeID) -> Bool {
         guard !gate.isEnabled, founders.count == 1, !gate.hasCleared(peer), founders == [identity.voter] else { return false }
-        let image = gateway.metadata.current
-        return (image.featureLevel >= .journalWitnesses || gate.expectsReport(from: peer)) && image.nodes[peer] == nil
+        return gateway.metadata.current.nodes[peer] == nil
     }
 
     /// Takes the cluster's feature level from a peer's handshake. A backup from before an upgrade knows only a lower one.
     package func announced(_ level: FeatureLevel, by peer: VoterID) {
-        guard level > configuration.features.upperBound else { return gate.note(peer.node, sendsReports: level >= .journalWitnesses) }
+        guard level > configuration.features.upperBound else { return gate.expectReport(from: peer.node) }
         inboxes[home].post { $0.historyExchange?.peerAtUnsupportedLevel = peer }
     }
 

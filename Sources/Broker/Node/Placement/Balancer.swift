@@ -80,11 +80,12 @@ final class Balancer: CoreService {
         let conditions = context.liveCluster.conditions(in: image, at: now)
         let mode = BalanceMode(context.configuration.brokerSettings(in: image), in: image)
         let rules = PlacementRules(image, conditions, mode: mode)
-        let isFirstStart = !context.hadEarlierLife
-        let upkeep = rules.upkeep(isFirstStart: isFirstStart)
-        if !upkeep.isEmpty {
+        let upkeep = rules.upkeep()
+        if !context.featureLevelRaise(in: image).isEmpty {
+            controller.perform({ [context] in MetadataDecision(context.featureLevelRaise(in: $0), ()) }, done: { _ in })
+        } else if !upkeep.isEmpty {
             controller.perform { image in
-                let commands = PlacementRules(image, conditions, mode: mode).upkeep(isFirstStart: isFirstStart)
+                let commands = PlacementRules(image, conditions, mode: mode).upkeep()
                 return MetadataDecision(commands, commands)
             } done: { [weak self] result in
                 if case .success(let commands) = result { self?.audit.recordVoters(in: commands, .succeeded) }
@@ -126,7 +127,7 @@ final class Balancer: CoreService {
         last = LastPlan(
             circumstances: Circumstances(rules), metadataVersion: rules.image.version, inSync: rules.conditions.inSync, at: now,
             obstacle: plan.obstacles.first?.text)
-        queue = MoveQueue(plan, after: queue)
+        queue = MoveQueue(plan)
         if let first = plan.moves.first {
             context.environment.log(
                 .info, "moving \(plan.moves.count) partitions; the first is \(first.topic)-\(first.partition): \(first.explanation)")

@@ -65,7 +65,6 @@ final class ConditionWatch: CoreService {
         let isCordoned = context.gateway.shared.localNode.isCordoned(in: context.gateway.metadata)
         context.liveCluster.conditionTable.note(disk, isCordoned: isCordoned, of: context.nodeID)
         context.problems.set(Self.problemKey, disk.isFilling && disk.roomBytes >= NodeHealth.diskRoomMin ? Self.problem(disk) : nil)
-        guard context.replication.featureLevel >= .balancing else { return }
         let known = context.liveCluster.conditionTable.current
         let listeners = (known.listeners[context.nodeID] ?? [:]).sorted { $0.key < $1.key }
         let report = DiskSpaceReport(

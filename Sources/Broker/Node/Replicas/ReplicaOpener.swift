@@ -11,6 +11,9 @@ import Replication
 /// If such a replica were opened, it would have forgotten its vote and the entries that it acknowledged, and other members may still rely
 /// on both. It is therefore postponed until the metadata has caught up. So is a replica without a log: only the metadata tells whether it
 /// founds its group, or has been given it back.
+///
+/// While the metadata is below the feature levels of this release, every replica is postponed. No other code therefore runs at such a
+/// level, and a node that was upgraded too early has changed no file of a partition or a shard.
 final class ReplicaOpener {
     /// How a postponed replica will start.
     private enum Start {
@@ -25,12 +28,15 @@ final class ReplicaOpener {
     private var postponed: [RaftGroupID: Start] = [:]
     /// True from a restart until this core has applied the current metadata, which it does later than the home core.
     private(set) var awaitsMetadata: Bool
+    /// True until this core has applied metadata at a feature level that the node supports.
+    private(set) var awaitsLevel: Bool
 
     init(_ context: CoreContext, history: NodeHistory, unopened: RecoveredGroups) {
         self.context = context
         self.history = history
         self.unopened = unopened
         awaitsMetadata = context.hadEarlierLife
+        awaitsLevel = !context.hasSupportedLevel(context.imageAtStart ?? MetadataImage())
     }
 
     /// Whether this node has a replica of a Raft group. That includes a replica that was reassigned, until its group has removed it.
@@ -56,13 +62,18 @@ final class ReplicaOpener {
     /// Postpones a replica if it must not be opened yet.
     /// - Returns: whether it was postponed.
     func postpones(_ group: RaftGroupID, isNewcomer: Bool = false) -> Bool {
-        guard awaitsMetadata, !hasLog(group) else { return false }
+        guard awaitsLevel || awaitsMetadata && !hasLog(group) else {
+            postponed[group] = nil
+            return false
+        }
         postponed[group] = isNewcomer ? .asNewcomer : .asMember
         return true
     }
 
     /// Whether the journal has ever had an entry or a snapshot of this replica.
     func hasLog(_ group: RaftGroupID) -> Bool { unopened.peek(group)?.hasLog ?? false }
+
+    func stopAwaitingLevel() { awaitsLevel = false }
 
     func stopPostponing() { awaitsMetadata = false }
 

@@ -25,7 +25,7 @@ final class BrokenLinkWatch: CoreService {
     }
 
     func turn(at now: Instant) -> Instant? {
-        guard heartbeats.didBeat, context.replication.featureLevel >= .linkReports else { return nil }
+        guard heartbeats.didBeat else { return nil }
         let living = node.nodes.living
         let others = context.gateway.metadata.nodes.keys.filter { $0 != context.nodeID }.sorted()
         // A node that only this one's patience keeps alive is in neither list. Peers that have lost it would suspect their links.

@@ -106,6 +106,15 @@ package struct CoreContext {
         for member in members { node.peers.learnIfUnknown(member.node, host: member.endpoint.host, port: Int(member.endpoint.port)) }
     }
 
+    /// The commands with which this node, as the controller, raises the feature level now.
+    func featureLevelRaise(in image: MetadataImage) -> [MetadataCommand] {
+        image.featureLevelRaise(
+            toAtLeast: configuration.features.lowerBound, at: environment.clock.confirmedWallTime, isFirstStart: !hadEarlierLife)
+    }
+
+    /// Whether the metadata has reached a level at which this node serves. Until then, the node opens nothing else.
+    func hasSupportedLevel(_ image: MetadataImage) -> Bool { node.hasSupportedLevel(image) }
+
     /// Requests another turn of the core.
     package func wake() { node.environment.cores.wake(core: index) }
 }

@@ -37,7 +37,7 @@ final class DiskWatch: CoreService {
         if now >= next {
             // A little early, so that it never misses the turn of the next heartbeat.
             next = now + SlowDiskDetector.interval * 9 / 10
-            let living = replication.featureLevel >= FeatureLevel.diskReports ? node.nodes.living : []
+            let living = node.nodes.living
             let actions = detector.observe(node.journal.takeActivity(), node.environment.disk.traffic, living: living, at: now)
             if actions.probes { node.journal.probe() }
             if let report = actions.report {
@@ -67,8 +67,6 @@ final class DiskWatch: CoreService {
         let batchBytes = Int(min(2 << 20, node.configuration.limits.journal.freeBytesReserve / 32))
         let hasSpace = node.journal.hasSpace(for: shortages.canWrite ? batchBytes : 2 * batchBytes)
         files.observe(hasSpace: hasSpace, at: now)
-        // A node of an older release would hand the leaderships back.
-        guard replication.featureLevel >= FeatureLevel.fitnessReports else { return }
         let living = node.nodes.living
         guard let report = shortages.observe(isShort: !hasSpace || node.waitsForSpace || files.isExhausted, living: living, at: now) else {
             return

@@ -61,7 +61,7 @@ final class HangingTransactionAborter {
     func finishRound() {
         defer { found = [:] }
         let metadata = context.gateway.metadata
-        guard metadata.featureLevel >= FeatureLevel.fencingAfterRecovery, let shards = metadata.transactionShards else { return }
+        guard let shards = metadata.transactionShards else { return }
         for shard in context.gateway.coordinators.all where shard.isLeading {
             for open in shard.image.transactional.allOpen {
                 found[Place(participant: shard.group, producerID: open.producerID)] = .offsets(number: open.number)

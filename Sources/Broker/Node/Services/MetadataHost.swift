@@ -20,7 +20,7 @@ final class MetadataHost: CoreService {
         self.featureServices = featureServices
     }
 
-    /// Checkpoints the metadata soon after users, tokens or ACLs have changed.
+    /// Checkpoints the metadata soon after users, tokens, ACLs or the feature level have changed.
     func turn(at now: Instant) -> Instant? {
         guard let controller = context.gateway.controller else { return nil }
         if controller.takeDueCheckpoint(at: now) { context.replication.checkpoint([RaftGroupID.metadata]) }
@@ -79,10 +79,10 @@ final class MetadataHost: CoreService {
         var random = context.environment.random(for: "cluster id")
         let newCluster = KafkaUUID.random(using: &random)
         let founders = node.founders
-        controller.perform { image in
+        controller.perform { [context] image in
             var commands: [MetadataCommand] = []
             if image.clusterID == .zero { commands.append(.formCluster(id: newCluster)) }
-            if !image.wasRemoved(record.id) { commands += record.registration(in: image) }
+            if !image.wasRemoved(record.id) { commands += node.registration(in: image) }
             // The voters of a new cluster are its first nodes. Each registers its client addresses itself.
             // A node that has had a data directory and is not registered was decommissioned.
             for voter in founders where voter.node != record.id && image.directories[voter.node] == nil {
@@ -94,10 +94,10 @@ final class MetadataHost: CoreService {
                 commands.append(
                     .placeShards(ShardPlacement(count: min(count, ShardPlacement.countMax), replicas: founders.map(\.node).sorted())))
             }
-            // A single node need not wait for others before it raises the feature level.
+            // The level rises before any other operation is decided. A single node need not wait for others to reach the highest.
             var next = image
             for command in commands { next.replay(command) }
-            for command in next.featureLevelRaise(isFirstStart: !node.hadEarlierLife) {
+            for command in context.featureLevelRaise(in: next) {
                 commands.append(command)
                 next.replay(command)
             }

@@ -60,13 +60,15 @@ final class NodeRegistration: CoreService {
             return
         }
         state = .requested
-        controller.perform { image in
+        controller.perform { [node] image in
             // A node that lacks the cluster's feature level learns that from the image, and stops.
             // A node that restarts learns of its removal only now.
             guard image.objection(to: record.id, knowing: record.features) == nil, !image.wasRemoved(record.id) else {
                 return MetadataDecision([], ())
             }
-            let commands = record.registration(in: image)
+            let commands = node.registration(in: image)
+            // Only a controller of the last release stays below the level.
+            guard node.hasSupportedLevel(image) else { return MetadataDecision(commands, ()) }
             var next = image
             for command in commands { next.replay(command) }
             return MetadataDecision(commands + registration.commands(for: next), ())

@@ -160,9 +160,6 @@ final class PartitionHost: CoreService {
 
     /// Drops the replica of a deleted partition.
     private func drop(_ group: RaftGroupID) {
-        if let partition = context.engine.partition(group) {
-            for observer in featureServices.observers { observer.partitionDeleted(partition) }
-        }
         context.engine.remove(group)
         // A partition that was never opened may still be in the journal from before the restart.
         guard context.replication.replica(group) != nil else { return leftovers.discard(group) }

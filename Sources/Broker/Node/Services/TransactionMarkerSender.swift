@@ -44,7 +44,7 @@ final class TransactionMarkerSender: EffectPerformer {
             shard?.submit { transactions, decision in transactions.markersWritten(outcome.name, outcome.serial, by: written, &decision) }
         }
         // A retry sends each marker alone, so that a participant that is stuck does not keep the others unconfirmed.
-        let combines = !outcome.isRetry && shard.replica.featureLevel >= FeatureLevel.combinedMarkers
+        let combines = !outcome.isRetry
         var remote: [(leader: NodeID, participants: [RaftGroupID])] = []
         for participant in outcome.participants {
             guard combines, let leader = gateway?.shared.leaders.leader(of: participant)?.node, leader != nodeID else {

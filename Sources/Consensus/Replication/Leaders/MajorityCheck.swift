@@ -28,7 +28,7 @@ struct MajorityCheck {
 
     func run(since before: Presence) {
         let presence = core.presence
-        let hasNewBrokenLink = mayHaveNewBrokenLink(since: before)
+        let hasNewBrokenLink = presence.brokenLinks != before.brokenLinks && presence.hasBrokenLink
         // Neighbouring groups mostly have the same members.
         var last: (configuration: Configuration, now: Majority, before: Majority)?
         for group in core.groups {
@@ -40,13 +40,6 @@ struct MajorityCheck {
             if let last { adapt(replica, to: last.now, from: last.before) }
             if hasNewBrokenLink, core.isLed(group) { LeaderChoice(core).leaveBrokenLink(replica) }
         }
-    }
-
-    private func mayHaveNewBrokenLink(since before: Presence) -> Bool {
-        let presence = core.presence
-        if core.featureLevel >= .linkReports { return presence.brokenLinks != before.brokenLinks && presence.hasBrokenLink }
-        // Without reports, any node that becomes unresponsive may be behind a broken link.
-        return before.living.subtracting(presence.living).contains { core.nodes[$0]?.state == .silent }
     }
 
     private func adapt(_ replica: Replica, to majority: Majority, from before: Majority) {

@@ -51,7 +51,7 @@ final class PeerWindows: AppendGate {
     /// Nil if the Raft group is not subject to the windows.
     func gate(for group: RaftGroupID) -> (any AppendGate)? {
         sender = group
-        return group.isPartition && core.featureLevel >= .distantPeers ? self : nil
+        return group.isPartition ? self : nil
     }
 
     func hasWaitingEntries(for node: NodeID) -> Bool { links.contains { $0.node == node && !$0.queue.isEmpty } }

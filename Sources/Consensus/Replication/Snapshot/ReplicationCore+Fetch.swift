@@ -322,7 +322,7 @@ extension ReplicationCore {
         replica.fetch?.isSourceBehind = false
         save(intake, of: replica)
         throttle.noteFetched(bytes.readableBytes, of: replica, at: now)
-        if intake.needs != nil, featureLevel >= .distantPeers {
+        if intake.needs != nil {
             let isAllowed = throttle.allowsRequestAhead(of: replica, roundTrip: roundTripToSource(of: replica), at: now)
             extend(requests, of: replica, at: now) { _ in isAllowed && hasSpace(for: limits.snapshots.pieceBytesMax) ? .nextRecords : nil }
         }

@@ -55,15 +55,6 @@ struct ManageLinksHandler: AdminHandler {
             return respond(MirrorReply(.invalidRequest, "the request cannot be decoded: \(error)"))
         }
         guard operation.isReadOnly || access.allowsOnCluster(.alter) else { return respond(denial) }
-        guard cluster.metadata.featureLevel >= .mirrors else {
-            if case .status(link: "", _) = operation { return respond(MirrorReply()) }
-            let code: ErrorCode = cluster.expects(.mirrors) ? .notController : .unsupportedVersion
-            return respond(MirrorReply(code, "links can be used once every node is upgraded (martlet cluster status)"))
-        }
-        if case .promoteDespiteDifferences = operation, cluster.metadata.featureLevel < .gatewayImports {
-            let code: ErrorCode = cluster.expects(.gatewayImports) ? .notController : .unsupportedVersion
-            return respond(MirrorReply(code, "--accept-differences can be used once every node is upgraded (martlet cluster status)"))
-        }
         guard let controller = liveCluster.leader(of: .metadata)?.node else {
             return respond(MirrorReply(.notController, "the cluster has no controller"))
         }

@@ -28,7 +28,7 @@ struct RegistryLog {
     var isClusterRestored: Bool {
         let metadata = context.gateway.metadata
         return metadata.hasHadUncleanElection
-            || UnloggedRecovery.isAssumed(at: metadata.featureLevel, term: context.liveCluster.lastTerm(of: .metadata))
+            || UnloggedRecovery.isShown(by: context.liveCluster.lastTerm(of: .metadata))
             || metadata.topics.values.contains { $0.configs[TopicConfigs.archiveOrigin.name] != nil }
     }
 

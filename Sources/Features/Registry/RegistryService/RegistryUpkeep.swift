@@ -43,9 +43,6 @@ final class RegistryUpkeep {
     var obstacle: String? { prohibition ?? (log.topic == nil ? creationFailure : nil) }
 
     private var prohibition: String? {
-        if metadata.featureLevel < FeatureLevel.schemaRegistry {
-            return "it needs feature level \(FeatureLevel.schemaRegistry): upgrade every node"
-        }
         if log.topic == nil, context.environment.archive == nil, ClusterWideSettings(metadata).hasArchive {
             return "this node cannot look for earlier schemas in the archive: give it the `archive` setting of the other nodes"
         }

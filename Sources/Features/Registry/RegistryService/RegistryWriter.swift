@@ -70,10 +70,8 @@ final class RegistryWriter {
         let image = gate.image
         let parser = gate.parser
         let isRestored = image.marker == nil && log.isClusterRestored
-        let level = context.gateway.metadata.featureLevel
         runtime.runOnLane(log.lane) { environment in
             var batch = RegistryBatch(after: image, epoch: epoch, isClusterRestored: isRestored, parser: parser, clock: environment.clock)
-            batch.issuesConfluentGUIDs = level >= FeatureLevel.confluentGUIDs
             var responses: [RegistryResponse?] = []
             for write in writes {
                 responses.append(batch.isFull && !responses.isEmpty ? nil : batch.add(write.request, access: write.access))

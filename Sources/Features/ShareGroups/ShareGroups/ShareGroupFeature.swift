@@ -15,22 +15,22 @@ package struct ShareGroupFeature: NodeFeature {
     package static var metrics: (any FeatureMetrics.Type)? { ShareGroupMetrics.self }
 
     package static let routes: [Route] = [
-        Route(listedFrom: .shareGroups) { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
-        Route(listedFrom: .shareGroups) { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
-        Route(listedFrom: .shareGroups) {
+        Route { ShareAcknowledgeHandler(shares: $0.part(ShareRequests.self)) },
+        Route { ShareFetchHandler(shares: $0.part(ShareRequests.self)) },
+        Route {
             AlterShareGroupOffsetsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates,
                 gate: $0.groupAdmission)
         },
-        Route(listedFrom: .shareGroups) { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
-        Route(listedFrom: .shareGroups) {
+        Route { DeleteShareGroupOffsetsHandler(cluster: $0.cluster, coordinatorClient: $0.coordinatorClient) },
+        Route {
             DescribeShareGroupOffsetsHandler(
                 cluster: $0.cluster, accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient, shareStates: $0.shareStates)
         },
-        Route(listedFrom: .shareGroups) {
+        Route {
             ShareGroupDescribeHandler(accessControl: $0.accessControl, coordinatorClient: $0.coordinatorClient)
         },
-        Route(listedFrom: .shareGroups) {
+        Route {
             ShareGroupHeartbeatHandler(
                 coordinatorClient: $0.coordinatorClient, disconnects: $0.disconnects, gate: $0.groupAdmission,
                 liveCluster: $0.shared.liveCluster
@@ -89,8 +89,6 @@ package struct ShareGroupFeature: NodeFeature {
                 respond(areBusy.contains(true))
             }
         }
-        table.add(ShareStartsCall.self) { call, _, respond in findShareStates(in: call.partitions, on: cores) { respond($0?.map(\.start)) }
-        }
         table.add(ShareStatesCall.self) { call, _, respond in
             findShareStates(in: call.partitions, on: cores) { respond($0.map(DeliverySnapshots.snapshots)) }
         }
@@ -148,11 +146,4 @@ extension CoreReport {
 extension GatewayCore {
     package var shareLeaders: ShareLeaders { part(ShareRequests.self).leaders }
     package var shareStates: ShareStateClient { part(ShareStateClient.self) }
-}
-
-extension CoordinatorPlans {
-    /// Nil while a coordinator may be too old to know the APIs of share groups.
-    var shareShards: ShardPlacement? { metadata.featureLevel >= .shareGroups ? metadata.shards : nil }
-
-    func shareGroup(_ name: String) -> Destination? { shareShards == nil ? nil : group(name) }
 }

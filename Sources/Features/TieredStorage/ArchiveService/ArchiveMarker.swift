@@ -63,9 +63,7 @@ final class ArchiveMarker: CoreService {
             publishedWrites = writes
         }
         // The store learns of a new mark a moment after the controller's image.
-        if !isBusy, let controller = context.gateway.controller, store.expected.usesManifest,
-            store.expected.mark == ArchiveMark(in: controller.image)
-        {
+        if !isBusy, let controller = context.gateway.controller, store.expected.mark == ArchiveMark(in: controller.image) {
             let changes = changes(writes: writes)
             if let step = nextStep(for: changes, controller) {
                 if now >= pausedUntil { run(step, for: changes, controller) }

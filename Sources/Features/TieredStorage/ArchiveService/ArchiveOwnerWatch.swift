@@ -11,7 +11,7 @@ import TieredStorage
 /// Finds out whether this node's cluster owns the archive, and tells the operator if it does not. Runs on the home core.
 ///
 /// It asks the store when the node starts and for each flush, and repeats that only while the answer is no. After a yes, `OwnedArchive`
-/// asks before writes. A cluster below `FeatureLevel.archiveManifest` cannot own an archive, but it stops if another cluster does.
+/// asks before writes.
 final class ArchiveOwnerWatch: CoreService {
     /// The latest check of the owner. Each case has why the last finished one failed, or nil.
     private enum Check {
@@ -86,21 +86,16 @@ final class ArchiveOwnerWatch: CoreService {
     }
 
     private func isCheckDue(_ standing: OwnedArchive.Standing, isFlushing: Bool, at now: Instant) -> Bool {
-        var hasAnswer = false
         switch check {
         case .due: break
         case .running: return false
-        case .ended(let failure, let next):
-            guard now >= next else { return false }
-            hasAnswer = failure == nil
+        case .ended(_, let next): guard now >= next else { return false }
         }
         switch standing {
         case .owned: return isFlushing && check.failure != nil
-        case .foreign: return neededSince != nil || !store.expected.archiveID.isEmpty
+        case .unknown, .foreign: return neededSince != nil || !store.expected.archiveID.isEmpty
         case .misplaced: return neededSince != nil
         case .unconfirmed, .outdated: return true
-        case .unknown where store.expected.usesManifest: return neededSince != nil || !store.expected.archiveID.isEmpty
-        case .unknown: return neededSince != nil && !hasAnswer
         }
     }
 
@@ -119,8 +114,6 @@ final class ArchiveOwnerWatch: CoreService {
         expected.clusterID = "\(image.clusterID)"
         expected.mark = ArchiveMark(in: image)
         expected.archiveID = context.configuration.brokerSettings(in: image)[BrokerConfigs.archiveID]
-        expected.usesManifest = image.featureLevel >= FeatureLevel.archiveManifest
-        if expected.usesManifest != store.expected.usesManifest { neededSince = nil }
         store.expect(expected)
         neededSince = image.topics.values.contains(where: \.writesToArchive) ? neededSince ?? now : nil
         // A restore takes over the archive, and then creates topics.
@@ -149,18 +142,14 @@ final class ArchiveOwnerWatch: CoreService {
     // MARK: - Reporting
 
     private func report(_ standing: OwnedArchive.Standing, at now: Instant) {
-        let usesManifest = store.expected.usesManifest
         var obstacle = standing.refusal
         var current = neededSince == nil ? nil : problem(with: standing)
         switch standing {
         case .unknown:
             let isOverdue = neededSince.map { now - $0 >= Self.claimTimeMax } ?? false
-            obstacle = usesManifest ? check.failure ?? (isOverdue ? obstacle : nil) : nil
+            obstacle = check.failure ?? (isOverdue ? obstacle : nil)
         case .unconfirmed: obstacle = check.failure
-        case .outdated(_, _, let isRecorded):
-            // A cluster at an older feature level cannot record it, but its controller does not lag behind.
-            let isCertain = isRecorded || !usesManifest && context.gateway.controller?.isLeading == true
-            (obstacle, current) = isCertain ? (obstacle, problem(with: standing)) : (nil, nil)
+        case .outdated(_, _, let isRecorded): (obstacle, current) = isRecorded ? (obstacle, problem(with: standing)) : (nil, nil)
         case .owned, .foreign, .misplaced: break
         }
         status.note(obstacle: obstacle)

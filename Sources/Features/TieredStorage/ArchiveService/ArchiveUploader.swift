@@ -25,14 +25,12 @@ final class ArchiveUploader: FeatureObserver {
     private let prerequisites: [UploadPrerequisite]
     /// Their partitions, if they may have a job. They ignore the limits, because the uploads that wait for them may use those up.
     private var awaited: Set<RaftGroupID> = []
-    private let sweeper: SweeperWithoutManifest
 
     init(_ context: CoreContext, status: ArchiveStanding, features: PartitionFeatures, memory: SharedLimit) {
         self.context = context
         self.status = status
         // The store's client has already retried.
         watch = context.environment.watch(.upload, patience: .zero)
-        sweeper = SweeperWithoutManifest(context)
         self.features = features
         self.memory = SharedLimit.Share(of: memory)
         prerequisites = ReplicatedState.allCases.compactMap(\.topicName).map { UploadPrerequisite(topic: $0, context) }
@@ -42,7 +40,7 @@ final class ArchiveUploader: FeatureObserver {
     func turn(at now: Instant) -> Instant? {
         let serial = status.flushes.serial(at: now)
         if let serial, serial > flushing.serial || now >= flushing.next { flush(serial, at: now) }
-        guard features.usesArchive || !sweeper.isIdle else { return nil }
+        guard features.usesArchive else { return nil }
         if now >= nextRound { beginRound(at: now) }
         if !awaited.isEmpty { startAwaitedJobs(at: now) }
         if !queue.isEmpty, runningJobs < context.limits.archive.uploadsMax { startJobs(at: now) }
@@ -54,24 +52,14 @@ final class ArchiveUploader: FeatureObserver {
         ArchiveOrigin(TopicConfigs.archiveOrigin.value(in: topic.configs)).map { Term(UInt64($0.epoch) + 1) }
     }
 
-    func partitionDeleted(_ partition: Partition) { sweeper.removeObjects(of: partition) }
-
-    /// nil while the node must leave the store alone.
-    private var access: ArchiveAccess? {
-        // After a restart, the feature level may be older than the cluster's, and the node would not check who owns the archive.
-        guard context.hasCaughtUp || context.replication.featureLevel >= FeatureLevel.archiveManifest else { return nil }
-        return status.access
-    }
+    private var access: ArchiveAccess? { status.access }
 
     private func beginRound(at now: Instant) {
         nextRound = now + PartitionArchiver.interval
         let archived = context.engine.archived
         features.usesArchive = !archived.isEmpty
         for partition in archived { partition.noteUnarchived(at: now) }
-        if let access {
-            sweeper.removeNextDeleted(from: access.store, at: now)
-            enqueue(archived, at: now, access)
-        }
+        if let access { enqueue(archived, at: now, access) }
         var reports: ArchiveStanding.Reports = []
         var failing: Set<RaftGroupID> = []
         for partition in archived where partition.isLeading {

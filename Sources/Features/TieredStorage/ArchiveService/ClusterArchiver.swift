@@ -81,7 +81,7 @@ final class ClusterArchiver: CoreService {
         next = now + (serial == nil ? Self.interval : ArchiveFlushes.interval)
         guard let controller = context.gateway.controller else { return next }
         let image = controller.image
-        let isLeading = controller.isLeading && image.featureLevel >= FeatureLevel.archiveManifest
+        let isLeading = controller.isLeading
         if leadership?.term != (isLeading ? controller.replica.term : nil) {
             leadership?.sweeper.stop()
             let term = controller.replica.term
@@ -113,8 +113,6 @@ final class ClusterArchiver: CoreService {
         for topic in image.topics.values where topic.writesToArchive { topics[topic.id] = topic }
         let gone = topics.values.filter { image.topicNames[$0.id] == nil }.sorted { ($0.name, "\($0.id)") < ($1.name, "\($1.id)") }
         for topic in gone { topics[topic.id] = nil }
-        // At an older feature level, the replicas delete the objects.
-        guard image.featureLevel >= FeatureLevel.archiveManifest else { return }
         deletions += gone.map { ClusterManifestWriter.Deletion(ClusterManifest.Topic($0), isRecent: leadership != nil) }
         if deletions.count > Self.deletionsMax, !isBusy { deletions.removeFirst(deletions.count - Self.deletionsMax) }
     }

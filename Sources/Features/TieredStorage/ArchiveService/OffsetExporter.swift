@@ -95,15 +95,12 @@ final class OffsetExporter: CoreService {
 
     func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { archived = nil }
 
-    private var usesManifest: Bool { context.replication.featureLevel >= FeatureLevel.archiveManifest }
-
-    private var mayWrite: Bool { usesManifest ? archive.standing.refusal == nil : context.hasCaughtUp && !archive.standing.isBarred }
+    private var mayWrite: Bool { archive.standing.refusal == nil }
 
     /// Returns a shard's index; nil while the cluster keeps none.
     private var index: (@Sendable (RaftGroupID) -> OffsetFileIndex)? {
         guard let ownerEpoch else { return nil }
-        let listsPending = context.replication.featureLevel >= FeatureLevel.pendingOffsetFiles
-        return { OffsetFileIndex(shard: $0.rawValue, ownerEpoch: ownerEpoch, listsPending: listsPending) }
+        return { OffsetFileIndex(shard: $0.rawValue, ownerEpoch: ownerEpoch) }
     }
 
     func turn(at now: Instant) -> Instant? {
@@ -134,7 +131,7 @@ final class OffsetExporter: CoreService {
         let hasNewTopic = !wanted.isSubset(of: examined)
         examined = wanted
         var epoch: UInt32?
-        if usesManifest, case .owned(let owned) = archive.standing { epoch = owned }
+        if case .owned(let owned) = archive.standing { epoch = owned }
         if epoch != ownerEpoch {
             ownerEpoch = epoch
             shards = [:]

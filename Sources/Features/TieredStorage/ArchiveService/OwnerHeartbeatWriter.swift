@@ -30,9 +30,7 @@ final class OwnerHeartbeatWriter: CoreService {
 
     func turn(at now: Instant) -> Instant? {
         guard let due, now >= due || isNewEpoch else { return due }
-        guard context.gateway.controller?.isLeading == true, context.replication.featureLevel >= .restoreInProgress,
-            case .owned(let epoch) = store.standing
-        else {
+        guard context.gateway.controller?.isLeading == true, case .owned(let epoch) = store.standing else {
             note(failure: nil)
             ownerEpoch = nil
             self.due = now + .milliseconds(250)

@@ -62,7 +62,7 @@ final class RecoveryAttempt {
         let all = image.topicNamesInOrder.compactMap { image.topics[$0] }
         topics = all.filter(\.uploadsRecords)
         let others = all.filter { !$0.uploadsRecords && $0.origin?.isReadOnly != true }
-        uncoveredNames = context.replication.featureLevel >= FeatureLevel.uncoveredGroups ? Set(others.map(\.name)) : []
+        uncoveredNames = Set(others.map(\.name))
         transactionShards = (image.transactionShards?.groups ?? []).map { RecoveryMark(group: $0) }
         groupShards = (image.shards?.groups ?? []).map { RecoveryMark(group: $0) }
         partitions = topics.flatMap(\.partitions).map { RecoveryMark(group: $0.group) }
@@ -139,13 +139,7 @@ final class RecoveryAttempt {
 
     private func requestDeliveries(in groups: [RaftGroupID], from node: NodeID, then: @escaping (RecoveryAttempt, [ShareSnapshot]?) -> Void)
     {
-        guard context.replication.featureLevel < FeatureLevel.archivedDeliveries else {
-            return send(ShareStatesCall(partitions: groups), to: node) { attempt, response in then(attempt, response ?? nil) }
-        }
-        send(ShareStartsCall(partitions: groups), to: node) { attempt, response in
-            let starts: [ShareStart]? = response ?? nil
-            then(attempt, starts?.map { ShareSnapshot(start: $0, deliveries: ByteBuffer()) })
-        }
+        send(ShareStatesCall(partitions: groups), to: node) { attempt, response in then(attempt, response ?? nil) }
     }
 
     private func releaseCommits() {

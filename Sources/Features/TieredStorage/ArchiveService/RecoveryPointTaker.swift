@@ -76,7 +76,7 @@ final class RecoveryPointTaker: CoreService {
         let flush = status.flushes.serial(at: now)
         var progress = ArchiveFlushes.Progress()
         var deadline = Instant?.none
-        if let store = status.store, context.replication.featureLevel >= .archiveManifest {
+        if let store = status.store {
             (progress, deadline) = advance(store, flush: flush, at: now)
         }
         if let flush { status.flushes.note(progress, serial: flush, from: participant) }

@@ -125,7 +125,6 @@ final class RecoverySteps: CoreService {
     func sendOffsets(_ call: RecoveryOffsetsCall, respond: @escaping @Sendable (ByteBuffer?) -> Void) {
         guard let (attempt, image, catalog) = captured[call.shard], attempt == call.attempt else { return respond(nil) }
         captured[call.shard] = nil
-        let namesShareGroups = context.replication.featureLevel >= FeatureLevel.uncoveredGroups
         context.environment.readLane.run {
             let wanted = Set(call.topics)
             var part = RecoveryPoint()
@@ -136,7 +135,7 @@ final class RecoverySteps: CoreService {
                     }
                     part.offsets.append(RecoveryPoint.GroupOffsets(group: name, topic: topic.name, offsets: offsets))
                 }
-                for topic in group.membership.share?.topicNames ?? [] where namesShareGroups && wanted.contains(topic) {
+                for topic in group.membership.share?.topicNames ?? [] where wanted.contains(topic) {
                     var entry = RecoveryPoint.GroupOffsets(group: name, topic: topic, offsets: [])
                     entry.isShareGroup = true
                     part.offsets.append(entry)

@@ -12,7 +12,7 @@ package final class PartitionArchiver {
     package struct Job {
         enum Kind {
             case restore, manifest, refill, compact, merge
-            case upload(overwrites: Bool)
+            case upload
             case tidy(RemovalFence)
         }
 
@@ -114,13 +114,10 @@ package final class PartitionArchiver {
     }
 
     /// The manifest in the store covers all records below this offset; nil until this leader has written or checked it.
-    package var manifestEnd: Int64? { partition.usesManifest ? manifest.end : partition.archiveEnd }
+    package var manifestEnd: Int64? { manifest.end }
 
     /// Whether the store may still have objects to delete, even if the topic has disabled tiered storage.
     var mayHaveLeftovers: Bool { ledger.needsListing }
-
-    /// Whether the objects under the partition's prefix are its own, so that they go when it is deleted.
-    package var ownsObjects: Bool { partition.mayChangeArchive }
 
     /// The refiller is about to upload absent objects again, so an audit would report them too early.
     package var isRefilling: Bool { storeCheck == .refilling }
@@ -131,7 +128,7 @@ package final class PartitionArchiver {
         // Another cluster may delete the objects of a barred archive.
         guard store?.standing.isBarred != true else { return false }
         // A full disk does not wait for a store that is down.
-        return !partition.usesManifest || storeCheck == .passed || isPressed && storeCheck == .pending
+        return storeCheck == .passed || isPressed && storeCheck == .pending
     }
 
     // MARK: - Flushing
@@ -158,15 +155,10 @@ package final class PartitionArchiver {
 
     /// The most urgent job that is due. Several jobs of a partition may run at the same time.
     package func nextJob(at now: Instant, _ access: ArchiveAccess) -> Job? {
-        guard let epoch = partition.leaderEpoch, partition.replica.featureLevel >= FeatureLevel.archive else { return nil }
+        guard let epoch = partition.leaderEpoch else { return nil }
         if partition.isToBeRestored { return isRewriting || now < backoff.pausedUntil ? nil : Job(kind: .restore, urgency: .max) }
         guard partition.mayChangeArchive else { return nil }
         obstacle = access.obstacle
-        guard partition.usesManifest else {
-            storeCheck = .passed
-            let jobs = JobsWithoutManifest(uploads: uploads, tidier: tidier, compactor: compactor)
-            return jobs.next(at: now, access, epoch: epoch, isRewriting: isRewriting)
-        }
         if let scope = access.scope { manifest.aim(at: scope, in: access.store) }
         storeCheck = !refiller.isIdle ? .refilling : manifestEnd == nil ? .pending : .passed
         guard access.scope != nil, tidier.prepare(epoch: epoch, isRewriting: isRewriting) else { return nil }
@@ -205,8 +197,7 @@ package final class PartitionArchiver {
         case .restore: restore(from: access.store.base, epoch, rewriting())
         case .manifest: manifest.write(epoch: epoch, done: done)
         case .refill: refiller.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
-        case .upload(let overwrites):
-            uploads.start(to: store, overwrites: overwrites, epoch: epoch, prerequisites: prerequisites, progress: progress, done: done)
+        case .upload: uploads.start(to: store, epoch: epoch, prerequisites: prerequisites, progress: progress, done: done)
         case .tidy(let fence): tidier.run(in: store.base, fence, epoch: epoch, done: done)
         case .compact: compactor.runStep(in: store, epoch: epoch, generation: generations.next(), done: rewriting())
         case .merge: merger.run(in: store, epoch: epoch, generation: generations.next(), done: rewriting())

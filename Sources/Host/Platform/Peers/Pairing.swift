@@ -39,8 +39,6 @@ struct Pairing {
     private var control: Control?
     /// The connections of the other lanes.
     private var others: [PeerFrame.Lane: Int] = [:]
-    /// The other lanes that this node dials.
-    private var otherLanes: [PeerFrame.Lane] = [.bulk]
     /// Connections that have completed the handshake but are not chosen: at most one dialled by each node.
     private var candidates: [Control] = []
     private var controlDial: Redial
@@ -68,12 +66,6 @@ struct Pairing {
     /// Starts or stops dialling, depending on whether the peer's address is known.
     mutating func setDialling(_ isDialling: Bool) {
         self.isDialling = isDialling
-        dial()
-    }
-
-    /// Starts dialling the forwarding connection. Call it once all nodes support it, because an older node rejects its handshake.
-    mutating func enableForwarding() {
-        otherLanes = [.bulk, .forwarding]
         dial()
     }
 
@@ -184,7 +176,7 @@ struct Pairing {
             actions.append(.dial(.control, link: random.next()))
         }
         guard let control, control.isDialled else { return }
-        for lane in otherLanes where others[lane] == nil {
+        for lane in [PeerFrame.Lane.bulk, .forwarding] where others[lane] == nil {
             if self[redial: lane].begin() { actions.append(.dial(lane, link: control.link)) }
         }
     }

@@ -70,7 +70,6 @@ extension PeerHub {
     func know(_ node: NodeID) {
         guard peers[node] == nil else { return }
         peers[node] = Peer(pairing: Pairing(choosesHere: own.voter.node < node, limits: limits, random: random.fork()))
-        if features.level >= .forwarding { peers[node]?.pairing.enableForwarding() }
     }
 
     // MARK: Connecting
@@ -151,7 +150,7 @@ extension PeerHub {
     }
 
     private func greeting(lane: PeerFrame.Lane, link: UInt64, to node: NodeID, refusal: String = "") -> PeerGreeting {
-        PeerGreeting(versions: versions, lane: lane, link: link, to: node, introduction: own, refusal: refusal, levels: features)
+        PeerGreeting(versions: versions, lane: lane, link: link, to: node, introduction: own, refusal: refusal, levels: features.announced)
     }
 
     /// Handles the peer's handshake.

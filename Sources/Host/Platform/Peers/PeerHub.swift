@@ -79,14 +79,7 @@ final class PeerHub {
         for (key, socket) in open.sorted(by: { $0.key.node < $1.key.node }) where key.lane == .control { sendIntroduction(socket) }
     }
 
-    func agreed(featureLevel: FeatureLevel) {
-        features.level = featureLevel
-        guard featureLevel >= .forwarding else { return }
-        for node in peers.keys.sorted() {
-            peers[node]?.pairing.enableForwarding()
-            perform(node)
-        }
-    }
+    func agreed(featureLevel: FeatureLevel) { features.level = featureLevel }
 
     func connect(to address: PeerAddress) {
         guard address.node != own.voter.node else { return }

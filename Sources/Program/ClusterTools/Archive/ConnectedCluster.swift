@@ -34,19 +34,13 @@ struct ConnectedCluster: RestoreCluster, Sendable {
             let view = try await client.cluster(topics: nil)
             let accounts = try await NodeAccount.all(from: client, note: report)
             guard let clusterID = view.clusterID else { throw ArchiveProblem("the cluster does not report its id") }
-            var level = 0
-            if let node = accounts.first?.node {
-                let facts = try await client.nodeFacts(node)
-                level = Int(facts["cluster.feature.level"] ?? "") ?? 0
-            }
             var settings: [String: String] = [:]
             for config in try await client.nodeConfigs(nil) { settings[config.name] = config.value }
             let topics = Dictionary(view.topics.filter { !TopicName.isReserved($0.name) }.map { ($0.name, "\($0.id)") }) { first, _ in first
             }
             let isOutdated = accounts.flatMap(\.account.problems).contains { $0.kind == NodeProblem.Kind.archiveAhead.rawValue }
             return RestoreTarget(
-                clusterID: clusterID, nodes: accounts.map(\.node), featureLevel: level, settings: settings, topics: topics,
-                knowsOwners: accounts.allSatisfy { $0.account.release != nil }, isOutdated: isOutdated)
+                clusterID: clusterID, nodes: accounts.map(\.node), settings: settings, topics: topics, isOutdated: isOutdated)
         }
     }
 

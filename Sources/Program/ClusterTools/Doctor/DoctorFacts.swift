@@ -25,14 +25,11 @@ package struct DoctorFacts: Sendable {
     package var lostMajority: RecoveryProbe?
     /// Transactions that are neither committed nor aborted.
     var openTransactions: [TransactionDescription] = []
-    /// See ``ClusterSurvey/legacyStates``.
-    var legacyStates: [Int32: String] = [:]
 
     /// The part from which the health verdict is formed.
     func survey(of view: ClusterView) -> ClusterSurvey {
         let visits = bootstrapServers.map(\.visit) + singleAddressVisits
         var survey = ClusterSurvey(view: view, now: now, bootstrapAccounts: visits.compactMap(\.answer?.account))
-        survey.legacyStates = legacyStates
         for broker in view.brokers {
             guard let visit = nodes[broker.id] else { continue }
             if let response = visit.answer {

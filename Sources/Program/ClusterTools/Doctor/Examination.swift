@@ -47,7 +47,6 @@ package struct Examination: Sendable {
                 let visits = await visitAll(view.brokers.map { ($0.address, $0.id) })
                 facts.nodes = Dictionary(uniqueKeysWithValues: zip(view.brokers.map(\.id), visits))
             }
-            facts.legacyStates = await client.states(of: facts.survey(of: view).legacyNodes)
             facts.view = try await facts.survey(of: view).confirmedView { () async throws(KafkaClientError) in
                 try await .surveyed(by: client)
             }

@@ -82,6 +82,10 @@ package struct ClusterReport: Encodable, Equatable {
     var shardsLacking = 0
     /// The cluster's feature level; nil if unknown.
     package var featureLevel: Int?
+    /// When it rises, in words; nil if it is the highest that a node supports.
+    var featureLevelOutlook: String?
+    /// When it rises by itself, in milliseconds since 1970; nil if it does not wait for a time.
+    var featureLevelRisesAtMs: Int64?
     /// The controller's `auto.balance.mode`; nil if it is not reported.
     var balanceMode: String?
     /// Empty for releases up to 0.7.0.
@@ -188,7 +192,7 @@ extension ClusterReport.Node {
         case .leadsElsewhere(_, let other): problem = "its address leads to \(other)"
         }
         guard let account else { return }
-        release = account.knownRelease
+        release = account.release
         memory = account.memory
         archive = NodeArchive(account)
         metadataAgeMs = account.metadataAge.map { $0 / .milliseconds(1) }
@@ -208,7 +212,7 @@ extension ClusterReport {
         var lines = ["cluster \(clusterID ?? "-")  controller \(controller.map { "node \($0)" } ?? absence)"]
         lines += nodeLines
         lines += memoryLines
-        if let featureLevel { lines.append("feature level \(featureLevel)\(waitingForUpgrade)") }
+        if let featureLevel { lines.append("feature level \(featureLevel)" + (featureLevelOutlook.map { "; \($0)" } ?? "")) }
         lines.append("\(topics) topic\(topics == 1 ? "" : "s"), \(partitions) partition\(partitions == 1 ? "" : "s")")
         if let balanceMode {
             let moving = moves.isEmpty ? "" : "; \(moves.count.counting("partition")) moving (martlet topics reassignments)"
@@ -237,14 +241,6 @@ extension ClusterReport {
         if nodesThatMayStop.isEmpty { return "no node may be stopped now" }
         return nodesThatMayStop.count == nodes.count
             ? "any one node may be stopped now" : "only node \(nodesThatMayStop.abridged) may be stopped now"
-    }
-
-    /// Names the nodes whose old release keeps the cluster from raising its feature level.
-    private var waitingForUpgrade: String {
-        let known = nodes.compactMap(\.knowsFeatureLevel)
-        guard let newest = known.max(), let featureLevel, newest > featureLevel else { return "" }
-        let old = nodes.filter { $0.knowsFeatureLevel.map { $0 < newest } ?? true }.map { "\($0.id)" }
-        return old.isEmpty ? "" : "; \(newest) when these nodes are upgraded: \(old.joined(separator: ", "))"
     }
 
     package var nodeLines: [String] {

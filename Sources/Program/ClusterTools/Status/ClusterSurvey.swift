@@ -18,8 +18,6 @@ struct ClusterSurvey {
     var responses: [Int32: Response] = [:]
     /// From the bootstrap addresses. They may reach a node whose advertised address does not.
     var bootstrapAccounts: [NodeAccount] = []
-    /// `node.state` of the ``legacyNodes``, read from their settings.
-    var legacyStates: [Int32: String] = [:]
 
     /// The ids of the nodes that clients are sent to. A single-address listener lists none, so there they come from the nodes' reports.
     var nodeIDs: [Int32] {
@@ -40,12 +38,6 @@ struct ClusterSurvey {
         return (nodes.filter { $0 == view.controller } + nodes.filter { $0 != view.controller }).compactMap(account)
     }
 
-    /// The nodes that must be asked for their state, because every node runs release 0.2.0 or older.
-    var legacyNodes: [Int32] {
-        guard accounts.allSatisfy({ $0.nodeStates.isEmpty }) else { return [] }
-        return view.brokers.map(\.id).filter { contact(with: $0) == .responds && account(of: $0)?.node != nil }
-    }
-
     /// What the verdict leaves out because a node responded without reporting on itself; nil if none did.
     var note: String? {
         let accounts = accounts
@@ -61,7 +53,7 @@ struct ClusterSurvey {
     /// `node.state` of the nodes for which it is known.
     var states: [Int32: String] {
         let newest = accounts.first { !$0.nodeStates.isEmpty }
-        return newest?.nodeStates ?? legacyStates
+        return newest?.nodeStates ?? [:]
     }
 
     var facts: HealthFacts {

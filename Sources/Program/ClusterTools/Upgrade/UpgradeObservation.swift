@@ -27,6 +27,8 @@ struct UpgradeObservation {
     var problems: [HealthProblem] = []
     /// The first blocker for which each node is at fault, and the first for which no node is known to be.
     var lacks: [Lack] = []
+    /// The release of each node that responded.
+    var releases: [Int32: String] = [:]
     /// The nodes that responded and are not drained.
     var active: Set<Int32> = []
     /// By node: how many partitions it leads that another could lead.
@@ -57,6 +59,7 @@ extension UpgradeObservation {
             switch result {
             case .success(let answer):
                 reported.append((node, answer))
+                releases[node] = answer.account.release
                 if answer.state == .active { active.insert(node) }
                 contacts[node] = .account(answer.account)
             case .failure(let error):

@@ -8,6 +8,8 @@ package struct UpgradeRun {
     private let client: KafkaClient
     /// The shell command that restarts each node.
     private let lines: [Int32: String]
+    /// Whether the caller raises the feature level afterwards, and reports it.
+    private let finalizes: Bool
     private let show: (String) -> Void
     private let note: (String) -> Void
     private var entry: UpgradeFile.Entry
@@ -20,12 +22,13 @@ package struct UpgradeRun {
     ///   - note: gets the reasons to wait or to stop.
     package init(
         _ course: UpgradeCourse, entry: UpgradeFile.Entry, lines: [Int32: String], view: ClusterView, client: KafkaClient,
-        show: @escaping (String) -> Void, note: @escaping (String) -> Void
+        finalizes: Bool, show: @escaping (String) -> Void, note: @escaping (String) -> Void
     ) {
         self.course = course
         self.entry = entry
         self.lines = lines
         self.client = client
+        self.finalizes = finalizes
         self.show = show
         self.note = note
         watch = UpgradeWatch(view, options: client.options)
@@ -46,7 +49,7 @@ package struct UpgradeRun {
 
     /// - Returns: false if the upgrade stopped early, or left the cluster degraded.
     package mutating func carryOut(_ file: UpgradeFile) async throws -> Bool {
-        let before = try await client.report().featureLevel
+        let before = await watch.look().releases
         let observation: UpgradeObservation
         do {
             try file.append(entry)
@@ -57,19 +60,12 @@ package struct UpgradeRun {
             return false
         }
         try file.remove()
-        let outcome = UpgradeOutcome(restarted: course.progress.done, observation)
+        let outcome = UpgradeOutcome(restarted: course.progress.done, observation, before: before)
         for line in outcome.lines { show(line) }
         // The client's connections lead to processes that have exited.
         await client.close()
-        let report = try await client.report()
-        if let before, let reported = report.featureLevel {
-            // The controller may be about to raise the level. Report the coming level, so that nobody counts on a rollback.
-            let level = max(reported, report.nodes.compactMap(\.knowsFeatureLevel).min() ?? reported)
-            show(
-                level == before
-                    ? "the feature level is \(level), as before"
-                    : "the feature level has risen from \(before) to \(level): nodes can no longer be downgraded to a release that does not support it"
-            )
+        if !finalizes || !outcome.isSuccess, let levels = try await FeatureLevelRise(client).levels() {
+            show("the feature level is \(levels.current)" + (levels.outlook.map { "; \($0)" } ?? ""))
         }
         return outcome.isSuccess
     }

@@ -144,7 +144,8 @@ package struct ServeOptions {
         case .featureLevelMax:
             let known = FeatureLevel.known
             guard let level = Int16(value).map(FeatureLevel.init), level >= known.lowerBound else {
-                throw ConfigurationError(setting, allowed: key.allowed)
+                let allowed = "\(known.lowerBound) or more. To leave a lower level, \(FeatureLevel.waysFromOlderReleases)"
+                throw ConfigurationError(setting, allowed: allowed)
             }
             guard level < known.upperBound else { break }
             node.features = known.lowerBound...level

@@ -179,3 +179,8 @@ extension CoordinatorImage {
         return writer.buffer
     }
 }
+
+extension MetadataImage {
+    /// Whether the first controller has logged all that a new cluster needs.
+    var isFormed: Bool { featureLevel >= FeatureLevel.known.lowerBound }
+}

@@ -19,8 +19,7 @@ final class MajorityLoss {
     private let victims: [SimulatedNode]
 
     init?(_ world: SimulatedWorld) {
-        guard world.profile.hasHistoryFaults, world.nodes.count == 3, world.committed(.metadata).featureLevels.now >= .journalWitnesses
-        else { return nil }
+        guard world.profile.hasHistoryFaults, world.nodes.count == 3 else { return nil }
         var random = SeededRandom(seed: world.seed ^ 0x4D41_4A4F_5249_5459)
         let nodes = world.nodes.shuffled(using: &random)
         self.world = world

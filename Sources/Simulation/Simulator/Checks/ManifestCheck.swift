@@ -42,7 +42,6 @@ enum ManifestCheck {
 
     private static func difference(between world: SimulatedWorld, and bucket: SimulatedBucket) throws -> String? {
         let image = HealthTruth.newestImage(in: world)
-        guard image.featureLevel >= FeatureLevel.archiveManifest else { return nil }
         guard let owner = try ArchiveOwner.read(in: bucket), owner.clusterID == "\(image.clusterID)",
             let cluster = try ClusterManifest.read(ownerEpoch: owner.epoch, in: bucket)
         else { return "the archive has no manifest of this cluster" }

@@ -36,8 +36,6 @@ struct TransactionWatch {
     mutating func checkOpen(_ description: ObservedTransaction, _ world: SimulatedWorld) throws(SimulationFailure) -> Bool {
         guard let shown = description.transaction else { throw failure("is unknown to its coordinator") }
         guard shown.serial < number else { return false }
-        // Releases that carry participants over give neither guarantee.
-        guard world.profile.traffic.carrying == .never else { return true }
         guard shown.phase == .ongoing, shown.participants.contains(participant), let start = shown.startedAt else {
             throw failure("is open, but its coordinator describes it as \(shown.phase)")
         }

@@ -21,6 +21,7 @@ final class SimulatedStore: ObjectStore {
         var random: SeededRandom
         var awayUntil: Int64 = 0
         var listsNothing = false
+        var dropsHeartbeats = false
         var interceptor: Interceptor?
     }
 
@@ -52,6 +53,9 @@ final class SimulatedStore: ObjectStore {
     /// From now on, every listing is empty.
     func listNothing() { state.withLock { $0.listsNothing = true } }
 
+    /// For scripted tests that compare the bucket's contents or count requests. A node that restarts then does not watch for a copy.
+    func dropHeartbeats() { state.withLock { $0.dropsHeartbeats = true } }
+
     func intercept(_ interceptor: Interceptor?) { state.withLock { $0.interceptor = interceptor } }
 
     // MARK: - ObjectStore
@@ -61,6 +65,7 @@ final class SimulatedStore: ObjectStore {
     }
 
     func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
+        if name.hasPrefix("manifest/heartbeats/"), state.withLock({ $0.dropsHeartbeats }) { return }
         try answer(.write(name), about: name) { bucket throws(ObjectStoreError) in bucket.replace(name, content) }
         // Both copies of a manifest are equal now, so the store can lose one.
         if name.hasSuffix(".b"), hasFault(0.05), objects[name.dropLast() + "a"] == content {

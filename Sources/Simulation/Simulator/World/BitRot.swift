@@ -32,7 +32,7 @@ struct BitRot {
         readErrors.strike(world.nodes[victim], in: world)
         guard !world.isCalm, random.chance(0.15), let alive = world.nodes[victim].alive, !world.nodes[victim].disk.isDead,
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
-            partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
+            partition.replica.configuration.voters.count > 2
         else { return }
         let disk = world.nodes[victim].disk
         let directory = "partitions/\(partition.group)"

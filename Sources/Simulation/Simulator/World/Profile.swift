@@ -75,8 +75,10 @@ struct Profile: Sendable {
     /// The largest clock drift in either direction, in parts per million.
     var driftMax = 0
 
-    /// Whether its faults or clients need a recent release from the first start.
-    var startsRecent: Bool { hasShortages || hasHistoryFaults || registrars > 0 || hasOffsetsTopic || traffic.groups.hasStreamsGroup }
+    /// Whether the nodes have the newest feature level from their first start.
+    var startsRecent = false
+    /// Zero, because a run is shorter than a day and its clocks may be wrong.
+    var rollbackWindow = Duration.zero
 
     /// No random faults and the default limits: for scripted tests.
     init() {}
@@ -112,8 +114,6 @@ struct Profile: Sendable {
     /// Sends all clients that speak the Kafka protocol through a single-address listener.
     mutating func useSingleAddress(seed: UInt64) {
         hasSingleAddress = true
-        // The releases that carry participants over do not forward.
-        traffic.carrying = .never
         limits.forwarding.windowBytes = seed.isMultiple(of: 2) ? 8 << 20 : 20_000
         limits.forwarding.fetchBytesMax = seed.isMultiple(of: 3) ? 10_000 : 8 << 20
     }

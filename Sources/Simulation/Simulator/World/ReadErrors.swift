@@ -18,7 +18,7 @@ struct ReadErrors {
         let disk = victim.disk
         guard !world.isCalm, world.mutant == nil, random.chance(0.15), let alive = victim.alive, !disk.isDead,
             let partition = alive.cores.flatMap(\.engine.all).randomElement(using: &random),
-            partition.replica.featureLevel >= FeatureLevel.compaction, partition.replica.configuration.voters.count > 2
+            partition.replica.configuration.voters.count > 2
         else { return }
         let directory = partition.usesArchive && random.chance(0.3) ? ColdSegments.directory : "partitions/\(partition.group)"
         do throws(DiskError) {

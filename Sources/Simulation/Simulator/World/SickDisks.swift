@@ -47,8 +47,7 @@ struct SickDisks {
     /// Hangs one disk in a calm cluster. Other nodes must take over its leaderships within two seconds, and accept writes while it hangs.
     mutating func verifyWorkGoesOn() throws(SimulationFailure) {
         if world.profile.hasShortages { return try Shortages(world).verifyStuckFollowerIsReported() }
-        guard world.profile.hasSickDisks, world.nodes.count >= 3, world.committed(.metadata).featureLevels.now >= FeatureLevel.diskReports
-        else { return }
+        guard world.profile.hasSickDisks, world.nodes.count >= 3 else { return }
         try wait(60, "a node still reports a problem") { world.nodes.allSatisfy { $0.passingProblems?.isEmpty ?? false } }
         try wait(60, "a group still counts on a lost disk") { isEveryVoterPresent }
         // A replica that is far behind cannot stand in for the hanging one.

@@ -31,6 +31,8 @@ final class SimulatedWorld {
     var responsesDue: Int64?
     /// Nodes that start after this time run a release that supports a newer feature level.
     private let upgradeAt: Int64
+    /// Whether the nodes begin with the last release.
+    let upgrades: Bool
     /// Whether a node has lost its disk.
     var hasLostDisk = false
     var bitRot: BitRot?
@@ -76,7 +78,6 @@ final class SimulatedWorld {
         var profile = Profile(using: &random)
         // Select these features by seed number, not by a random draw, so that the runs of other seeds stay the same.
         if seed % 7 == 4 { profile.traffic.transactors = 2 }
-        if seed % 14 == 11, profile.traffic.carrying == .never { profile.traffic.carrying = .untilUpgrade }
         if seed.isMultiple(of: 7) { profile.traffic.guests = 1 }
         if seed % 5 == 2 { profile.traffic.isArchived = true }
         profile.hasBitRot = seed % 6 == 3 && lost == nil
@@ -103,12 +104,9 @@ final class SimulatedWorld {
             ? SimulatedStore(queue: queue, random: SeededRandom(seed: seed ^ 0x5354_4F52), copying: lost?.restoreCheck.source) : nil
         published = profile.traffic.isArchived ? PublishedHistory(queue: queue, random: SeededRandom(seed: seed ^ 0x5055_4253)) : nil
         self.profile = profile
-        // In half of the seeds, the old release does not support compaction.
-        let former = FeatureLevel.first...(chance.chance(0.5) ? .first : .compaction)
-        let recent = profile.traffic.carrying == .never ? FeatureLevel.known : Traffic.Carrying.levels
-        let isRecent = profile.traffic.transactors + profile.traffic.guests > 0 || profile.traffic.isArchived || profile.hasSickDisks
-        let needsNewest = profile.hasSingleAddress || !profile.edgeCases.isEmpty || !profile.traffic.groups.consumerGroups.isEmpty
-        let features = isRecent || needsNewest || profile.startsRecent || profile.traffic.groups.hasShareGroups ? recent : former
+        // In half of the seeds, the nodes begin with the feature levels of the last release.
+        upgrades = chance.chance(0.5) && !profile.startsRecent
+        let features = upgrades ? FeatureLevel.known.lowerBound...FeatureLevel.known.upperBound.previous : FeatureLevel.known
         network = SimulatedNetwork(profile, queue: queue, random: random.fork())
         faultRandom = random.fork()
         let everybody = (0..<profile.nodes).map { NodeID(Int32($0 + 1)) }
@@ -134,6 +132,7 @@ final class SimulatedWorld {
             if seed % 17 == 16 { configuration.backgroundWindow = .milliseconds(10) }
             if !profile.edgeCases.isEmpty { configuration.firstProducerEpoch = EdgeCaseWorkload.firstProducerEpoch }
             configuration.features = features
+            configuration.limits.metadata.rollbackWindow = profile.rollbackWindow
             configuration.rack = Self.rack(ofNode: index)
             configuration.settings = profile.settings
             configuration.settings["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
@@ -315,9 +314,7 @@ final class SimulatedWorld {
     func start(_ index: Int) {
         let node = nodes[index]
         guard node.alive == nil, failure == nil, isCalm || !node.staysDown else { return }
-        if queue.now >= upgradeAt, transactional == nil || profile.traffic.carrying == .untilUpgrade {
-            node.upgrade(to: FeatureLevel.known)
-        }
+        if queue.now >= upgradeAt { node.upgrade(to: FeatureLevel.known) }
         trace.note("\(queue.now) node \(index): starts")
         do throws(StartError) {
             try node.start(in: self)

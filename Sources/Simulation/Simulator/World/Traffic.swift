@@ -36,8 +36,6 @@ struct Traffic: Sendable {
     var transactors = 0
     /// Whether as many consume-transform-produce clients run beside them.
     var hasTransformers = true
-    /// Whether the nodes run a release that carries the participants of a transaction over to the next one.
-    var carrying = Carrying.never
     /// Clients per node that are subject to ACLs. The same number are subject to quotas.
     var guests = 0
     /// Whether the initial topics use tiered storage.
@@ -48,13 +46,6 @@ struct Traffic: Sendable {
     var tombstones = 0
     /// How long a disk stays full, at most.
     var fullMax: Duration = .seconds(2)
-
-    enum Carrying {
-        case never, untilUpgrade, always
-
-        /// The feature levels that the last release with carried participants supports.
-        static let levels = FeatureLevel.first...FeatureLevel.carriedParticipants.upperBound.previous
-    }
 
     /// The smallest `max.message.bytes` of any topic.
     static let messageBytesLeast = 600

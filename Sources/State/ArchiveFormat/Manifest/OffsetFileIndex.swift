@@ -4,18 +4,17 @@ import NIOCore
 /// The names of the offset files that one shard of the group coordinator has written, as lines of text.
 ///
 /// A name is added after its file is written, and removed before its file is deleted. Every named file must therefore exist.
-/// From `FeatureLevel.pendingOffsetFiles` on, a second list has the *pending* names during these two steps. Each file that the shard has
-/// written is thus in one of the lists, whenever its leader fails.
+/// A second list has the *pending* names during these two steps. Each file that the shard has written is thus in one of the lists, whenever
+/// its leader fails.
 package struct OffsetFileIndex: Sendable {
     private let file: RecordedFile
-    /// nil below its feature level.
-    private let pending: RecordedFile?
+    private let pending: RecordedFile
 
     private static let pendingSuffix = "-pending"
 
-    package init(shard: UInt64, ownerEpoch: UInt32, listsPending: Bool = false) {
+    package init(shard: UInt64, ownerEpoch: UInt32) {
         file = RecordedFile(Self.prefix(ownerEpoch) + "\(shard)", as: .offsetFileIndex)
-        pending = listsPending ? RecordedFile(file.name + Self.pendingSuffix, as: .offsetFileIndex) : nil
+        pending = RecordedFile(file.name + Self.pendingSuffix, as: .offsetFileIndex)
     }
 
     private static func prefix(_ ownerEpoch: UInt32) -> String { "recovery/offset-files/\(ManifestFile.digits(ownerEpoch))-" }
@@ -49,7 +48,7 @@ package struct OffsetFileIndex: Sendable {
     /// - Parameter created: may include files that exist.
     /// - Throws: ``ObjectStoreError``, ``ArchiveObjectError``.
     package func prepare(creating created: [String], deleting deleted: [String], at now: WallTime, in store: any ObjectStore) throws {
-        guard !deleted.isEmpty || pending != nil && !created.isEmpty else { return }
+        guard !deleted.isEmpty || !created.isEmpty else { return }
         let stored = try names(in: store) ?? []
         let changing = created.filter { !stored.contains($0) } + deleted.filter(stored.contains)
         if !changing.isEmpty { try updatePending(at: now, in: store) { $0.formUnion(changing) } }
@@ -85,11 +84,10 @@ package struct OffsetFileIndex: Sendable {
 
     /// A lost list only leaves files in the archive.
     private func pendingNames(in store: any ObjectStore) throws -> Set<String> {
-        try pending.flatMap { Self.names(try $0.read(in: store)) } ?? []
+        try Self.names(pending.read(in: store)) ?? []
     }
 
     private func updatePending(at now: WallTime, in store: any ObjectStore, _ change: (inout Set<String>) -> Void) throws {
-        guard let pending else { return }
         let stored = try pendingNames(in: store)
         var names = stored
         change(&names)

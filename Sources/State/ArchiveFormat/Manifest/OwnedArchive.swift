@@ -63,8 +63,6 @@ package final class OwnedArchive: ObjectStore {
         /// Empty until the cluster has recorded it.
         package var archiveID = ""
         package var mark: ArchiveMark?
-        /// If not, the cluster cannot own an archive, and writes unless the archive is known to be another's.
-        package var usesManifest = false
 
         package init() {}
 
@@ -210,14 +208,6 @@ package final class OwnedArchive: ObjectStore {
         return checkedAt.flatMap { clock.now - $0 < checkAgeMax ? standing : nil }
     }
 
-    private func permitChange() throws(ObjectStoreError) {
-        if expected.usesManifest {
-            try confirm()
-        } else if recentStanding?.isBarred ?? true {
-            try confirmNoOtherOwner()
-        }
-    }
-
     private func epoch(of standing: Standing) throws(ObjectStoreError) -> UInt32 {
         if case .owned(let epoch) = standing { return epoch }
         throw .notOwner(standing.refusal ?? "")
@@ -268,17 +258,17 @@ package final class OwnedArchive: ObjectStore {
     // MARK: - ObjectStore
 
     package func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try permitChange()
+        try confirm()
         try base.create(name, content)
     }
 
     package func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) {
-        try permitChange()
+        try confirm()
         try base.replace(name, content)
     }
 
     package func remove(_ name: String) throws(ObjectStoreError) {
-        try permitChange()
+        try confirm()
         try base.remove(name)
     }
 

@@ -1,6 +1,4 @@
-package import Environment
-
-// A cluster below `FeatureLevel.archiveManifest` writes no manifest and no owner, so only the names of its objects describe its archive.
+// Release 0.2.0 wrote no manifest and no owner, so only the names of its objects describe its archive.
 
 extension ArchivedName {
     /// Selects the objects that form the partition's log, in offset order. The store may also hold objects that a deposed leader uploaded
@@ -42,13 +40,4 @@ extension ArchivedName {
 
     /// Of two overlapping objects, the one that was created later has the higher rank.
     private var rank: (Int32, UInt32, Int64, Int64) { (epoch, generation, endOffset, baseOffset) }
-}
-
-extension OwnedArchive {
-    /// The check before a deletion in a cluster whose feature level has no owners. A restore may have given its archive one. Blocks.
-    package func confirmNoOtherOwner() throws(ObjectStoreError) {
-        let standing = try check()
-        guard standing.isBarred || expected.clusterID.isEmpty else { return }
-        throw .notOwner(standing.refusal ?? "")
-    }
 }

@@ -10,9 +10,6 @@ package struct TopicRestore: Sendable {
         package var isLatest = false
         package var isReadOnly = false
         package var skipsGaps = false
-        /// Whether the nodes also get the ends of a topic that is restored whole. Otherwise a node that finds no objects restores an empty
-        /// partition. It needs `FeatureLevel.archiveManifest`.
-        package var passesEnds = false
 
         package init(target: String) { self.target = target }
 
@@ -198,7 +195,8 @@ package struct TopicRestore: Sendable {
         // After a gap is skipped without the nodes' help, a partition may end before the point.
         if point != nil { origin.ends = parts.map { part in part.recoveryEnd.map { min($0, part.history.endOffset) } } }
         if point != nil, entry.topic.name == RegistryTopic.name { origin.ends = parts.map { Int64?($0.history.endOffset) } }
-        if point == nil, options.passesEnds {
+        // Otherwise a node that finds no objects would restore an empty partition.
+        if point == nil {
             origin.isWhole = true
             origin.ends = parts.map { Int64?($0.history.endOffset) }
         }

@@ -13,11 +13,6 @@ enum AdvertisedAddresses {
         guard let value = configs[key] else { return }
         guard case .node(let id) = resource else { throw OperationError(.invalidRequest, "\(key) is a per-node setting: specify the node") }
         guard value != image.brokerConfigs[id]?[key] else { return }
-        // A new cluster raises its feature level only after its first node is ready, so look at what the nodes support.
-        guard image.nodes.values.allSatisfy({ $0.features.contains(FeatureLevel.dynamicAddresses) }) else {
-            throw OperationError(
-                .invalidRequest, "\(key) can change at run time only when all nodes support feature level \(FeatureLevel.dynamicAddresses)")
-        }
         let listeners = image.nodes[id]?.clientListeners ?? []
         var seen: Set<String> = []
         for entry in value.split(separator: ",", omittingEmptySubsequences: false) {

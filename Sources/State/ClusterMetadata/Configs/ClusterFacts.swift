@@ -12,13 +12,19 @@ extension MetadataImage {
         return [
             Self.fact(
                 "cluster.feature.level", .int, "\(featureLevel)",
-                "The cluster's feature level. It is raised when every node supports the next level."),
+                "The cluster's feature level. It is raised a day after every node supports the next level."),
             Self.fact(
                 "cluster.feature.levels", .list, levels.joined(separator: ","), "The feature levels that each node's release supports."),
             Self.fact(
                 "controller.quorum.voters", .list, voters.joined(separator: ","),
                 "The addresses at which the nodes reach each other. Give them to a new node as its peers."),
-        ] + exemptionFacts
+        ] + rollbackFacts + exemptionFacts
+    }
+
+    private var rollbackFacts: [ConfigValue] {
+        guard nextFeatureLevel != nil, let deadline = rollbackDeadline else { return [] }
+        let meaning = "When the feature level rises, which ends the possibility of a rollback. In milliseconds since 1970."
+        return [Self.fact("cluster.feature.level.rises.ms", .long, "\(deadline.milliseconds)", meaning)]
     }
 
     /// What the cluster allows without an ACL, which may be less than a node's own settings say.

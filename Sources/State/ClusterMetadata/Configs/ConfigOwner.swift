@@ -26,24 +26,18 @@ package struct ConfigOwner: Equatable, Sendable, CustomStringConvertible {
     package var description: String { address.isEmpty ? principal : "\(principal) at \(address)" }
 
     /// Sets the owner in a resource's new settings, if it is a group or a published topic.
-    static func assign(
-        in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
-    ) {
-        PublishingSettings.assignOwner(in: &new, after: alteration, from: old, at: level)
+    static func assign(in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String]) {
+        PublishingSettings.assignOwner(in: &new, after: alteration, from: old)
         guard case .group = alteration.resource else { return }
-        new[ShareDeliveryConfigs.deadLetterOwner.name] = setting(after: alteration, from: old, to: new, at: level)
+        new[ShareDeliveryConfigs.deadLetterOwner.name] = setting(after: alteration, from: old, to: new)
     }
 
     /// A client that changes the topic, turns copies on or deletes the owner becomes the owner. Other changes keep the owner.
-    private static func setting(
-        after alteration: ConfigAlteration, from old: [String: String], to new: [String: String], at level: FeatureLevel
-    )
-        -> String?
-    {
+    private static func setting(after alteration: ConfigAlteration, from old: [String: String], to new: [String: String]) -> String? {
         let topic = ShareDeliveryConfigs.deadLetterTopic
         let copy = ShareDeliveryConfigs.deadLetterCopyEnable
         let name = ShareDeliveryConfigs.deadLetterOwner.name
-        guard level >= FeatureLevel.deadLetterOwners, !topic.value(in: new).isEmpty else { return nil }
+        guard !topic.value(in: new).isEmpty else { return nil }
         if alteration.operations.contains(where: { $0.name == name }) { return new[name] ?? alteration.client?.description }
         let exposesMore = topic.value(in: new) != topic.value(in: old) || copy.value(in: new) && !copy.value(in: old)
         return exposesMore ? alteration.client?.description : old[name]

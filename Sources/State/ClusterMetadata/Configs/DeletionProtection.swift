@@ -15,12 +15,7 @@ package enum DeletionProtection {
 
     /// Why a topic cannot have these settings; nil if it can.
     /// - Parameter topic: nil for a new topic.
-    static func problem(
-        with configs: [String: String], of topic: String?, after former: [String: String], at level: FeatureLevel
-    ) -> ConfigProblem? {
-        if configs[key.name] != nil, level < FeatureLevel.deletionProtection {
-            return ConfigProblem("\(key.name) can be set once every node is upgraded (martlet cluster status)")
-        }
+    static func problem(with configs: [String: String], of topic: String?, after former: [String: String]) -> ConfigProblem? {
         guard let topic, key.value(in: configs) else { return nil }
         if topic == OffsetsTopic.name { return ConfigProblem("\(topic) is a copy that the cluster writes again, and cannot be protected") }
         let archiving = TopicConfigs.remoteStorageEnable

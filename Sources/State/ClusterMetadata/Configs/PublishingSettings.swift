@@ -3,16 +3,14 @@ import HashTreeCollections
 
 /// The constraints on a topic's settings for SeaweedMQ.
 enum PublishingSettings {
-    static func problem(with configs: [String: String], at level: FeatureLevel) -> ConfigProblem? {
+    static func problem(with configs: [String: String]) -> ConfigProblem? {
         let offsets = TopicConfigs.seaweedmqOffsetsEnable
         if offsets.value(in: configs), let target = NamespacedName(TopicConfigs.seaweedmqTopic.value(in: configs)),
             target.namespace != PublishedCommit.namespace
         {
             return ConfigProblem("\(offsets.name) needs the namespace kafka in seaweedmq.topic: SeaweedFS's Kafka gateway serves no other")
         }
-        let names = [TopicConfigs.seaweedmqFormat.name, TopicConfigs.seaweedmqReset.name, TopicConfigs.seaweedmqOwner.name, offsets.name]
-        guard level < FeatureLevel.publishingPositions, let name = names.first(where: { configs[$0] != nil }) else { return nil }
-        return ConfigProblem("\(name) can be set once every node is upgraded (martlet cluster status)")
+        return nil
     }
 
     /// Two topics would overwrite each other's offsets at one destination, so that groups could skip records.
@@ -30,13 +28,11 @@ enum PublishingSettings {
     }
 
     /// Sets `seaweedmq.owner` in a resource's new settings, if it is a topic. The value that a client sends for it has no effect.
-    static func assignOwner(
-        in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String], at level: FeatureLevel
-    ) {
+    static func assignOwner(in new: inout [String: String], after alteration: ConfigAlteration, from old: [String: String]) {
         guard case .topic = alteration.resource else { return }
         let topic = TopicConfigs.seaweedmqTopic
         let owner = TopicConfigs.seaweedmqOwner.name
-        if level < FeatureLevel.publishingPositions || topic.value(in: new).isEmpty {
+        if topic.value(in: new).isEmpty {
             new[owner] = nil
         } else if alteration.takesOverPublishing || topic.value(in: new) != topic.value(in: old) {
             new[owner] = alteration.client?.description

@@ -35,10 +35,7 @@ package struct SchemaValidation: Hashable, Sendable {
     /// Whether the checks parse schemas, which is too slow for a core.
     package var parsesSchemas: Bool { checksPayloads || key ?? .topicName != .topicName || value ?? .topicName != .topicName }
 
-    static func problem(with configs: [String: String], at level: FeatureLevel) -> ConfigProblem? {
-        if level < FeatureLevel.schemaRegistry, let set = definitions.first(where: { configs[$0.config.name] != nil }) {
-            return ConfigProblem("\(set.config.name) can be set once every node is upgraded (martlet cluster status)")
-        }
+    static func problem(with configs: [String: String]) -> ConfigProblem? {
         guard TopicConfigs.payloadSchemaValidation.value(in: configs), SchemaValidation(configs) == nil else { return nil }
         let payload = TopicConfigs.payloadSchemaValidation.name
         let value = TopicConfigs.valueSchemaValidation.name

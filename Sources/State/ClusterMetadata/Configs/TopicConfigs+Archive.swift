@@ -7,11 +7,9 @@ extension TopicConfigs {
     /// - Parameters:
     ///   - former: the topic's settings before the change; nil for a new topic.
     ///   - hasArchive: whether tiered storage is configured.
-    ///   - level: the cluster's feature level.
     ///   - fallback: returns the value of a setting that the topic does not set.
     static func archiveProblem(
-        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, level: FeatureLevel,
-        fallback: (String) -> String?
+        _ configs: [String: String], after former: [String: String]? = nil, hasArchive: Bool, fallback: (String) -> String?
     ) -> ConfigProblem? {
         func value<Value>(_ key: TopicKey<Value>) -> Value { key.value(of: configs[key.name] ?? fallback(key.name)) }
         let origin = archiveOrigin.value(in: configs)
@@ -23,10 +21,6 @@ extension TopicConfigs {
             return ConfigProblem(
                 archiveOrigin.name, origin, allowed: "TOPIC-ID:EPOCH, with remote.storage.enable=true: see martlet archive restore")
         }
-        if former == nil, let parsed = ArchiveOrigin(origin), parsed.hasOptions {
-            let needed: FeatureLevel = parsed.restoreID == nil ? .archiveManifest : .restoreInProgress
-            if level < needed { return ConfigProblem("this restore needs feature level \(needed), but the cluster is at level \(level)") }
-        }
         guard isEnabled else {
             guard let former, remoteStorageEnable.value(in: former), !value(remoteLogDeleteOnDisable) else { return nil }
             return ConfigProblem(
@@ -34,17 +28,12 @@ extension TopicConfigs {
                     + "set remote.storage.enable=true,remote.log.copy.disable=true; to delete it, set "
                     + "remote.storage.enable=false,remote.log.delete.on.disable=true.")
         }
-        guard hasArchive, level >= FeatureLevel.archive else {
+        guard hasArchive else {
             return ConfigProblem(
                 "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage: set `archive` "
-                    + "on every node first, with the same release on all.")
+                    + "on every node first.")
         }
         let policy = value(cleanupPolicy)
-        guard policy.isEmpty || policy == ["delete"] || level >= FeatureLevel.compactedArchive else {
-            return ConfigProblem(
-                "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy being an empty list, until the "
-                    + "cluster has feature level \(FeatureLevel.compactedArchive).")
-        }
         // A topic that is only compacted has no total retention to compare the local retention with.
         if policy == ["compact"] { return nil }
         for (localKey, totalKey) in [(localRetentionBytes, retentionBytes), (localRetentionMilliseconds, retentionMilliseconds)] {

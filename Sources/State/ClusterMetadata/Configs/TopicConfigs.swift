@@ -40,10 +40,9 @@ package enum TopicConfigs {
     ) -> ConfigProblem? {
         if topic == RegistryTopic.name, let problem = RegistryTopic.problem(with: configs) { return ConfigProblem(problem) }
         if topic == OffsetsTopic.name, let problem = OffsetsTopic.problem(with: configs) { return ConfigProblem(problem) }
-        let level = image.featureLevel
-        if let problem = DeletionProtection.problem(with: configs, of: topic, after: former, at: level) { return problem }
-        return problem(together: configs) ?? SchemaValidation.problem(with: configs, at: level)
-            ?? PublishingSettings.problem(with: configs, at: level) ?? PublishingSettings.problem(with: configs, after: former)
+        if let problem = DeletionProtection.problem(with: configs, of: topic, after: former) { return problem }
+        return problem(together: configs) ?? SchemaValidation.problem(with: configs)
+            ?? PublishingSettings.problem(with: configs) ?? PublishingSettings.problem(with: configs, after: former)
             ?? ImportLoops(image).problem(with: configs) ?? PublishingSettings.problem(with: configs, of: topic, in: image)
     }
 

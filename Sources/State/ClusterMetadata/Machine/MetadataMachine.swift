@@ -27,8 +27,8 @@ package final class MetadataMachine: StateMachine {
     private let changed: (MetadataDelta, MetadataImage) -> Void
     private let roleChange: (GroupRole) -> Void
     private var leadership: Leadership?
-    /// When to checkpoint a change of users, tokens or ACLs; nil if none is waiting. A node that restarts without a majority knows only its
-    /// checkpoint, and uses that to admit the operator who recovers the cluster.
+    /// When to checkpoint a change of users, tokens, ACLs or the feature level; nil if none is waiting. A node that restarts without a
+    /// majority knows only its checkpoint. It uses that to open its replicas, and to admit the operator who recovers the cluster.
     package private(set) var checkpointDue: Instant?
     private var lastAccessChange = LogIndex.zero
 
@@ -183,7 +183,7 @@ package final class MetadataMachine: StateMachine {
 
     private func noteAccessChange(_ command: MetadataCommand, index: LogIndex, at now: Instant) {
         switch command {
-        case .setCredential, .setToken, .addRules, .removeRules, .registerSecurity:
+        case .setCredential, .setToken, .addRules, .removeRules, .registerSecurity, .raiseFeatureLevel:
             lastAccessChange = index
             if checkpointDue == nil { checkpointDue = now + Self.checkpointDelay }
         default: break

@@ -7,10 +7,8 @@ package enum UnloggedRecovery {
     /// Ordinary elections never reach it.
     private static let termMin = Term(10_000_000)
 
-    /// Whether there was one that the feature level does not allow to log.
-    package static func isAssumed(at level: FeatureLevel, term: Term?) -> Bool {
-        level < FeatureLevel.recoveryNotices && term ?? .zero >= termMin
-    }
+    /// Whether there was one, even if the controller has yet to log it.
+    package static func isShown(by term: Term?) -> Bool { term ?? .zero >= termMin }
 
     /// Whether the controller must log one now.
     static func needsNotice(in image: MetadataImage, term: Term) -> Bool {

@@ -37,7 +37,7 @@ extension MetadataImage {
             // A delete also works for an unknown setting, which another release may have stored.
             configs[operation.name] = try table.value(after: operation, limits)
         }
-        ConfigOwner.assign(in: &configs, after: alteration, from: table.current, at: featureLevel)
+        ConfigOwner.assign(in: &configs, after: alteration, from: table.current)
         if let problem = table.problemTogether(configs) { throw table.refusal(problem) }
         try checkSize(of: configs, for: alteration.resource, current: table.current, limits)
         if case .node(let target) = alteration.resource { try checkRemoval(of: target, &configs) }
@@ -62,7 +62,7 @@ extension MetadataImage {
                 problemTogether: { configs in
                     TopicConfigs.problem(together: configs, in: self, ofExisting: name, after: topic.configs)
                         ?? TopicConfigs.archiveProblem(
-                            configs, after: topic.configs, hasArchive: hasArchive, level: featureLevel,
+                            configs, after: topic.configs, hasArchive: hasArchive,
                             fallback: fallback)
                 }, command: { .setTopicConfigs(topic: topic.id, $0) })
         case .node(let target):

@@ -56,7 +56,7 @@ extension MetadataImage {
                     ? "Topic already has \(now) partition(s)."
                     : "The topic \(topic.name) currently has \(now) partition(s); \(increase.count) would not be an increase.")
         }
-        guard added <= partitionsLeft, partitionCount + added <= limits.partitionLimit(at: featureLevel).count else {
+        guard added <= partitionsLeft, partitionCount + added <= limits.partitionLimit.count else {
             throw tooMany(added, limits)
         }
         let factor = topic.partitions.first?.replicas.count ?? 1

@@ -44,7 +44,7 @@ extension MetadataImage {
         let replicas =
             topic.assignments.isEmpty
             ? try placed(topic, defaults: defaults, limits: limits, placer, partitionsLeft: partitionsLeft) : try assigned(topic, placer)
-        guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionLimit(at: featureLevel).count else {
+        guard replicas.count <= partitionsLeft, partitionCount + replicas.count <= limits.partitionLimit.count else {
             throw tooMany(replicas.count, limits)
         }
         partitionsLeft -= replicas.count
@@ -58,7 +58,7 @@ extension MetadataImage {
     func group(after position: Int) -> RaftGroupID { RaftGroupID(nextGroup.rawValue + UInt64(position)) }
 
     func tooMany(_ count: Int, _ limits: MetadataLimits) -> OperationError {
-        OperationError(.limitExceeded, limits.refusal(ofPartitions: count, beside: partitionCount, at: featureLevel))
+        OperationError(.limitExceeded, limits.refusal(ofPartitions: count, beside: partitionCount))
     }
 
     // MARK: - Replicas
@@ -119,7 +119,7 @@ extension MetadataImage {
         }
         let problem =
             TopicConfigs.problem(together: configs, in: self) ?? TopicConfigs.sharedObjectsProblem(configs, among: topics)
-            ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive, level: featureLevel) { defaults.configs[$0] }
+            ?? TopicConfigs.archiveProblem(configs, hasArchive: defaults.hasArchive) { defaults.configs[$0] }
         if let problem { throw OperationError(.invalidConfig, problem.answer) }
         return configs
     }

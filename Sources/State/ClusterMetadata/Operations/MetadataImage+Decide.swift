@@ -22,11 +22,4 @@ extension MetadataImage {
         }
         return MetadataDecision(validateOnly ? [] : commands, outcomes)
     }
-
-    /// Throws if the cluster's feature level is below `level`.
-    /// - Parameter what: names the data for the error message.
-    func require(_ level: FeatureLevel, toStore what: String) throws(OperationError) {
-        guard featureLevel < level else { return }
-        throw OperationError(.tooEarly, "\(what) can be stored once every node is upgraded (martlet cluster status)")
-    }
 }

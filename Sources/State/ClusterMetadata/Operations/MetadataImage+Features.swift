@@ -19,16 +19,11 @@ extension FeatureLevel {
     package static let streamsVersion: Int16 = 1
     fileprivate static let allNames = "\(name), \(groupName), \(shareName), \(streamsName) and \(transactionName)"
 
-    /// The value of ``groupName`` in a cluster at this level.
-    package var groupFeature: Int16 { self >= .consumerProtocol ? Self.groupVersion : 0 }
-    package var shareFeature: Int16 { self >= .shareGroups ? Self.shareVersion : 0 }
-    package var streamsFeature: Int16 { self >= .streamsGroups ? Self.streamsVersion : 0 }
-
-    /// The features that follow from this level. Setup scripts for Kafka 4.1 enable share groups with `share.version=1`, so UpdateFeatures
+    /// Kafka's features, which are always on. Setup scripts for Kafka 4.1 enable share groups with `share.version=1`, so UpdateFeatures
     /// accepts that too.
-    fileprivate func derivedFeatures(transactions: Int16) -> [String: Int16] {
-        [Self.transactionName: transactions, Self.groupName: groupFeature, Self.shareName: shareFeature, Self.streamsName: streamsFeature]
-    }
+    package static let kafkaFeatures: KeyValuePairs<String, Int16> = [
+        transactionName: transactionVersion, groupName: groupVersion, shareName: shareVersion, streamsName: streamsVersion,
+    ]
 }
 
 extension MetadataImage {
@@ -40,17 +35,17 @@ extension MetadataImage {
         return newest
     }
 
-    /// Why a node that supports these levels cannot join the cluster; nil if it can.
+    /// Why a node that supports these levels cannot join the cluster; nil if it can. It can wait for a lower level to rise.
     package func objection(to node: NodeID, knowing features: ClosedRange<FeatureLevel>) -> String? {
-        featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
+        guard featureLevel > features.upperBound else { return nil }
+        return featureObjection(to: node, knowing: features.lowerBound, features.upperBound, at: featureLevel)
     }
 
-    /// Decides an UpdateFeatures request. The controller raises the level automatically, so there is rarely anything to do.
+    /// Decides an UpdateFeatures request, which raises the level before the ``rollbackDeadline``.
     /// - Returns: an error, or nil if the cluster has the level or will have it.
     package func updateFeature(_ name: String, to level: FeatureLevel) -> MetadataDecision<OperationError?> {
         let refuse = { (message: String) in MetadataDecision<OperationError?>([], OperationError(.invalidFeatureLevel, message)) }
-        let transactions = transactionShards == nil ? 0 : FeatureLevel.transactionVersion
-        if let current = featureLevel.derivedFeatures(transactions: transactions)[name] {
+        if let current = FeatureLevel.kafkaFeatures.first(where: { $0.key == name })?.value {
             return level.rawValue == current || (name == FeatureLevel.shareName && level.rawValue == 1 && current > 1)
                 ? MetadataDecision([], nil) : refuse("\(name) is \(current), which follows from \(FeatureLevel.name) \(featureLevel)")
         }

@@ -29,6 +29,6 @@ extension MetadataImage {
     }
 
     private func hasRoom(for count: Int, _ limits: MetadataLimits) -> Bool {
-        count > 0 && count <= limits.partitionsPerRequestMax && partitionCount + count <= limits.partitionLimit(at: featureLevel).count
+        count > 0 && count <= limits.partitionsPerRequestMax && partitionCount + count <= limits.partitionLimit.count
     }
 }

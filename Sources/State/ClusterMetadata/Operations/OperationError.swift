@@ -25,7 +25,6 @@ package struct OperationError: Error, Hashable, Sendable {
         case foreignToken
         case expiredToken
         /// The cluster's feature level is too low.
-        case tooEarly
         /// `delete.topic.enable` is false.
         case deletionDisabled
         /// The topic has `deletion.protection.enable`.

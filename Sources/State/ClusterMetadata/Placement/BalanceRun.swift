@@ -4,10 +4,6 @@ import Environment
 package enum BalanceRun {
     /// - Parameter includesManual: whether to forget which placements are manual.
     package static func start(in image: MetadataImage, includesManual: Bool) -> MetadataDecision<OperationError?> {
-        guard image.featureLevel >= .balancing else {
-            let message = "the cluster can be balanced once every node is upgraded (martlet cluster status)"
-            return MetadataDecision([], OperationError(.tooEarly, message))
-        }
         let changes: [PlacementChange] = (includesManual ? [.forgetManual] : []) + [.requestBalance(true)]
         return MetadataDecision(changes.map { .placement($0) }, nil)
     }

@@ -130,9 +130,9 @@ extension MetadataImage {
     }
 
     /// The partition's replicas before a reassignment that the controller has begun; nil if there is none. The controller never changes a
-    /// replication factor. Lower feature levels do not record who has begun a reassignment.
+    /// replication factor.
     func formerReplicas(ofAutomaticMove partition: PartitionRecord) -> [NodeID]? {
-        guard let former = moves[partition.group], former.count == partition.replicas.count, featureLevel >= .balancing,
+        guard let former = moves[partition.group], former.count == partition.replicas.count,
             placement.manual[partition.group] != .replicas || placement.homes[partition.group] != nil
         else { return nil }
         return former

@@ -16,11 +16,9 @@ package struct MoveQueue: Sendable {
 
     package init() {}
 
-    /// - Parameter earlier: below `FeatureLevel.balancing`, only the last queue knows which reassignments the controller has begun.
-    package init(_ plan: MovePlan, after earlier: MoveQueue = MoveQueue()) {
+    package init(_ plan: MovePlan) {
         waiting = plan.moves[...]
-        let known = Set(plan.running.map(\.group))
-        running = plan.running + earlier.running.filter { !known.contains($0.group) }
+        running = plan.running
     }
 
     package var hasWaitingMoves: Bool { !waiting.isEmpty }
@@ -69,7 +67,7 @@ package struct MoveQueue: Sendable {
         let commands = Dictionary(grouping: current, by: \.topic).sorted { $0.key < $1.key }.map { _, moves in
             MetadataCommand.moveReplicas(topic: moves[0].topicID, moves.map { ReplicaMove(partition: $0.partition, replicas: $0.to) })
         }
-        let homes = image.featureLevel >= .replicaHomes ? current.compactMap { home(after: $0, in: image) } : []
+        let homes = current.compactMap { home(after: $0, in: image) }
         return MetadataDecision(commands + (homes.isEmpty ? [] : [.placement(.setHomes(homes))]), current)
     }
 

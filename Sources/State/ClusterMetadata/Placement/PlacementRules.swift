@@ -53,8 +53,7 @@ package struct PlacementRules: Sendable {
     private var upgrade: String? {
         let counted = nodes.filter { conditions.outages[$0.id] != .dead || hasPartitions($0) }
         let releases = Set(counted.compactMap { image.nodes[$0.id]?.features.upperBound })
-        let isLevel = image.featureLevel >= .balancing && releases.count <= 1 && image.nextFeatureLevel == nil
-        return isLevel ? nil : "not all nodes run the same release, 0.6.0 or later"
+        return releases.count <= 1 ? nil : "not all nodes run the same release"
     }
 
     private func reasonToAwait(_ node: PlacementNode) -> String? {
@@ -127,10 +126,9 @@ package struct PlacementRules: Sendable {
 
 // The changes that need no look at the partitions. The controller makes them every second.
 extension PlacementRules {
-    /// The next commands toward the highest feature level that all nodes support, and toward the best voters.
-    /// - Parameter isFirstStart: whether the controller has started with an empty data directory.
-    package func upkeep(isFirstStart: Bool = false) -> [MetadataCommand] {
-        var commands = image.featureLevelRaise(isFirstStart: isFirstStart)
+    /// The next commands toward the best voters.
+    package func upkeep() -> [MetadataCommand] {
+        var commands: [MetadataCommand] = []
         if let shards = image.shards {
             let voters = voters
             let home = home(ofVoters: shards.replicas, becoming: voters)
@@ -169,8 +167,7 @@ extension PlacementRules {
     /// The voters to return to. A dead voter's claim ends when it votes again or is decommissioned, or when balancing adds voters.
     private func home(ofVoters current: [NodeID], becoming next: [NodeID]) -> [NodeID]? {
         let dropsDeadVoter = nodes.contains { $0.fate == .dead && current.contains($0.id) && !next.contains($0.id) }
-        guard image.featureLevel >= .replicaHomes, let home = voterHome ?? (dropsDeadVoter ? current : nil), home.count >= current.count
-        else { return nil }
+        guard let home = voterHome ?? (dropsDeadVoter ? current : nil), home.count >= current.count else { return nil }
         return home.contains { image.nodes[$0] != nil && !(current.contains($0) && next.contains($0)) } ? home : nil
     }
 }
@@ -179,7 +176,7 @@ extension MetadataImage {
     /// The placement that puts the transaction coordinator's shards on the same nodes as the group coordinator's; nil if they are there
     /// already, or cannot be created yet.
     package var nextTransactionShards: ShardPlacement? {
-        guard featureLevel >= FeatureLevel.transactions, let shards, shards.replicas != transactionShards?.replicas else { return nil }
+        guard let shards, shards.replicas != transactionShards?.replicas else { return nil }
         if var placement = transactionShards {
             placement.replicas = shards.replicas
             return placement
@@ -187,14 +184,5 @@ extension MetadataImage {
         let founders = shards.replicas.compactMap(voter)
         guard founders.count == shards.replicas.count else { return nil }
         return ShardPlacement(count: shards.count, replicas: shards.replicas, first: .firstOfTransactions, founders: founders)
-    }
-
-    /// Raises the feature level if all nodes support a higher one.
-    ///
-    /// A new cluster leaves the first level, and so does one of release 0.1.0. The controller of that one has restarted with its data.
-    package func featureLevelRaise(isFirstStart: Bool) -> [MetadataCommand] {
-        guard let level = nextFeatureLevel else { return [] }
-        let isNew = featureLevel == .first && (isFirstStart || nextGroup == .firstPartition)
-        return [.raiseFeatureLevel(level)] + (isNew && level >= .balancing ? [.placement(.healByDefault)] : [])
     }
 }

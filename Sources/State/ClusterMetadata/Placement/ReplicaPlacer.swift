@@ -56,8 +56,8 @@ struct ReplicaPlacer {
 }
 
 extension MetadataImage {
-    /// Records that an operator has placed these partitions, if the feature level allows that.
+    /// Records that an operator has placed these partitions.
     func markManual(_ groups: [RaftGroupID], _ kind: ManualPlacement) -> [MetadataCommand] {
-        featureLevel >= .balancing && !groups.isEmpty ? [.placement(.markManual(groups, kind))] : []
+        groups.isEmpty ? [] : [.placement(.markManual(groups, kind))]
     }
 }

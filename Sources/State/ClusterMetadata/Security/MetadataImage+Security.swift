@@ -71,7 +71,7 @@ extension MetadataImage {
 
     /// The command that registers these settings; nil if they are registered, or cannot be yet.
     package func registration(of settings: NodeSecurity, on node: NodeID) -> MetadataCommand? {
-        guard featureLevel >= FeatureLevel.nodeSecurity, nodes[node] != nil, security.nodes[node] != settings else { return nil }
+        guard nodes[node] != nil, security.nodes[node] != settings else { return nil }
         return .registerSecurity(node, settings)
     }
 

@@ -61,7 +61,6 @@ extension MetadataImage {
         _ token: DelegationToken, expiryTime: WallTime? = nil, corrections: ClockCorrections = ClockCorrections()
     ) -> MetadataDecision<OperationError?> {
         do throws(OperationError) {
-            try require(FeatureLevel.tokens, toStore: "tokens")
             guard token.renewers.count <= Self.tokenRenewersMax else {
                 throw OperationError(.limitExceeded, "a delegation token may have at most \(Self.tokenRenewersMax) renewers")
             }

@@ -13,7 +13,7 @@ package struct FirstUser: Sendable {
 
     /// The commands that create the user. None if the cluster has had a user, so a changed password or a deleted user is not restored.
     package func creation(in image: MetadataImage) -> [MetadataCommand] {
-        guard image.featureLevel >= FeatureLevel.users, image.users.isEmpty, !image.security.hasHadUsers else { return [] }
+        guard image.users.isEmpty, !image.security.hasHadUsers else { return [] }
         return credentials.sorted { $0.key.rawValue < $1.key.rawValue }.map { .setCredential(user: name, $0.key, $0.value) }
     }
 

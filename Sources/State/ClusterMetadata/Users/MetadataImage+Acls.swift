@@ -40,7 +40,6 @@ extension MetadataImage {
             do throws(OperationError) {
                 let rule = try rule(wanted)
                 guard !acls.contains(rule), !added.contains(rule) else { return nil }
-                try require(FeatureLevel.rules, toStore: "ACLs")
                 guard acls.count + added.count < Self.aclsMax else {
                     throw OperationError(.limitExceeded, "the limit of \(Self.aclsMax) ACLs is reached")
                 }

@@ -39,7 +39,6 @@ extension MetadataImage {
             if quotas[change.entity][quota] != value { values[quota] = .some(value) }
         }
         guard !values.isEmpty else { return nil }
-        try require(FeatureLevel.quotas, toStore: "quotas")
         guard change.entity.parts.allSatisfy({ ($0.part.name?.text.utf8.count ?? 0) <= Self.nameBytesMax }) else {
             throw OperationError(.invalidRequest, "a name may have at most \(Self.nameBytesMax) bytes")
         }

@@ -80,7 +80,6 @@ extension MetadataImage {
             return .setCredential(user: change.user, mechanism, nil)
         }
         if let problem = problem(of: new, for: change.user) { throw OperationError(.unacceptableCredential, problem) }
-        try require(FeatureLevel.users, toStore: "passwords")
         return .setCredential(user: change.user, mechanism, try new.credential(for: mechanism))
     }
 

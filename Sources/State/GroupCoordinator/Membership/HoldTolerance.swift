@@ -38,7 +38,7 @@ struct HoldTolerance {
     mutating func replicate(for member: String, of group: String, in shard: GroupShardState, _ decision: inout GroupDecision) {
         if shard.image.impatient.contains(member, of: group) {
             state = .abandoned
-        } else if !allowsHold, decision.featureLevel >= .impatientMembers, shard.membership(of: group)?.hasMember(member) == true {
+        } else if !allowsHold, shard.membership(of: group)?.hasMember(member) == true {
             shard.log(.holdAbandoned(member: member), of: group, in: &decision)
         }
     }

@@ -213,7 +213,7 @@ extension OffsetManager {
                 origins.record(topic.name, of: request.groupId, &decision)
             }
             let overlapping = state.image.transactional.overlapping(changes, in: request.groupId)
-            if !overlapping.isEmpty, decision.featureLevel >= FeatureLevel.offsetOrder {
+            if !overlapping.isEmpty {
                 state.log(.latestPendingOffsets(overlapping, producerID: transaction.producerID), of: request.groupId, in: &decision)
             }
         }

@@ -14,7 +14,6 @@ extension OffsetManager {
     ) {
         var response = OffsetFetchResponse.OffsetFetchResponseGroup()
         response.groupId = group
-        guard history.isSupported(decision) else { return decision.respond(reply, response) }
         response.historyRetentionMs = state.settings.historyRetentionMilliseconds
         response.isHistoryShortOfMemory = history.isShortOfMemory
         do throws(EntryCodingError) {

@@ -26,7 +26,6 @@ package final class OffsetOrigins {
     /// - Parameter id: the topic id in the request; zero if the request has only the name.
     /// - Returns: false if the topic has been deleted since the request was validated.
     func prepareCommit(to topic: String, id: KafkaUUID, of group: String, _ decision: inout GroupDecision) -> Bool {
-        guard decision.featureLevel >= .offsetTopicIDs else { return true }
         guard let current = state.catalog.topic(named: topic)?.id, id.isZero || id == current else { return false }
         if let origin = origin(of: topic, in: group), origin.topicID != current, origin.isDeleted(topic, in: state.catalog) {
             _ = removeOffsets(of: topic, from: group, &decision)
@@ -36,7 +35,6 @@ package final class OffsetOrigins {
 
     /// Logs the origin of offsets that have none yet.
     func record(_ topic: String, of group: String, _ decision: inout GroupDecision) {
-        guard decision.featureLevel >= .offsetTopicIDs else { return }
         let catalog = state.catalog
         let current = catalog.topic(named: topic).map { OffsetOrigin(topicID: $0.id, metadataVersion: catalog.version) }
         // The group's other offsets come first, because this node's metadata may lag.
@@ -82,7 +80,6 @@ package final class OffsetOrigins {
     func timePassed(_ decision: inout GroupDecision) {
         if isScanDue, scan == nil {
             isScanDue = false
-            guard decision.featureLevel >= .offsetTopicIDs else { return }
             scan = NameCursor()
             pendingGroups = state.image.transactional.offsets.names.reversed()
         }

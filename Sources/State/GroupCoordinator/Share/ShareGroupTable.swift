@@ -104,9 +104,6 @@ final class ShareGroupTable: MemberTable {
 
     /// Checks that the name is a share group's, or that a new one may have it. Groups of other types never become share groups.
     func checkName(_ name: String, _ decision: GroupDecision) throws(MemberRefusal) {
-        guard decision.featureLevel >= .shareGroups else {
-            throw MemberRefusal(.coordinatorLoadInProgress, "The cluster has not reached the feature level of share groups yet.")
-        }
         let membership = state.membership(of: name)
         if membership?.share != nil { return }
         guard membership == nil, memberships.isEmpty(name), !state.image.transactional.has(name) else {

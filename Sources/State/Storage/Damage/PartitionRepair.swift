@@ -111,8 +111,7 @@ final class PartitionRepair {
     /// Starts a rewrite if one is possible now.
     /// - Parameter repaired: called if it succeeds.
     func rewrite(repaired: @escaping () -> Void) {
-        // Releases that do not know compaction cannot open a segment's next generation.
-        guard let damage = repairable, now >= nextRewrite, partition.replica.featureLevel >= FeatureLevel.compaction else { return }
+        guard let damage = repairable, now >= nextRewrite else { return }
         // A snapshot that replaces the segments would give its files the same generation.
         guard !partition.replica.isFetchingSnapshot else { return }
         guard !partition.log.isCleaning else {

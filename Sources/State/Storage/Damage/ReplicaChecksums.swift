@@ -11,7 +11,7 @@ struct ReplicaChecksums {
 
     /// The other voters, starting with the one after this node. If each replica matches its successor, all match.
     var others: [NodeID] {
-        guard !partition.isRemoved, partition.replica.featureLevel >= FeatureLevel.replicaComparison else { return [] }
+        guard !partition.isRemoved else { return [] }
         let own = partition.replica.node
         let voters = Set(partition.replica.configuration.voters.map(\.node)).sorted()
         return voters.contains(own) ? voters.filter { $0 > own } + voters.filter { $0 < own } : []

@@ -34,7 +34,7 @@ package final class FutureLeaderEpochs {
         claims[state.group] = nil
         if leader == state.replica.node {
             raise(above: epoch, in: partition)
-        } else if state.replica.featureLevel >= FeatureLevel.namedMarkers {
+        } else {
             forward(epoch, state.group, leader)
         }
     }

@@ -7,7 +7,6 @@ package enum StorageError: Error, Equatable, Sendable {
     package enum Wait: Sendable {
         case restore
         case download
-        case featureLevel
         case mirrorStart
         case promotion
         case reversal
@@ -16,7 +15,6 @@ package enum StorageError: Error, Equatable, Sendable {
             switch self {
             case .restore: "the partition is being restored from tiered storage"
             case .download: "the records are still being downloaded"
-            case .featureLevel: "the cluster's feature level is too low"
             case .mirrorStart: "the partition is a mirror, and its link has not started yet"
             case .promotion: "the partition is a mirror, and has not been promoted yet"
             case .reversal: "the partition is being handed over to another cluster"

@@ -39,7 +39,6 @@ struct EntryPlacer {
     /// A flush can collect the entries of many turns, so a part of the limit is enough. Smaller appends are spared the work.
     private func isWorthPlanning(_ entries: [LogEntry]) -> Bool {
         entries.reduce(0) { $0 + $1.payload.readableBytes } >= partition.limits.journal.bypassBytesMin / 16
-            && partition.replica.featureLevel >= FeatureLevel.journalBypass
     }
 
     /// What applying the entry appends to the active segment. A batch is always the end of its entry.

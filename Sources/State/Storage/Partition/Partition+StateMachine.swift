@@ -65,7 +65,7 @@ extension Partition: StateMachine {
 
     /// The entry may have had a batch, whose offsets are now a gap.
     package func noteSkippedEntry() {
-        if replica.featureLevel >= FeatureLevel.compaction { state.log.noteHole(upTo: state.log.endOffset) }
+        state.log.noteHole(upTo: state.log.endOffset)
         WritePlanner(state.log).preserveInheritedBytes()
     }
 

@@ -77,9 +77,7 @@ package struct TransactionsImage: CoordinatorImage, Equatable {
         if isActive { activeNames.insert(Name(name)) } else { activeNames.remove(Name(name)) }
     }
 
-    package static func recordOfUncleanElection(at time: WallTime, featureLevel: FeatureLevel) -> TransactionRecord? {
-        featureLevel >= FeatureLevel.fencingAfterRecovery ? TransactionRecord("", at: time, .allFenced) : nil
-    }
+    package static func recordOfUncleanElection(at time: WallTime) -> TransactionRecord? { TransactionRecord("", at: time, .allFenced) }
 
     /// In order of name, so that equal images give equal bytes.
     package func encode(into writer: inout EntryWriter) {

@@ -48,12 +48,7 @@ final class CarriedParticipants {
 
     // MARK: - Joining and ending
 
-    /// Those of the joining participants that need no log record.
-    static func among(_ joining: Set<RaftGroupID>, of known: TransactionImage, at level: FeatureLevel) -> Set<RaftGroupID> {
-        level < FeatureLevel.carriedParticipants.upperBound ? joining.intersection(known.carried) : []
-    }
-
-    func add(_ participants: Set<RaftGroupID>, to name: String, at time: WallTime) {
+    private func add(_ participants: Set<RaftGroupID>, to name: String, at time: WallTime) {
         guard !participants.isEmpty else { return }
         next[name, default: NextTransaction(participants: [], startedAt: time)].participants.formUnion(participants)
         noteBegun(name)
@@ -62,17 +57,11 @@ final class CarriedParticipants {
     func noteBegun(_ name: String) { next[name]?.isSure = true }
 
     /// Call before a commit or abort is logged, so that the carried-over participants get their markers.
-    /// - Returns: the participants that the record must list; nil at a feature level that carries none over.
-    func end(_ name: String, _ known: TransactionImage, _ decision: inout TransactionDecision) -> [RaftGroupID]? {
+    func end(_ name: String, _ known: TransactionImage, _ decision: inout TransactionDecision) {
         defer { forget(name) }
-        let carries = FeatureLevel.carriedParticipants.contains(decision.featureLevel)
-        guard carries || mayHaveBegun(name) else { return nil }
-        let everybody = transactions.participants(of: name, known)
-        if carries { return everybody.sorted() }
-        // Participants that were carried over before the feature level rose are not in the log yet.
-        let unlogged = everybody.subtracting(known.participants)
+        guard mayHaveBegun(name) else { return }
+        let unlogged = transactions.participants(of: name, known).subtracting(known.participants)
         if !unlogged.isEmpty { transactions.log(.joined(unlogged.sorted()), of: name, in: &decision) }
-        return nil
     }
 
     func forget(_ name: String) { next[name] = nil }

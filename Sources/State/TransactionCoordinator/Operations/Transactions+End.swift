@@ -65,8 +65,8 @@ extension Transactions {
         former: ProducerIdentity?, _ decision: inout TransactionDecision
     ) {
         invariant(known.endedAs == nil, "a transaction must not end before the markers of the previous one are written")
-        let listed = carried.end(name, known, &decision)
-        log(.ending(commits: commits, endedAs: endedAs, producer: next, former: former, participants: listed), of: name, in: &decision)
+        carried.end(name, known, &decision)
+        log(.ending(commits: commits, endedAs: endedAs, producer: next, former: former, participants: nil), of: name, in: &decision)
         deadlines[name]?.at = .distantFuture
         guard let participants = image.transactions[name]?.participants, !participants.isEmpty else {
             return log(.ended, of: name, in: &decision)

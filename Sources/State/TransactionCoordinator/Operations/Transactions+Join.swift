@@ -27,10 +27,8 @@ extension Transactions {
         case .success(let found): known = found
         }
         let present = known.phase == .ongoing ? known.participants : []
-        let joining = participants.subtracting(present)
-        let unlogged = CarriedParticipants.among(joining, of: known, at: decision.featureLevel)
-        let new = joining.subtracting(unlogged)
-        guard known.endedAs == nil || new.isEmpty && !unlogged.isEmpty else {
+        let new = participants.subtracting(present)
+        guard known.endedAs == nil else {
             return afterOutcome(of: name, reply: reply, decision) { transactions, decision in
                 transactions.join(name, producer, participants, reply: reply, &decision)
             }
@@ -38,7 +36,6 @@ extension Transactions {
         let growth = TransactionFootprint(name, participants: present.count + new.count).bytes - TransactionFootprint(name, known).bytes
         guard memory.admits(growth, for: name, by: nil) else { return decision.respond(reply, .failure(.policyViolation)) }
         begin(name, known, at: decision)
-        carried.add(unlogged, to: name, at: decision.wallTime)
         if !new.isEmpty { log(.joined(new.sorted()), of: name, in: &decision) }
         decision.respond(reply, .success(open(name, image.transactions[name] ?? known)))
     }

@@ -49,13 +49,13 @@ import Testing
         return try fixture.ask(request, version: 1, on: fixture.connect(), as: ConsumerGroupDescribeResponse.self).groups.first
     }
 
-    @Test(arguments: [false, true]) func theProtocolIsOfferedFromItsFeatureLevel(hasLevel: Bool) throws {
-        let fixture = try NodeFixture(features: .first...(hasLevel ? .consumerProtocol : FeatureLevel.consumerProtocol.previous))
+    @Test func theProtocolIsOffered() throws {
+        let fixture = try NodeFixture()
         let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("test", "1") }
         let response = try fixture.ask(request, version: 3, on: fixture.connect(), as: ApiVersionsResponse.self)
-        #expect(response.apiKeys.count { $0.apiKey == 68 || $0.apiKey == 69 } == (hasLevel ? 2 : 0))
-        #expect(response.apiKeys.filter { $0.apiKey == 28 || $0.apiKey == 42 }.map(\.maxVersion) == [5, 2])
-        #expect(response.finalizedFeatures.first { $0.name == "group.version" }?.maxVersionLevel == (hasLevel ? 1 : nil))
+        #expect(response.apiKeys.count { $0.apiKey == 68 || $0.apiKey == 69 } == 2)
+        #expect(response.apiKeys.filter { $0.apiKey == 28 || $0.apiKey == 42 }.map(\.maxVersion) == [6, 3])
+        #expect(response.finalizedFeatures.first { $0.name == "group.version" }?.maxVersionLevel == 1)
     }
 
     @Test(arguments: [0, 1]) func aHeldHeartbeatReportsAJoinAtOnce(core: Int) throws {

@@ -36,17 +36,14 @@ import Testing
             response.coordinators.allSatisfy { $0.errorCode == .none && $0.nodeId == 1 && $0.host == "node.example" && $0.port == 9092 })
     }
 
-    @Test(arguments: [
-        (FeatureLevel.known, ErrorCode.none), (FeatureLevel.first...FeatureLevel.compaction, .transactionalIdAuthorizationFailed),
-    ])
-    func aTransactionalIDHasACoordinatorOnceEveryNodeKnowsOfThem(features: ClosedRange<FeatureLevel>, code: ErrorCode) throws {
-        let fixture = try NodeFixture(features: features)
+    @Test func aTransactionalIDHasACoordinator() throws {
+        let fixture = try NodeFixture()
         let request = FindCoordinatorRequest.with {
             $0.keyType = 1
             $0.coordinatorKeys = ["x"]
         }
         let response: FindCoordinatorResponse = try fixture.ask(request, version: 6, on: fixture.connect())
-        #expect(response.coordinators.map(\.errorCode) == [code])
+        #expect(response.coordinators.map(\.errorCode) == [.none])
     }
 
     @Test(arguments: ["a", "b", "c", "d"], [0, 1]) func aMemberJoinsFromAnyCore(group: String, core: Int) throws {

@@ -37,30 +37,6 @@ import Testing
             .flatMap { $0.offsets.topics.flatMap { $0.partitions.map(\.offset.offset) } }
     }
 
-    private enum Again: CaseIterable {
-        case no, yes
-        /// By a release whose ids do not tell the time.
-        case byAnOldNode
-    }
-
-    @Test(arguments: Again.allCases) private func withoutTopicIDsCommitsToANewTopicStay(again: Again) throws {
-        let fixture = try NodeFixture(features: .first...FeatureLevel.offsetTopicIDs.previous)
-        try commit(7, by: "before", fixture)
-        fixture.advance(by: .seconds(1))
-        var random = SeededRandom(seed: 1)
-        let id: KafkaUUID? =
-            switch again {
-            case .no: nil
-            case .yes: .timed(fixture.environment.clock.wallTime.milliseconds, using: &random)
-            case .byAnOldNode: .random(using: &random)
-            }
-        fixture.advance(by: .seconds(1))
-        try commit(3, by: "after", fixture)
-        try hear(fixture, madeAgain: id)
-        #expect(offsets(of: "before", fixture).isEmpty)
-        #expect(offsets(of: "after", fixture) == (again == .yes ? [3] : []))
-    }
-
     @Test(arguments: [nil, KafkaUUID(high: 5, low: 5)]) func offsetsAreRemovedWithTheirTopicID(successor: KafkaUUID?) throws {
         let fixture = try NodeFixture()
         try commit(7, by: "g", fixture)

@@ -34,13 +34,13 @@ import Testing
         return response
     }
 
-    @Test(arguments: [false, true]) func theProtocolIsOfferedFromItsFeatureLevel(hasLevel: Bool) throws {
-        let fixture = try NodeFixture(features: .first...(hasLevel ? .streamsGroups : FeatureLevel.streamsGroups.previous))
+    @Test func theProtocolIsOffered() throws {
+        let fixture = try NodeFixture()
         let request = ApiVersionsRequest.with { ($0.clientSoftwareName, $0.clientSoftwareVersion) = ("test", "1") }
         let response = try fixture.ask(request, version: 3, on: fixture.connect(), as: ApiVersionsResponse.self)
-        #expect(response.apiKeys.count { $0.apiKey == 88 || $0.apiKey == 89 } == (hasLevel ? 2 : 0))
-        #expect(response.finalizedFeatures.first { $0.name == "streams.version" }?.maxVersionLevel == (hasLevel ? 1 : nil))
-        #expect(try join(fixture).errorCode == (hasLevel ? .none : .coordinatorLoadInProgress))
+        #expect(response.apiKeys.count { $0.apiKey == 88 || $0.apiKey == 89 } == 2)
+        #expect(response.finalizedFeatures.first { $0.name == "streams.version" }?.maxVersionLevel == 1)
+        #expect(try join(fixture).errorCode == .none)
     }
 
     @Test func aGroupGetsItsChangelogAndKeepsItsTasksThroughARestart() throws {

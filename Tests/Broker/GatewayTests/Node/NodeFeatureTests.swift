@@ -25,7 +25,6 @@ import Testing
 
         func coreOpened(_ image: MetadataImage) { note("opened") }
         func becameController(_ image: MetadataImage) { note("controller") }
-        func partitionDeleted(_ partition: Partition) { note("deleted") }
         func metadataChanged(_ delta: MetadataDelta, _ image: MetadataImage) { note("metadata") }
 
         func turn(at now: Instant) -> Instant? {
@@ -102,7 +101,7 @@ import Testing
 
         let events = fixture.cores.map { $0.service(Probe.self).events }
         #expect(events.map(\.first) == ["opened", "opened"])
-        #expect(Set(events[0]) == ["opened", "turn", "metadata", "deleted", "controller"])
-        #expect(Set(events[1]) == ["opened", "turn", "metadata", "deleted"])
+        #expect(Set(events[0]) == ["opened", "turn", "metadata", "controller"])
+        #expect(Set(events[1]) == ["opened", "turn", "metadata"])
     }
 }

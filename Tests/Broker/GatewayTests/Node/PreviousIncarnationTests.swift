@@ -1,5 +1,6 @@
 import Environment
 import NodeFixtures
+import PeerCalls
 import Raft
 import Replication
 import Testing
@@ -8,9 +9,9 @@ import Testing
 /// nobody who believes it. (The simulator's seed 41146: two nodes followed a leader again that was gone with its disk, and waited for it
 /// for ever.)
 @Suite struct PreviousIncarnationTests {
-    /// With witnesses, a single node also ignores the current voter, until that has reported what it remembers of the node.
-    @Test(arguments: [false, true]) func messagesFromAVoterWhoseDiskIsGoneAreIgnored(hasWitnesses: Bool) throws {
-        let fixture = try NodeFixture(features: .first...(hasWitnesses ? .journalWitnesses : FeatureLevel.journalWitnesses.previous))
+    /// A single node also ignores the current voter, until that has reported what it remembers of the node.
+    @Test func messagesFromAVoterWhoseDiskIsGoneAreIgnored() throws {
+        let fixture = try NodeFixture()
         let core = try #require(fixture.cores.first { $0.replication.replica(.metadata) != nil })
         let replica = try #require(core.replication.replica(.metadata))
         let own = fixture.node.identity.voter
@@ -30,6 +31,13 @@ import Testing
         say(former)
         #expect(replica.term < later)
         say(current)
-        #expect((replica.term < later) == hasWitnesses)
+        #expect(replica.term < later)
+        let report = HistoryReport(sender: current, own: nil, remembered: nil, retired: [], hasChecked: true, wantsReply: false)
+        fixture.node.receive(PeerFrame(notes: [.request(number: 0, report.encodedRequest())]), from: other)
+        fixture.settle()
+        say(former)
+        #expect(replica.term < later)
+        say(current)
+        #expect(replica.term >= later)
     }
 }

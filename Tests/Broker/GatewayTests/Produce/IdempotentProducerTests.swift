@@ -209,14 +209,6 @@ import Testing
         #expect(capacity(try NodeFixture(partitions: 1, limits: limits)) == 50_000)
     }
 
-    @Test func theReserveHoldsTheManifestOfAPartitionWithTheMostProducers() throws {
-        let fixture = try NodeFixture(partitions: 1, limits: Self.limits(), features: FeatureLevel.first...FeatureLevel(18))
-        let most = try #require(capacity(fixture))
-        let sizes = try (1...4).map { try Int(fixture.environment.disk.open("reserve/\($0)", .create).size()) }
-        // A producer with one batch takes 79 bytes.
-        #expect(most == 50_000 && sizes.reduce(0, +) > most * 79)
-    }
-
     @Test func onlyMemoryLimitsTheProducersOnceTheyAreOutsideTheManifest() throws {
         let fixture = try NodeFixture(partitions: 1, limits: Self.limits { $0.memory.bytesMax = 8 * 320 * 800_000 })
         #expect(capacity(fixture) == 710_000)

@@ -49,6 +49,11 @@ import TransactionCoordinator
             "00000000")
     }
 
+    @Test func whetherAClusterIsTheArchivesSoleOwner() throws {
+        try expectRequest(SoleOwnerCall(), "b5")
+        try expectResponse(of: SoleOwnerCall.self, true, "b5", "01")
+    }
+
     @Test func callsOfLinks() throws {
         let name = "00000001" + "61"
         try expectRequest(
@@ -82,9 +87,7 @@ import TransactionCoordinator
         let pause = PauseMemberCall(group: "g", member: "g", partition: partition, number: 3, isOver: true)
         try expectRequest(pause, "d7", "0000000167", "0000000167", partitionBytes, three, "01")
         try expectResponse(of: PauseMemberCall.self, true, "d7", "01")
-        try expectRequest(ShareStartsCall(partitions: Self.groups), "d4", Self.groupBytes)
         let starts = [ShareStart(group: "g", partition: partition, offset: 3)]
-        try expectResponse(of: ShareStartsCall.self, starts, "d4", "01", "00000001", "0000000167", partitionBytes, three)
         try expectRequest(ShareStatesCall(partitions: Self.groups), "d5", Self.groupBytes)
         let snapshots = [ShareSnapshot(start: starts[0], deliveries: ByteBuffer(string: "g"))]
         try expectResponse(of: ShareStatesCall.self, snapshots, "d5", "01", "00000001", "0000000167", partitionBytes, three, "0000000167")

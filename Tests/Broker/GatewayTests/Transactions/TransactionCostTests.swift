@@ -21,8 +21,8 @@ private final class WideTransaction {
     let cluster: ClusterFixture
     private var producer = ProducerIdentity(id: -1, epoch: -1)
 
-    init(level: FeatureLevel = FeatureLevel.known.upperBound) throws {
-        cluster = try ClusterFixture(nodes: 3) { $0.features = FeatureLevel.first...level }
+    init() throws {
+        cluster = try ClusterFixture(nodes: 3)
         var topic = CreateTopicsRequest.CreatableTopic()
         topic.name = "t"
         topic.numPartitions = 6
@@ -124,8 +124,8 @@ private final class WideTransaction {
         }
     }
 
-    private func cost(at level: FeatureLevel) throws -> Cost {
-        let transaction = try WideTransaction(level: level)
+    private func cost() throws -> Cost {
+        let transaction = try WideTransaction()
         let syncsBefore = transaction.syncs
         var cost = Cost()
         transaction.cluster.inspect = { cost.add($0) }
@@ -138,19 +138,13 @@ private final class WideTransaction {
     }
 
     @Test func aTransactionStaysWithinItsEntriesMessagesAndSyncs() throws {
-        let cost = try cost(at: FeatureLevel.known.upperBound)
+        let cost = try cost()
         // Each participant logs its records and its marker. The coordinator logs seven joins, the commit and its completion.
         #expect(cost.entries.values.map(\.count).sorted() == [2, 2, 2, 2, 2, 2, 2, 9])
         #expect(cost.calls[WriteMarkersCall.kind] == 2)
         #expect(cost.calls[WriteMarkerCall.kind] == nil)
         #expect(cost.raftMessages <= 176)
         #expect(cost.syncs <= 47)
-    }
-
-    @Test func olderNodesGetACallForEachMarker() throws {
-        let cost = try cost(at: FeatureLevel.combinedMarkers.previous)
-        #expect(cost.calls[WriteMarkersCall.kind] == nil)
-        #expect(cost.calls[WriteMarkerCall.kind, default: 0] >= 4)
     }
 
     @Test func aStuckParticipantDoesNotKeepTheOthersOfItsNodeUnconfirmed() throws {

@@ -43,31 +43,12 @@ import Testing
         for peer in [first, second] { try await peer.stop() }
     }
 
-    @Test func theForwardingLaneConnectsAtItsFeatureLevel() async throws {
-        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
-        let first = try await TestPeer(1) { $0.features = features }
-        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
-        try await first.wait(for: "the other") { $0.connected.count == 1 }
-        first.say(0..<1, .forwarding, to: second.node)
-        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
-        // Frames are dropped until the lane is connected.
-        try await second.wait(for: "a frame") { heard in
-            first.say(1..<2, .forwarding, to: second.node)
-            return !heard.numbers.isEmpty
-        }
-        #expect(second.numbers(from: first.node, .forwarding).first == 1)
-        for peer in [first, second] { try await peer.stop() }
-    }
-
     @Test func aVoteOvertakesTheForwardedBytesThatWereQueuedBeforeIt() async throws {
-        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
         let loop = Mutex<(any EventLoop)?>(nil)
         let first = try await TestPeer(1) { configuration in
-            configuration.features = features
             configuration.started = { started in loop.withLock { $0 = started } }
         }
-        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
-        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
+        let second = try await TestPeer(2, peers: [first.address])
         try await second.wait(for: "the forwarding connection") { heard in
             first.say(0..<1, .forwarding, to: second.node)
             return !heard.numbers.isEmpty
@@ -86,7 +67,6 @@ import Testing
 
     /// Each frame fills the socket's buffer, so NIO asks for the next one from within its flush.
     @Test func aVoteInterruptsForwardedBytesThatAreBeingSent() async throws {
-        let features = PeerFeatures(known: FeatureLevel.first...FeatureLevel.forwarding)
         let loop = Mutex<(any EventLoop)?>(nil)
         let vote = Mutex<(@Sendable () -> Void)?>(nil)
         let sizes = Mutex<[Int]>([])
@@ -102,8 +82,7 @@ import Testing
                 try channel.pipeline.syncOperations.addHandler(observer)
             }
         }
-        let second = try await TestPeer(2, peers: [first.address]) { $0.features = features }
-        for peer in [first, second] { peer.mesh.agreed(featureLevel: .forwarding) }
+        let second = try await TestPeer(2, peers: [first.address])
         try await second.wait(for: "the forwarding connection") { heard in
             first.say(0..<1, .forwarding, to: second.node)
             return !heard.numbers.isEmpty

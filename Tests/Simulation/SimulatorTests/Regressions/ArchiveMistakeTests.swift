@@ -11,28 +11,6 @@ import Testing
 @testable import Simulator
 
 @Suite(.slow) struct ArchiveMistakeTests {
-    @Test(arguments: [true, false])
-    func theHeartbeatDistinguishesAnIdleOwnerFromAStoppedOneDespiteAWrongClock(isRunning: Bool) throws {
-        let cluster = try ScriptedCluster.archiving { $0.heartbeatInterval = .seconds(10) }
-        try cluster.createPartition(on: [1])
-        try cluster.run(for: .seconds(15))
-        if !isRunning {
-            cluster.world.queue.isCalm = false
-            cluster.kill(1)
-        }
-        let first = try #require(try OwnerHeartbeat.read(ownerEpoch: 1, in: cluster.bucket))
-        let (soon, late) = (
-            WallTime(milliseconds: first.writtenAt.milliseconds + 600_000), WallTime(milliseconds: first.writtenAt.milliseconds + 3_600_000)
-        )
-        let liveness = OwnerLiveness(first, lastWrite: nil, at: soon)
-        #expect(liveness.verdict(seeing: first, after: .seconds(20)) == .undecided)
-        try cluster.run(for: liveness.silence)
-        let last = try OwnerHeartbeat.read(ownerEpoch: 1, in: cluster.bucket)
-        #expect(liveness.verdict(seeing: last, after: liveness.silence) == (isRunning ? .running : .stopped))
-        #expect(OwnerLiveness(first, lastWrite: nil, at: late).verdict(seeing: first, after: .zero) == .stopped)
-        #expect(OwnerLiveness(nil, lastWrite: first.writtenAt, at: soon).verdict(seeing: nil, after: .zero) == .unknowable)
-    }
-
     /// The former owner restarts after each of its first requests in turn.
     @Test(arguments: [0, 2, 4, 6, 8, 10, 14])
     func aFormerOwnerReclaimsItsArchiveAndBothHistoriesRemain(requestsBeforeRestart: Int) throws {

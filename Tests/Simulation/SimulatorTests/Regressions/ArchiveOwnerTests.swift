@@ -103,31 +103,14 @@ import Testing
         try cluster.awaitManifest(end: 5)
     }
 
-    @Test func aClusterAtAnOlderFeatureLevelStopsWhenARestoreTakesItsArchive() throws {
-        let old = try ScriptedCluster.archiving(isOld: true)
-        try old.createPartition(on: [1])
-        try old.archiveRecords(2)
-        try old.bucket.handOver(to: "other")
-        let before = old.bucket.objects
-        try old.run(for: ArchiveLimits().ownerCheckAgeMax)
-        try old.appendRecords(2)
-        try old.run(for: .seconds(2))
-        try old.deleteRecords(before: 2)
-        try old.run(for: .seconds(2))
-        #expect(old.problems(on: 1) == [.archiveNotOwned])
-        try old.commit(.deleteTopic(id: old.world.topics[0].id))
-        try old.run(for: .seconds(2))
-        #expect(old.bucket.objects == before)
-    }
-
     @Test func topicsThatWereNeverRestoredStayInTheManifestOfAnUpgradedCluster() throws {
-        let (other, cluster) = (try ScriptedCluster.archiving(seed: 3, isOld: true), try ScriptedCluster.archiving(isOld: true))
-        other.store.share(cluster.bucket)
+        let (other, cluster) = (try ScriptedCluster.archiving(seed: 3), try ScriptedCluster.archiving())
         for each in [other, cluster] {
             try each.createPartition(on: [1])
             try each.archiveRecords(1)
         }
-        try cluster.upgrade()
+        for (name, content) in other.bucket.objects where name.hasPrefix("topics/") { cluster.bucket.replace(name, content) }
+        try cluster.restartWithoutOwner()
         try cluster.run(until: "the cluster has a manifest") {
             (try? ClusterManifest.read(ownerEpoch: 1, in: cluster.bucket))?.ownerEpoch == 1
         }
@@ -137,16 +120,14 @@ import Testing
     }
 
     @Test func anUpgradedClusterClaimsAnEmptyPrefixOnlyWhenTheOperatorConfirmsIt() throws {
-        let cluster = try ScriptedCluster.archiving(isOld: true)
+        let cluster = try ScriptedCluster.archiving()
         try cluster.createPartition(on: [1])
         try cluster.archiveRecords(2)
         cluster.store.share(SimulatedBucket([:]))
-        // The second start is already at the new feature level.
-        for start in [cluster.upgrade, cluster.restart] {
+        for start in [cluster.restartWithoutOwner, cluster.restart] {
             try start()
             try cluster.run(for: .seconds(7))
-            #expect(
-                try ArchiveOwner.read(in: cluster.bucket) == nil && cluster.metadata(on: 1)?.featureLevel == FeatureLevel.known.upperBound)
+            #expect(try ArchiveOwner.read(in: cluster.bucket) == nil)
         }
         try cluster.configure("archive.takeover.epoch", "0")
         try cluster.awaitManifest(end: 2)

@@ -93,13 +93,6 @@ import Testing
         }
     }
 
-    @Test func nothingBypassesTheJournalBelowTheFeatureLevel() throws {
-        let cluster = try cluster(nodes: 1)
-        cluster.core(1)?.replication.featureLevel = FeatureLevel.journalBypass.previous
-        try appendLarge(1, to: cluster)
-        #expect(try !disk(cluster, 1).exists("journal.links"))
-    }
-
     /// The changes are those of two flushes: a link, the file's write and syncs, the journal's write, its seal, its sync and its mark.
     @Test(arguments: 0..<16, [true, false])
     func allNodesFailAtTheSameStepAndLoseNothing(changes: Int, isPowerLoss: Bool) throws {

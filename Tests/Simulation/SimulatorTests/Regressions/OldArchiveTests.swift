@@ -216,7 +216,7 @@ import TieredStorage
             cluster.start(1)
             try cluster.run(until: "only the deleted groups' files are gone") { files() == ["groups/live.json", foreign] }
             try cluster.run(for: .seconds(5))
-            let index = OffsetFileIndex(shard: 1, ownerEpoch: 1, listsPending: true)
+            let index = OffsetFileIndex(shard: 1, ownerEpoch: 1)
             #expect(try index.names(in: cluster.bucket) == ["groups/live.json"] && files() == ["groups/live.json", foreign])
             if failsWhileCreating ? !isInterrupted : writes.all.count <= passing { return #expect(passing > 5) }
         }

@@ -6,17 +6,17 @@ import Gateway
 import KafkaMessages
 import KafkaProtocol
 import Node
-import Publishing
 import Storage
 import TestTraits
 import Testing
 
+@testable import Publishing
 @testable import Simulator
 
 @Suite("The published offset belongs to a destination", .slow)
 struct PublishingPositionTests {
-    private func cluster(isOld: Bool = false) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster.archiving(isOld: isOld)
+    private func cluster() throws -> ScriptedCluster {
+        let cluster = try ScriptedCluster.archiving()
         try cluster.createPartition(on: [1], configs: ["seaweedmq.topic": "kafka/a"])
         try cluster.appendSingles(3)
         return cluster
@@ -40,14 +40,19 @@ struct PublishingPositionTests {
 
     @Test(arguments: [false, true])
     func anOffsetOfAnEarlierReleaseIsKeptUnlessTheDestinationIsEmpty(isEmpty: Bool) throws {
-        let cluster = try cluster(isOld: true)
-        try cluster.awaitPublished([0, 1, 2], in: "a")
-        try #require(cluster.position == nil)
-        if isEmpty { cluster.world.published?.recreate(.named("a")) }
-        try cluster.upgrade()
-        try cluster.run(until: "the position names its destination") { cluster.position?.generation != nil }
-        try cluster.appendSingles(1)
-        try cluster.awaitPublished([0, 1, 2, 3], in: "a")
+        let cluster = try ScriptedCluster.archiving()
+        try cluster.createPartition(on: [1])
+        try cluster.appendSingles(3)
+        let _: Void = try cluster.perform(on: 1) { _, done in
+            cluster.replica(on: 1)?.state.proposeQuietly(PublishingCommand.notePublished(to: 2)) { done(()) }
+        }
+        try cluster.configurePublishing("seaweedmq.topic", "kafka/a")
+        let _: Void = try cluster.perform(on: 1) { _, done in
+            _ = cluster.replica(on: 1)?.publishing.start(inGeneration: 77, isEmpty: isEmpty, layout: 0)
+            done(())
+        }
+        try cluster.run(until: "the position names its destination") { cluster.position?.generation == 77 }
+        #expect(cluster.position?.offset == (isEmpty ? 0 : 2))
     }
 
     @Test func aPartitionLearnsOfAddedPartitions() throws {

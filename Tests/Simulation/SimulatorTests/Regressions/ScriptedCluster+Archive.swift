@@ -35,25 +35,25 @@ extension SimulatedBucket {
 
 extension ScriptedCluster {
     /// A cluster whose store does not fail, and whose every record becomes an object of its own within a second. It keeps no unused
-    /// objects.
-    /// - Parameter isOld: it stays at the feature level of Martlet 0.2.0 until ``upgrade()``.
+    /// objects, and no heartbeats unless it gets an interval for them.
     static func archiving(
-        nodes: Int = 1, seed: UInt64 = 1, isOld: Bool = false, entriesKept: Int = 0,
+        nodes: Int = 1, seed: UInt64 = 1, entriesKept: Int = 0,
         adjust: (inout ArchiveLimits) -> Void = { _ in }
     ) throws -> ScriptedCluster {
         var limits = ArchiveLimits()
         (limits.objectBytesMax, limits.manifestPageObjects, limits.secondSweepDelay) = (1, 2, .seconds(3))
         (limits.keepInherited, limits.keepReplaced) = (.zero, .zero)
-        limits.heartbeatInterval = .seconds(86_400)
+        let never = Duration.seconds(86_400)
+        limits.heartbeatInterval = never
         adjust(&limits)
         let cluster = try ScriptedCluster(nodes: nodes, seed: seed) { profile in
             (profile.traffic.isArchived, profile.traffic.shrinksArchiveLimits, profile.limits.archive) = (true, false, limits)
             (profile.limits.raft.appliedEntriesKept, profile.limits.recordLog.retentionInterval) = (entriesKept, .seconds(1))
             profile.limits.recordLog.checkpointPageEntries = 4
-            if isOld { (profile.traffic.carrying, profile.duration) = (.untilUpgrade, .seconds(100_000_000)) }
         }
         cluster.world.queue.isCalm = true
-        let level = isOld ? FeatureLevel.archiveManifest.previous : FeatureLevel.known.upperBound
+        if limits.heartbeatInterval == never { cluster.store.dropHeartbeats() }
+        let level = FeatureLevel.known.upperBound
         try cluster.run(until: "the nodes are ready at their newest feature level") {
             cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true && cluster.metadata(on: $0)?.featureLevel == level }
         }
@@ -90,9 +90,18 @@ extension ScriptedCluster {
         try run(until: "the node serves again") { leader(among: [1]) == 1 && node(1)?.isReady == true }
     }
 
-    func upgrade() throws {
-        world.nodes[0].upgrade(to: FeatureLevel.known)
-        try restart()
+    /// Restarts the only node with the metadata and the archive that Martlet 0.2.0 would have left, which know no owner.
+    func restartWithoutOwner() throws {
+        store.intercept { _ in .unavailable("it is away") }
+        try configure(BrokerConfigs.archiveID.name, nil)
+        let mark = ArchiveMark(archiveID: "", ownerEpoch: 0, sequence: 0, nonce: 0).command
+        guard case .setBrokerConfigs(let holder, let fields) = mark else { return }
+        try commit(.setBrokerConfigs(node: holder, fields.map { ConfigUpdate(name: $0.name, value: nil) }))
+        kill(1)
+        loseManifest()
+        store.intercept(nil)
+        start(1)
+        try run(until: "the node serves again") { leader(among: [1]) == 1 && node(1)?.isReady == true }
     }
 
     func configure(_ name: String, _ value: String?) throws {

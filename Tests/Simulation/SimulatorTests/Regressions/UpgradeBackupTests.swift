@@ -12,22 +12,8 @@ import Testing
 
 /// A backup from before the upgrade to ``FeatureLevel/journalWitnesses`` does not know that its peers can check it.
 @Suite(.slow) struct UpgradeBackupTests {
-    /// Node 3 keeps the level down until it restarts.
-    private func clusterBeforeUpgrade(seed: UInt64) throws -> ScriptedCluster {
-        let cluster = try ScriptedCluster(nodes: 3, down: [1, 2, 3], seed: seed)
-        cluster.world.nodes[2].upgrade(to: FeatureLevel.first...FeatureLevel.journalWitnesses.previous)
-        // A start through the cluster upgrades the node.
-        try cluster.world.nodes[2].start(in: cluster.world)
-        for id in [1, 2] { cluster.start(id) }
-        try cluster.run(until: "the nodes are ready") { cluster.nodeIDs.allSatisfy { cluster.node($0)?.isReady == true } }
-        try cluster.createPartition(on: [1, 2, 3])
-        try cluster.run(for: .seconds(1))
-        try #require(cluster.metadata(on: 3)?.featureLevel == FeatureLevel.journalWitnesses.previous)
-        return cluster
-    }
-
     @Test(arguments: UInt64(1)...20) func aBackupFormsNoMajorityWithALaggingNode(seed: UInt64) throws {
-        let cluster = try clusterBeforeUpgrade(seed: seed)
+        let cluster = try ScriptedCluster.stoppedAtOldLevel(seed: seed)
         let restored: SimulatedNode = cluster.world.nodes[2]
         let backup: SimulatedDisk = try backUpAndUpgrade(cluster)
         cluster.isolate(2)
@@ -47,16 +33,16 @@ import Testing
     }
 
     @Test func aWitnessThatNeverReportsDoesNotStallTheOtherNodes() throws {
-        let cluster = try clusterBeforeUpgrade(seed: 1)
-        cluster.kill(2)
-        cluster.node(1)?.announced(.journalWitnesses, by: cluster.world.nodes[1].voter)
+        let cluster = try ScriptedCluster.stoppedAtOldLevel(seed: 1)
+        for id in [1, 3] { cluster.start(id) }
+        cluster.node(1)?.announced(FeatureLevel.known.lowerBound, by: cluster.world.nodes[1].voter)
         try cluster.run(for: .seconds(5))
         let leader: Int = try #require(cluster.leader(among: [1, 3]))
         #expect(try cluster.append(.record(), on: leader) == .success(0))
     }
 
     @Test(arguments: UInt64(1)...10) func aBackupFollowsNoLeaderBeforeItIsChecked(seed: UInt64) throws {
-        let cluster = try clusterBeforeUpgrade(seed: seed)
+        let cluster = try ScriptedCluster.stoppedAtOldLevel(seed: seed)
         let backup: SimulatedDisk = try backUpAndUpgrade(cluster)
         cluster.kill(3)
         try cluster.run(for: .seconds(2) + .milliseconds(seed * 37))
@@ -71,9 +57,9 @@ import Testing
 
     /// - Returns: node 3's disk from before the upgrade.
     private func backUpAndUpgrade(_ cluster: ScriptedCluster) throws -> SimulatedDisk {
-        cluster.kill(3)
         let backup: SimulatedDisk = cluster.world.nodes[2].disk.snapshot()
-        cluster.start(3)
+        for id in cluster.nodeIDs { cluster.start(id) }
+        try cluster.run(until: "the first node leads") { cluster.leader(among: [1]) == 1 && cluster.replica(on: 3) != nil }
         try cluster.run(until: "the others are witnesses") {
             [1, 2].allSatisfy { cluster.node($0)?.history.ledger.saved.witness(of: NodeID(3)) != nil }
         }

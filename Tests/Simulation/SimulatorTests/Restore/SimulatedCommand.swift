@@ -78,8 +78,8 @@ final class SimulatedCommand: RestoreCluster {
     func describe() throws -> RestoreTarget {
         let image = try #require(cluster.metadata(on: 1))
         return RestoreTarget(
-            clusterID: "\(image.clusterID)", nodes: [1], featureLevel: Int(image.featureLevel.rawValue), settings: cluster.clusterSettings,
-            topics: cluster.topicsByName.mapValues { "\($0.id)" }, knowsOwners: true,
+            clusterID: "\(image.clusterID)", nodes: [1], settings: cluster.clusterSettings,
+            topics: cluster.topicsByName.mapValues { "\($0.id)" },
             isOutdated: cluster.problems(on: 1).contains(.archiveAhead))
     }
 

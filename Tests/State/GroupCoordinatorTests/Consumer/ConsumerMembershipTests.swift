@@ -56,12 +56,6 @@ struct ConsumerMembershipTests {
         #expect(coordinator.log.isEmpty)
     }
 
-    @Test func belowItsFeatureLevelAJoinIsRetriedAndNothingIsLogged() {
-        coordinator.featureLevel = FeatureLevel.consumerProtocol.previous
-        #expect(TestConsumer(coordinator, "a").join().value?.errorCode == .coordinatorLoadInProgress)
-        #expect(coordinator.log.isEmpty)
-    }
-
     @Test func inVersionZeroTheCoordinatorMakesTheMemberID() throws {
         let id = try #require(TestConsumer(coordinator, "").sendFull(version: 0).value?.memberId)
         #expect(!id.isEmpty && coordinator.consumerGroup?.members[id] != nil)

@@ -9,11 +9,6 @@ import Testing
 struct StreamsGroupTests {
     private let coordinator = TestCoordinator.forStreams()
 
-    @Test func nothingIsLoggedBelowTheFeatureLevel() {
-        coordinator.featureLevel = .consumerProtocol
-        #expect(TestStreamsMember(coordinator, "a").beat() == .coordinatorLoadInProgress && coordinator.log.isEmpty)
-    }
-
     @Test func membersTakeTurnsToCreateInternalTopicsAndLearnWhyThatFails() throws {
         coordinator.metadata.change { ($0.topics["changes"], $0.topics["regrouped"]) = (nil, nil) }
         let (a, b) = (TestStreamsMember(coordinator, "a"), TestStreamsMember(coordinator, "b"))

@@ -24,7 +24,7 @@ final class OffsetsHost {
     /// The client that commits.
     var client = OffsetsHost.client
     /// The cluster's feature level.
-    var featureLevel = FeatureLevel.first
+    var featureLevel = FeatureLevel.known.lowerBound
     /// Turn it off for a shard that a new leader cannot count in one turn.
     var checksCounts = true
     private var checksMemory: Bool { checksCounts && log.count < 200 }

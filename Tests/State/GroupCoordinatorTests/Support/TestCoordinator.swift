@@ -19,7 +19,7 @@ final class TestCoordinator {
     private(set) var confirmedLeadership = false
     /// Checks that cost too much for large groups.
     var comparesImages = true
-    var featureLevel = FeatureLevel.first
+    var featureLevel = FeatureLevel.known.lowerBound
     /// The jobs that the logic has asked for and that have not run yet.
     private(set) var jobs: [AssignmentJob] = []
     var shareJobs: [ShareStateJob] = []

@@ -21,7 +21,7 @@ struct InterruptedTransactions {
 
     /// - Parameter recovered: the Raft groups of the election.
     func abort(in recovered: [RaftGroupID], _ image: MetadataImage) {
-        guard image.featureLevel >= FeatureLevel.namedMarkers, let shards = image.transactionShards?.groups else { return done(true) }
+        guard let shards = image.transactionShards?.groups else { return done(true) }
         let participants = recovered.filter { $0 != .metadata && !shards.contains($0) }
         guard !participants.isEmpty else { return done(true) }
         ask(shards[...], about: participants, failed: [], until: runtime.now + Self.patience)

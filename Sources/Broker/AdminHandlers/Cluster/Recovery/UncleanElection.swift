@@ -137,7 +137,6 @@ final class UncleanElection {
     }
 
     private func requestTerms(of groups: [RaftGroupID]) {
-        guard cluster.metadata.featureLevel >= FeatureLevel.recoveryNotices else { return }
         awaitedWitnesses = asked.subtracting([localNode.id])
         for node in awaitedWitnesses.sorted() {
             cancellations.append(

@@ -16,11 +16,9 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
     private let cluster: ClusterState
     /// In order of key, as every client expects.
     private let served: [ApiVersionsResponse.ApiVersion]
-    private let keysByLevel: [FeatureLevel?: [Int16]]
 
     init(cluster: ClusterState, routes: [Route]) {
         self.cluster = cluster
-        keysByLevel = Dictionary(grouping: routes, by: \.listedFrom).mapValues { $0.map(\.apiKey.rawValue) }
         served = routes.map { route in
             .with {
                 $0.apiKey = route.apiKey.rawValue
@@ -39,9 +37,6 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
 
     /// A connection keeps at most this many bytes of the software's name, and of its version.
     private static let softwareBytesMax = 256
-
-    /// During a rolling upgrade, a request may be forwarded to a node that serves no later version.
-    private static let versionsOfOlderNodes: [Int16: Int16] = [ApiKey.txnOffsetCommit.rawValue: 5, ApiKey.deleteGroups.rawValue: 2]
 
     static func admit(_ message: inout ApiVersionsRequest, for access: Access) -> Admission<ApiVersionsResponse> {
         .served
@@ -65,14 +60,6 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
         response.errorCode = checkDestination(of: message, request)
         guard response.errorCode.isNone else { return request.respond(response) }
         response.apiKeys = served
-        for case (let level?, let keys) in keysByLevel where !cluster.expects(level) {
-            response.apiKeys.removeAll { keys.contains($0.apiKey) }
-        }
-        if !cluster.expects(.offsetTopicIDs) {
-            for (index, api) in response.apiKeys.enumerated() {
-                response.apiKeys[index].maxVersion = Self.versionsOfOlderNodes[api.apiKey] ?? api.maxVersion
-            }
-        }
         if isMartlet { response.apiKeys.append(Self.administration) }
         if request.version >= 3 { Self.addFeatures(to: &response, cluster.metadata) }
         request.respond(response)
@@ -95,27 +82,7 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
                 $0.name = FeatureLevel.name
                 $0.minVersion = known.lowerBound.rawValue
                 $0.maxVersion = known.upperBound.rawValue
-            },
-            .with {
-                $0.name = FeatureLevel.transactionName
-                $0.minVersion = 0
-                $0.maxVersion = FeatureLevel.transactionVersion
-            },
-            .with {
-                $0.name = FeatureLevel.groupName
-                $0.minVersion = 0
-                $0.maxVersion = FeatureLevel.groupVersion
-            },
-            .with {
-                $0.name = FeatureLevel.shareName
-                $0.minVersion = 0
-                $0.maxVersion = FeatureLevel.shareVersion
-            },
-            .with {
-                $0.name = FeatureLevel.streamsName
-                $0.minVersion = 0
-                $0.maxVersion = FeatureLevel.streamsVersion
-            },
+            }
         ]
         response.finalizedFeaturesEpoch = Int64(clamping: image.version)
         response.finalizedFeatures = [
@@ -125,24 +92,18 @@ struct ApiVersionsHandler: RequestHandler, Unaudited {
                 $0.maxVersionLevel = level
             }
         ]
-        guard image.transactionShards != nil else { return }
-        let version = FeatureLevel.transactionVersion
-        response.finalizedFeatures.append(
-            .with {
-                $0.name = FeatureLevel.transactionName
-                $0.minVersionLevel = version
-                $0.maxVersionLevel = version
-            })
-        let ofGroups = [
-            (FeatureLevel.groupName, image.featureLevel.groupFeature), (FeatureLevel.shareName, image.featureLevel.shareFeature),
-            (FeatureLevel.streamsName, image.featureLevel.streamsFeature),
-        ]
-        for (name, value) in ofGroups where value > 0 {
+        for (name, version) in FeatureLevel.kafkaFeatures {
+            response.supportedFeatures.append(
+                .with {
+                    $0.name = name
+                    $0.minVersion = 0
+                    $0.maxVersion = version
+                })
             response.finalizedFeatures.append(
                 .with {
                     $0.name = name
-                    $0.minVersionLevel = value
-                    $0.maxVersionLevel = value
+                    $0.minVersionLevel = version
+                    $0.maxVersionLevel = version
                 })
         }
     }

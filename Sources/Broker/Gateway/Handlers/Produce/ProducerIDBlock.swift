@@ -17,10 +17,7 @@ package final class ProducerIDBlock {
     /// Above the ids of Kafka, which counts from 0, and above those of releases that used the time alone.
     private static let baseMin: Int64 = 1 << 44
 
-    /// Zero while an earlier release may run. It adds no base, so the time would no longer protect it once the ids are far above that.
-    private static func base(in image: MetadataImage) -> Int64 {
-        ClusterState.expects(.mirrors, in: image) ? baseMin + Int64(image.clusterID.low % (1 << 52)) : 0
-    }
+    private static func base(in image: MetadataImage) -> Int64 { baseMin + Int64(image.clusterID.low % (1 << 52)) }
 
     private let cluster: ClusterState
     private let controllerClient: ControllerClient

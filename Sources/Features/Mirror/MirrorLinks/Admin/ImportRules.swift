@@ -10,9 +10,6 @@ enum ImportRules {
         switch operation {
         case .create(_, let settings, _):
             guard let namespace = settings.importedNamespace else { return }
-            guard image.featureLevel >= FeatureLevel.imports else {
-                throw MirrorReply(.unsupportedVersion, "a link can import from SeaweedMQ once every node is upgraded")
-            }
             try reject(
                 settings.bootstrap.count > 1 || NamespacedName("\(namespace)/topic") == nil,
                 "has one address, seaweedmq://NAMESPACE, with letters, digits, '.', '_' and '-' in the namespace")
@@ -40,8 +37,7 @@ enum ImportRules {
         }
         switch operation {
         case .create(let link, var settings, let isDryRun) where settings.importedNamespace != nil:
-            let newest: ImportFormat = image.featureLevel >= FeatureLevel.gatewayImports ? .gateway : .first
-            settings.bootstrap[0].importFormat = imported(by: link)?.importFormat ?? newest
+            settings.bootstrap[0].importFormat = imported(by: link)?.importFormat ?? .gateway
             return .create(link: link, settings: settings, isDryRun: isDryRun)
         case .update(let link, var changes) where imported(by: link) != nil:
             changes.bootstrap = nil

@@ -75,10 +75,6 @@ struct LinkPromotion {
                         {
                             findings[index].severity = .blocker
                         }
-                        if context.image.featureLevel < FeatureLevel.uncoveredGroups, target.link.settings.importedNamespace == nil {
-                            let text = "nodes of release 0.5.0 do not copy the settings of the groups that they coordinate"
-                            findings.append(MirrorFinding(.groupSettingsHidden, text, remedy: "Finish the upgrade of this cluster first"))
-                        }
                         findings += words.missingSchemas(in: context.image, .blocker)
                         if target.link.isReverting {
                             let remedy = "Run `martlet mirror revert \(name) --cancel`"
@@ -106,7 +102,7 @@ struct LinkPromotion {
         let permissions = SourcePermissions(client: target.source.client, link: name, settings: target.link.settings)
         permissions.check(topics: following.map(\.name), needsWrite: false, clients: severity) { denials in
             guard progress.named(following).contains(where: { $0.report.transactionalProducers > 0 }) else { return done(denials) }
-            permissions.checkTransactionalIDs(at: context.image.featureLevel, severity) { done(denials + $0) }
+            permissions.checkTransactionalIDs(severity) { done(denials + $0) }
         }
     }
 

@@ -28,13 +28,10 @@ struct SourcePermissions {
     }
 
     /// - Parameter severity: of ids that are hidden.
-    func checkTransactionalIDs(at level: FeatureLevel, _ severity: MirrorFinding.Severity, done: @escaping Done) {
+    func checkTransactionalIDs(_ severity: MirrorFinding.Severity, done: @escaping Done) {
         func report(_ reason: String, _ remedy: String, as severity: MirrorFinding.Severity = .warning) {
             let text = "a promotion copies no transactional ids, so Flink cannot restore an exactly-once sink: \(reason)"
             done([MirrorFinding(.transactionsNotCopied, text, remedy: remedy, as: severity)])
-        }
-        guard level >= FeatureLevel.mirroredTransactionalIDs else {
-            return report("this cluster's feature level is too low", "Finish the upgrade of this cluster first")
         }
         client.sendToAny(DescribeTransactionsRequest.with { $0.transactionalIds = [Self.probe] }) { result in
             switch result {

@@ -37,7 +37,6 @@ final class TransactionCopier {
 
     /// - Parameter done: gets false if the copy is worth repeating. After `stallMax` it is not, because groups wait for it.
     func copy(done: @escaping (_ isSettled: Bool) -> Void) {
-        guard context.image.featureLevel >= FeatureLevel.mirroredTransactionalIDs else { return done(true) }
         copyAll { [self] reason in
             failure = reason.map { ($0, failure?.since ?? context.now) }
             isCopied = reason == nil

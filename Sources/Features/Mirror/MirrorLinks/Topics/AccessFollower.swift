@@ -29,7 +29,6 @@ struct AccessPlan: Sendable {
         guard image.mirrors.link(link) != nil else { return MetadataDecision([], []) }
         // In an image without ACLs, every valid one counts as added.
         var blank = MetadataImage()
-        blank.replay(.raiseFeatureLevel(image.featureLevel))
         let parsed = blank.createRules(wanted)
         var valid = Set<AccessRule>()
         var reasons = parsed.value.compactMap { $0?.message }

@@ -13,7 +13,6 @@ package struct PartitionPublishing {
     /// Whether this node publishes the partition now.
     package var isActive: Bool {
         partition.isLeading && partition.settings.published != nil && !partition.isToBeRestored
-            && partition.replica.featureLevel >= FeatureLevel.archive
     }
 
     /// nil if none is logged yet, or if the logged one belongs to another destination.
@@ -54,11 +53,9 @@ package struct PartitionPublishing {
 
     private var progress: PublishingProgress { partition.section(PublishingProgress.self) }
 
-    private var logsPositions: Bool { progress.position != nil || partition.replica.featureLevel >= FeatureLevel.publishingPositions }
-
     /// The position after a change of the destination, or after a reset; nil if there is neither.
     private var requiredPosition: PublishingPosition? {
-        guard logsPositions, let published = partition.settings.published else { return nil }
+        guard let published = partition.settings.published else { return nil }
         var next = position ?? firstPosition(in: published.destination)
         if let reset = partition.settings.publishingReset, reset.id > next.resetID,
             let offset = reset.offsets[partition.settings.index]
@@ -95,7 +92,7 @@ package struct PartitionPublishing {
         }
         start.generation = generation
         start.layout = layout
-        if start == position || !logsPositions { return start }
+        if start == position { return start }
         propose(start)
         return nil
     }
@@ -103,7 +100,6 @@ package struct PartitionPublishing {
     /// - Parameter skipped: the new value of ``PublishingPosition/skipped``.
     package func notePublished(to offset: Int64, skipped: Int64) {
         guard offset > progress.publishedTo, partition.isLeading else { return }
-        guard logsPositions else { return partition.proposeQuietly(PublishingCommand.notePublished(to: offset)) }
         guard var next = position else { return }
         next.offset = offset
         next.skipped = skipped
@@ -116,8 +112,8 @@ package struct PartitionPublishing {
         notePublished(to: partition.logStart, skipped: position.skipped + partition.logStart - position.offset)
     }
 
-    /// A stream that began before the cluster logged positions must start again, to log one.
-    package var lacksPosition: Bool { logsPositions && position == nil }
+    /// A stream without a logged position must start again, to log one.
+    package var lacksPosition: Bool { position == nil }
 
     private func propose(_ position: PublishingPosition) {
         guard partition.isLeading, !activity.isMovingPosition else { return }

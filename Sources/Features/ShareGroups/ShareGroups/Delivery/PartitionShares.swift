@@ -35,7 +35,6 @@ package struct PartitionShares {
 
     /// - Parameter done: called right after the command's replay, or with false when the leadership ends first.
     package func propose(_ command: DeliveryCommand, done: @escaping (Bool) -> Void) throws(StorageError) {
-        guard partition.replica.featureLevel >= FeatureLevel.shareGroups else { throw .notReady(.featureLevel) }
         let entry = ShareCommand(command)
         // Workers may go on while the disk is nearly full, but must leave the space that deleting data needs.
         do throws(ProposalRefused) {
@@ -143,7 +142,7 @@ struct DeliverySection: FeatureSection {
 
     /// Always logged, because the entries that create a share group's state may not be applied yet.
     static func noticeOfUncleanElection(in partition: PartitionState) -> (any FeatureCommand)? {
-        partition.replica.featureLevel >= FeatureLevel.recoveryNotices ? ShareRecoveryCommand(startOffset: partition.logStart) : nil
+        ShareRecoveryCommand(startOffset: partition.logStart)
     }
 }
 

@@ -35,9 +35,7 @@ struct ShareDeliverySettings: Equatable {
         rules.ordersByKey = ShareDeliveryConfigs.ordering.value(in: own) == "key"
         rules.readsCommitted = committedOnly
         rules.writesDeadLetters = !deadLetterTopic.isEmpty
-        if cluster.metadata.featureLevel >= FeatureLevel.storedBacklogs {
-            rules.parkedRangesMax = max(2, min(Self.parkedRangesMax, limits.orderedRecordsMax / 32, limits.unfinishedRangesMax / 4))
-        }
+        rules.parkedRangesMax = max(2, min(Self.parkedRangesMax, limits.orderedRecordsMax / 32, limits.unfinishedRangesMax / 4))
     }
 
     static func deliveryCountLimit(of group: Name, in cluster: ClusterState) -> Int {

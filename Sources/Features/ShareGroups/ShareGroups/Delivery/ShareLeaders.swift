@@ -216,11 +216,7 @@ package final class ShareLeaders: CorePart {
         }
     }
 
-    /// Unless it is set, the limit is lower while each checkpoint writes all groups.
-    var partitionGroupsMax: Int {
-        let isDefault = limits.partitionGroupsMax == ShareLimits().partitionGroupsMax
-        return isDefault && cluster.metadata.featureLevel < .checkpointPages ? 10_000 : limits.partitionGroupsMax
-    }
+    var partitionGroupsMax: Int { limits.partitionGroupsMax }
 
     private static let groupsLimit = StoredLimit(
         "partition_share_groups", counts: "share groups", effect: "assigns the partition to no further share group",

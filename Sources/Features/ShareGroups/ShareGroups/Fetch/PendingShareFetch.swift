@@ -71,8 +71,7 @@ final class PendingShareFetch: LongPoll {
             isStrict: message.shareAcquireMode == 1, rangeSize: message.batchSize > 0 ? Int(message.batchSize) : .max)
         // A client that sees only one broker has no responses to join.
         let metadata = shares.cluster.metadata
-        let seesSeveralNodes = metadata.nodes.count > 1 && connection.forwarding == nil && !connection.isForwarded
-        allowance.reservesLastDelivery = seesSeveralNodes && metadata.featureLevel >= FeatureLevel.isolatedDeliveries
+        allowance.reservesLastDelivery = metadata.nodes.count > 1 && connection.forwarding == nil && !connection.isForwarded
         let number = shares.nextFetchNumber()
         let idle = partitions.isEmpty ? nil : shares.idlePartitions(for: number, in: exchange)
         self.idle = idle

@@ -16,7 +16,7 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: AlterShareGroupOffsetsRequest) -> CoordinatorPlans.Whole<AlterShareGroupOffsetsRequest>? in
-            .whole(message, to: planner.coordinators.shareGroup(message.groupId), .ifRejected, code: \.errorCode)
+            .whole(message, to: planner.coordinators.group(message.groupId), .ifRejected, code: \.errorCode)
         }
     }
 
@@ -124,9 +124,6 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
             }
         }
         guard !calls.isEmpty else { return request.respond(response) }
-        guard cluster.metadata.featureLevel >= FeatureLevel.archivedDeliveries else {
-            return request.respond(Self.failure(.unsupportedVersion))
-        }
         shareStates.perform(calls) { results in
             for case .failure(let code) in results {
                 return request.respond(Self.failure(code, "The start offsets are set, but the delivery state is not restored."))
@@ -137,7 +134,6 @@ struct AlterShareGroupOffsetsHandler: RequestHandler {
 
     /// The partitions' leaders decide, so the coordinator takes no part.
     private func redrive(_ message: AlterShareGroupOffsetsRequest, _ request: Request) {
-        guard cluster.metadata.featureLevel >= .shareGroups else { return request.respond(Self.failure(.unsupportedVersion)) }
         guard message.topics.isEmpty, message.redrives.reduce(0, { $0 + $1.offsets.count }) <= Self.redrivenMax else {
             return request.respond(Self.failure(.invalidRequest, "A redrive has no Topics, and at most \(Self.redrivenMax) offsets."))
         }

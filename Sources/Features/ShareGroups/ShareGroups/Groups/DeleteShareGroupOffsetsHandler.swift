@@ -11,7 +11,7 @@ struct DeleteShareGroupOffsetsHandler: RequestHandler {
     static let versions: ClosedRange<Int16> = 0...0
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: DeleteShareGroupOffsetsRequest) -> CoordinatorPlans.Whole<DeleteShareGroupOffsetsRequest>? in
-            .whole(message, to: planner.coordinators.shareGroup(message.groupId), .ifRejected, code: \.errorCode)
+            .whole(message, to: planner.coordinators.group(message.groupId), .ifRejected, code: \.errorCode)
         }
     }
 

@@ -15,7 +15,7 @@ struct DescribeShareGroupOffsetsHandler: RequestHandler, Unaudited {
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: DescribeShareGroupOffsetsRequest) -> RequestPlan<DescribeShareGroupOffsetsRequest, Response.Group>? in
             .byName(
-                message, items: \.groups, name: { $0.groupId }, shards: planner.coordinators.shareShards, .always, results: \.groups,
+                message, items: \.groups, name: { $0.groupId }, shards: planner.coordinators.metadata.shards, .always, results: \.groups,
                 resultName: \.groupId, code: \.errorCode)
         }
     }

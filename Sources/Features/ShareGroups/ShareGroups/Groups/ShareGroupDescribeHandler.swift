@@ -11,7 +11,7 @@ struct ShareGroupDescribeHandler: RequestHandler, Unaudited {
     static let forwarding = ForwardingRule { planner in
         planner.start { (message: ShareGroupDescribeRequest) -> RequestPlan<ShareGroupDescribeRequest, Group>? in
             .byName(
-                message, items: \.groupIds, name: { $0 }, shards: planner.coordinators.shareShards, .always, results: \.groups,
+                message, items: \.groupIds, name: { $0 }, shards: planner.coordinators.metadata.shards, .always, results: \.groups,
                 resultName: \.groupId, code: \.errorCode)
         }
     }

@@ -13,7 +13,7 @@ struct ShareGroupHeartbeatHandler: RequestHandler, Unaudited {
     static let forwarding = ForwardingRule(carriesMembers: true) { planner in
         planner.start { (message: ShareGroupHeartbeatRequest) -> CoordinatorPlans.Whole<ShareGroupHeartbeatRequest>? in
             var plan = CoordinatorPlans.Whole<ShareGroupHeartbeatRequest>.whole(
-                message, to: planner.coordinators.shareGroup(message.groupId), .inOrder, code: \.errorCode)
+                message, to: planner.coordinators.group(message.groupId), .inOrder, code: \.errorCode)
             plan?.outlivesConnection = message.memberEpoch < 0
             return plan
         }

@@ -41,7 +41,7 @@ final class PartitionRestorer {
         return RestoreScan.Rules(
             recoveryEnd: settings.recoveryEnds.indices.contains(index) ? settings.recoveryEnds[index] : nil, skipsGaps: settings.skipsGaps,
             ownerEpoch: settings.restoredOwnerEpoch,
-            abortedMax: partition.replica.featureLevel >= .abortIndex ? partition.limits.recordLog.abortedPerSegment : .max,
+            abortedMax: partition.limits.recordLog.abortedPerSegment,
             downloadBytesMax: 4 * Int64(partition.limits.archive.objectBytesMax))
     }
 

@@ -34,14 +34,13 @@ package final class ArchiveCompactor {
     /// The archive may be compacted only below this offset. A restore drops or aborts the transactions from there on, so their records
     /// must not have replaced any.
     private var recoveryLimit: Int64 {
-        partition.usesManifest && partition.uploadsRecords && partition.local.hasTransactions ? recoveryStableOffset : .max
+        partition.uploadsRecords && partition.local.hasTransactions ? recoveryStableOffset : .max
     }
 
     /// How urgent it is to compact the archive; nil if that is not due.
     package func urgency(at now: WallTime) -> Double? {
         guard let compaction = partition.settings.compaction, partition.settings.archive != nil, partition.environment.archive != nil,
-            partition.isLeading, partition.mayChangeArchive, partition.replica.featureLevel >= FeatureLevel.compactedArchive,
-            partition.environment.clock.now >= backoff.pausedUntil
+            partition.isLeading, partition.mayChangeArchive, partition.environment.clock.now >= backoff.pausedUntil
         else { return nil }
         if partition.archiveEnd >= pending.end {
             stableOffset = pending.stableOffset

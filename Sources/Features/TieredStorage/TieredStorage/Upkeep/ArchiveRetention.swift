@@ -59,12 +59,8 @@ package struct ArchiveRetention {
 
     /// Deletes the records that only the archive has, after the topic has disabled tiered storage (`remote.log.delete.on.disable`).
     private func leaveArchive() {
-        if partition.replica.featureLevel >= FeatureLevel.compactedArchive {
-            partition.proposeQuietly(ArchivingCommand.advanceLocalStart(log.startOffset))
-            partition.proposeQuietly(ArchivingCommand.leaveArchive)
-        } else if partition.logStart < log.startOffset {
-            LocalLog(partition).proposeLogStart(log.startOffset)
-        }
+        partition.proposeQuietly(ArchivingCommand.advanceLocalStart(log.startOffset))
+        partition.proposeQuietly(ArchivingCommand.leaveArchive)
     }
 
     /// Deletes a follower's copies of archived records, because its disk is nearly full.

@@ -68,7 +68,7 @@ final class ArchiveTidier {
 
     /// Cancels all deletions if tiered storage is enabled again, because new uploads may get the same names.
     /// - Returns: false if a running job has to end first.
-    func reenterIfEnabled() -> Bool {
+    private func reenterIfEnabled() -> Bool {
         guard ledger.hasLeftArchive, partition.settings.archive != nil else { return true }
         guard !isRunning else { return false }
         obsolete = []
@@ -79,7 +79,7 @@ final class ArchiveTidier {
     }
 
     /// Queues the objects and the manifest's files that need not be kept any longer.
-    func collectObsolete(epoch: Int32, isRewriting: Bool) {
+    private func collectObsolete(epoch: Int32, isRewriting: Bool) {
         if !isRewriting { partition.lookUp { try ledger.judgeStrays(by: $0, logStart: partition.logStart, leaderEpoch: epoch) } }
         // Objects that the store refuses to delete must not hold up the backlog.
         if obsolete.count < ledger.deletedPerTurn || obsolete.last?.hasFailed == true { ledger.advanceBacklog() }

@@ -72,7 +72,7 @@ final class ArchiveUploads {
         // A small partition that has waited too long goes before a large backlog, and the longest wait goes first.
         let waited = partition.waitingSince(nextOffset).map { (now - $0).milliseconds } ?? 0
         return PartitionArchiver.Job(
-            kind: .upload(overwrites: false), urgency: isOverdue ? .max / 2 + waited : waiting, bytes: min(waiting, objectBytes))
+            kind: .upload, urgency: isOverdue ? .max / 2 + waited : waiting, bytes: min(waiting, objectBytes))
     }
 
     private var mayStartAnother: Bool {
@@ -91,9 +91,8 @@ final class ArchiveUploads {
 
     // MARK: - Uploading
 
-    /// - Parameter overwrites: whether to replace an object that has the same name but other records.
     func start(
-        to store: OwnedArchive, overwrites: Bool, epoch: Int32, prerequisites: @escaping PartitionArchiver.Prerequisites,
+        to store: OwnedArchive, epoch: Int32, prerequisites: @escaping PartitionArchiver.Prerequisites,
         progress: @escaping () -> Void, done: @escaping () -> Void
     ) {
         let settings = partition.settings
@@ -101,7 +100,7 @@ final class ArchiveUploads {
         let topic = settings.archive?.topic ?? ArchivedTopic()
         let isCompacted = settings.compaction != nil || avoidsNames
         let copy = partition.log.copy(from: nextOffset, bytesMax: partition.limits.archive.objectBytesMax)
-        let generation = partition.replica.featureLevel >= FeatureLevel.compactedArchive ? generations.next() : nil
+        let generation = generations.next()
         let upload = Upload(copy, done: done)
         running.append(upload)
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> (Result<ArchiveObject, StorageError>, LogCopy) in
@@ -120,7 +119,7 @@ final class ArchiveUploads {
                     guard obstacle == nil, partition.leaderEpoch == epoch else {
                         return finish(upload, with: obstacle.map { .archiveUnavailable($0) }, epoch)
                     }
-                    send(object, of: upload, to: store, overwrites: overwrites, epoch)
+                    send(object, of: upload, to: store, epoch)
                     progress()
                 }
             case .success: finish(upload, with: nil, epoch)
@@ -144,12 +143,12 @@ final class ArchiveUploads {
         }
     }
 
-    private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, overwrites: Bool, _ epoch: Int32) {
+    private func send(_ object: ArchiveObject, of upload: Upload, to store: any ObjectStore, _ epoch: Int32) {
         upload.phase = .sending
         upload.segment = object.segment
         partition.replica.runOnWorker(on: partition.environment.archivingLane) { () -> StorageError? in
             do throws(ObjectStoreError) {
-                try Self.create(object, in: store, overwrites: overwrites)
+                try Self.create(object, in: store)
                 return nil
             } catch {
                 return .archiveUnavailable("\(error)")
@@ -229,14 +228,14 @@ final class ArchiveUploads {
 
     /// Blocks.
     private static func object(
-        of copy: inout LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32?, isCompacted: Bool
+        of copy: inout LogCopy, _ place: ArchivePlace, _ topic: ArchivedTopic, _ epoch: Int32, _ generation: UInt32, isCompacted: Bool
     ) throws(StorageError) -> ArchiveObject {
         do {
             let batches = try copy.read()
             // A topic that is no longer compacted still has its offset gaps.
             let hasHoles = try isCompacted || RecordBatchHeader(parsing: batches).baseOffset > copy.offset
             return try ArchiveObject(
-                consume batches, of: place, topic, epoch: epoch, compacted: hasHoles ? generation.map { (copy.offset, $0) } : nil)
+                consume batches, of: place, topic, epoch: epoch, compacted: hasHoles ? (copy.offset, generation) : nil)
         } catch let error as RecordLogError {
             throw StorageError(error)
         } catch {
@@ -245,7 +244,7 @@ final class ArchiveUploads {
     }
 
     /// Blocks.
-    private static func create(_ object: ArchiveObject, in store: any ObjectStore, overwrites: Bool) throws(ObjectStoreError) {
+    private static func create(_ object: ArchiveObject, in store: any ObjectStore) throws(ObjectStoreError) {
         let name = object.label.place.name(of: object.segment)
         do throws(ObjectStoreError) {
             return try store.create(name, object.content)
@@ -253,8 +252,6 @@ final class ArchiveUploads {
             guard error == .exists else { throw error }
         }
         // Usually this leader uploaded the object before, and the response was lost. But another cluster may have used the name.
-        if try store.read(name) == object.content { return }
-        guard overwrites else { throw .exists }
-        try store.replace(name, object.content)
+        guard try store.read(name) == object.content else { throw .exists }
     }
 }

@@ -79,7 +79,7 @@ final class ManifestUpdater {
 
     /// The bytes of the objects that the manifest in the store may lack. A restore would not find them.
     var unlistedBytes: Int64 {
-        guard partition.isLeading, partition.usesManifest else { return 0 }
+        guard partition.isLeading else { return 0 }
         let segments = partition.archive.segments
         guard let end = written?.extent.end else { return max(refiller.waitingBytes, segments.last?.size ?? 0) }
         return partition.lookUp { _ in try segments.size - segments.size(upTo: end) } ?? 0

@@ -88,13 +88,11 @@ struct RecoverGroups: AsyncParsableCommand {
             let problem = "has lost its majority with the disks of nodes \(lost.emptied.abridged)\(copy)"
             guard !mode.execute else { throw CommandRefusal("the metadata \(problem). Recover everything first: omit --topic") }
             Console.note("the coordinators and partitions on those disks are affected too")
-            try check(await RecoveryReleases.ask(target.addresses, options))
             places = [Place(name: "\(Self.metadata)-0", isRecovered: false, problem: problem)]
         } else {
             let client = KafkaClient(bootstrap: target.addresses, options: options)
             do {
-                places = mode.execute ? try await recover(client, from: target) : try await leaderless(client)
-                if !mode.execute, !places.isEmpty { try check(await releases(of: client)) }
+                places = mode.execute ? try await recover(client) : try await leaderless(client)
             } catch {
                 await client.close()
                 throw error
@@ -207,33 +205,10 @@ struct RecoverGroups: AsyncParsableCommand {
         partitions.filter { $1.leader < 0 || $1.inSync.count <= $1.replicas.count / 2 }.keys.sorted()
     }
 
-    private func releases(of client: KafkaClient) async throws -> RecoveryReleases {
-        let view = try await client.retrying { () async throws(KafkaClientError) in try await client.cluster() }
-        return await RecoveryReleases.ask(view.brokers.map(\.address), client.options)
-    }
-
-    /// - Throws: if the recovery would run during an upgrade, without consent.
-    private func check(_ releases: RecoveryReleases) throws {
-        guard let warning = releases.warning else { return }
-        if mode.execute, releases.isMixed, !acceptLoss {
-            throw CommandRefusal("\(warning). Or add --accept-loss, which also restarts empty whatever has no replica left")
-        }
-        Console.note(warning)
-    }
-
-    private func recover(_ client: KafkaClient, from target: RecoveryTarget) async throws -> [Place] {
+    private func recover(_ client: KafkaClient) async throws -> [Place] {
         var recovery = ClusterRecovery(client, acceptsLoss: acceptLoss)
-        // Until the metadata is recovered, only the given addresses and that of the node which would continue it are known.
-        if target.lost != nil { try check(await RecoveryReleases.ask(target.addresses, client.options)) }
         let hasMetadata = topic.isEmpty ? try await recovery.recoverMetadata() : true
         if hasMetadata {
-            let releases = try await releases(of: client)
-            if releases.warning != nil, !recovery.outcomes.isEmpty {
-                Console.note("the metadata is recovered; the coordinators and partitions are next")
-                try check(releases)
-            } else if releases.warning != nil, try await !leaderless(client).isEmpty {
-                try check(releases)
-            }
             if topic.isEmpty { try await recovery.recoverCoordinators() }
             let partitions = try await selection(client)
             let now = Int64(Date().timeIntervalSince1970 * 1000)

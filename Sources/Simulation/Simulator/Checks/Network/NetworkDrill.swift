@@ -35,8 +35,7 @@ struct NetworkDrill {
     /// Runs two random faults, if the profile has the drill and the cluster can survive it.
     static func run(in world: SimulatedWorld) throws(SimulationFailure) {
         let profile = world.profile
-        guard profile.hasNetworkDrill, world.nodes.count >= 3, !profile.hasHistoryFaults, profile.traffic.patience == Traffic().patience,
-            HealthTruth.newestImage(in: world).featureLevel >= .linkReports
+        guard profile.hasNetworkDrill, world.nodes.count >= 3, !profile.hasHistoryFaults, profile.traffic.patience == Traffic().patience
         else { return }
         var drill = NetworkDrill(world, topic: world.topics[0])
         let faults = LinkFault.allCases.shuffled(using: &drill.random)

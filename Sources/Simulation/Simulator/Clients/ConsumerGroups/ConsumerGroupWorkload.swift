@@ -45,7 +45,6 @@ final class ConsumerGroupWorkload: SimulatedClient {
         guard !profile.traffic.groups.consumerGroups.isEmpty else { return }
         profile.duration = max(profile.duration, .seconds(12))
         profile.partitions = max(profile.partitions, 3)
-        if profile.traffic.carrying == .untilUpgrade { profile.traffic.carrying = .never }
         // With a shorter grace period, nearly every closed connection would excuse a removal.
         profile.limits.groups.disconnectGrace = .seconds(2)
         profile.limits.groups.unheardMin = .seconds(5)
@@ -80,7 +79,7 @@ final class ConsumerGroupWorkload: SimulatedClient {
     private func isSupported(in world: SimulatedWorld) -> Bool {
         let images = world.nodes.flatMap { $0.alive?.cores ?? [] }.compactMap { $0.gateway.controller?.image }
         return (images + [world.committed(.metadata).metadata]).allSatisfy { image in
-            image.featureLevel >= .consumerProtocol && world.topics.allSatisfy { image.topics[$0.name] != nil }
+            world.topics.allSatisfy { image.topics[$0.name] != nil }
         }
     }
 

@@ -24,7 +24,6 @@ enum EdgeCase: CaseIterable, Sendable {
 final class EdgeCaseWorkload: SimulatedClient {
     /// Every new producer id starts here, so it rotates after a few transactions.
     static let firstProducerEpoch = Int16.max - 5
-    private static let featureLevel = FeatureLevel.offsetOrder
     private static let transactors = 4
 
     private let index: Int
@@ -67,7 +66,7 @@ final class EdgeCaseWorkload: SimulatedClient {
         guard !finishing, !hasStarted else { return }
         let image = world.committed(.metadata).metadata
         if let keyed = image.topics[keyed.name], let odd = image.topics[odd.name] { return start(keyed, odd, world) }
-        if image.featureLevel >= Self.featureLevel { createTopics(world) }
+        if image.isFormed { createTopics(world) }
         world.wake(index, after: 100_000_000)
     }
 

@@ -53,7 +53,7 @@ final class TopicRecreator: SimulatedClient {
 
     private func replace(_ world: SimulatedWorld) {
         let committed = world.committed(.metadata).metadata
-        guard committed.featureLevel >= .offsetTopicIDs else { return }
+        guard committed.isFormed else { return }
         if let id = committed.topics[Self.topic]?.id, id != topicID {
             topicID = id
             round += 1

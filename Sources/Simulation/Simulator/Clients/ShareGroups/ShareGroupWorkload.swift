@@ -30,7 +30,6 @@ final class ShareGroupWorkload: SimulatedClient {
 
     static func adjust(_ profile: inout Profile) {
         profile.traffic.groups.hasShareGroups = true
-        profile.traffic.carrying = .never
         // Keys then have backlogs, but the ten of them never reach the limit.
         profile.limits.shares.orderedRecordsMax = 64
         profile.duration = max(profile.duration, .seconds(10))
@@ -54,7 +53,7 @@ final class ShareGroupWorkload: SimulatedClient {
         world.wake(index, after: Int64.random(in: 1...200_000_000, using: &random))
         guard producers.isEmpty else { return random.chance(0.05) ? changeSetting(world) : produce(world) }
         let image = world.committed(.metadata).metadata
-        if let topic = image.topics[Self.topic] { start(on: topic, world) } else if image.featureLevel >= .shareGroups { create(world) }
+        if let topic = image.topics[Self.topic] { start(on: topic, world) } else if image.isFormed { create(world) }
     }
 
     /// The topic comes last, so that every node that has it also has the settings.

@@ -38,7 +38,6 @@ final class StreamsGroupWorkload: SimulatedClient {
 
     static func adjust(_ profile: inout Profile) {
         profile.traffic.groups.hasStreamsGroup = true
-        profile.traffic.carrying = .never
         profile.duration = max(profile.duration, .seconds(10))
         profile.partitions = max(profile.partitions, 3)
         profile.limits.groups.unheardMin = .seconds(5)
@@ -59,7 +58,7 @@ final class StreamsGroupWorkload: SimulatedClient {
     private func start(_ world: SimulatedWorld) -> Bool {
         guard threads.isEmpty else { return true }
         let image = world.committed(.metadata).metadata
-        guard image.featureLevel >= .streamsGroups else { return false }
+        guard image.isFormed else { return false }
         guard image.groupConfigs[Self.group] != nil else {
             ShareGroupWorkload.commit([.setGroupConfigs(group: Self.group, Self.settings.map { ConfigUpdate(name: $0, value: $1) })], world)
             return false

@@ -89,8 +89,8 @@ extension ArchiveCommands: RestoreCluster {
         let image = admin.image
         return RestoreTarget(
             clusterID: "\(image.clusterID)", nodes: world.nodes.map(\.configuration.id.rawValue),
-            featureLevel: Int(image.featureLevel.rawValue), settings: clusterSettings,
-            topics: image.topicNamesInOrder.reduce(into: [:]) { $0[$1] = image.topics[$1].map { "\($0.id)" } }, knowsOwners: true,
+            settings: clusterSettings,
+            topics: image.topicNamesInOrder.reduce(into: [:]) { $0[$1] = image.topics[$1].map { "\($0.id)" } },
             isOutdated: isBehindArchive)
     }
 

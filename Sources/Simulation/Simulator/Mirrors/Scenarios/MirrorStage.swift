@@ -56,7 +56,7 @@ final class MirrorStage {
 
     private func fillSource() throws(SimulationFailure) {
         try pair.wait(for: "both clusters to start") {
-            pair.clusters.allSatisfy { $0.metadata.featureLevel >= .mirrors && $0.world.nodes.allSatisfy { $0.alive?.isOpen ?? false } }
+            pair.clusters.allSatisfy { $0.metadata.isFormed && $0.world.nodes.allSatisfy { $0.alive?.isOpen ?? false } }
         }
         try admin(source).createTopic("orders", partitions: 2)
         try admin(source).createTopic("trimmed")

@@ -42,6 +42,7 @@ struct MirrorProfile {
 
     private static func cluster(nodes: Int?, isFaulty: Bool, using random: inout SeededRandom) -> Profile {
         var profile = Profile()
+        profile.startsRecent = true
         profile.nodes = nodes ?? (random.chance(isFaulty ? 0.8 : 0.4) ? 3 : 1)
         profile.cores = random.pick(1, 1, 2)
         // Every node runs the newest release from its first start.

@@ -26,9 +26,6 @@ package final class ConsumerHeartbeats {
         reply: @escaping Reply<ConsumerGroupHeartbeatResponse>, _ decision: inout GroupDecision
     ) {
         do throws(MemberRefusal) {
-            guard decision.featureLevel >= .consumerProtocol else {
-                throw MemberRefusal(.coordinatorLoadInProgress, "The cluster has not reached the feature level of consumer groups yet.")
-            }
             let contents = try HeartbeatContents(request, version: version, state.catalog.settings, state.limits)
             if request.memberEpoch < 0 {
                 try leave(request, &decision)

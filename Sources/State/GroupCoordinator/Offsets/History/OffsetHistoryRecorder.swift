@@ -46,13 +46,10 @@ final class OffsetHistoryRecorder {
         hasChanges = false
     }
 
-    /// A node that has a history knows that the cluster has the feature level, even if its metadata lags.
-    func isSupported(_ decision: GroupDecision) -> Bool { decision.featureLevel >= .offsetHistory || !state.image.history.isEmpty }
-
     /// Whether the history is shrinking because groups need the memory.
     var isShortOfMemory: Bool { !state.memory.shard.hasSpareRoom(for: 0) }
 
-    private func isOn(_ decision: GroupDecision) -> Bool { state.settings.historyRetentionMilliseconds > 0 && isSupported(decision) }
+    private var isOn: Bool { state.settings.historyRetentionMilliseconds > 0 }
 
     private var interval: Duration { max(.milliseconds(1), state.limits.historyInterval) }
 
@@ -71,7 +68,7 @@ final class OffsetHistoryRecorder {
 
     /// Offsets are about to change, so a sample is due within the interval.
     func noteChange(_ decision: GroupDecision) {
-        guard !hasChanges, isOn(decision) else { return }
+        guard !hasChanges, isOn else { return }
         hasChanges = true
         sweepAt = Instant.earliest(sweepAt, decision.now + interval)
     }
@@ -82,7 +79,7 @@ final class OffsetHistoryRecorder {
         _ changes: [GroupRecord.OffsetChange], over table: OffsetTable, of group: String, byNonMember client: GroupClient,
         _ decision: inout GroupDecision
     ) {
-        guard isOn(decision) else { return }
+        guard isOn else { return }
         var isReset = false
         var replacing: WallTime?
         for change in changes {
@@ -159,7 +156,7 @@ final class OffsetHistoryRecorder {
         _ kind: OffsetHistoryEntry.Kind, of partitions: [GroupPartition], from group: String, by client: GroupClient? = nil,
         _ decision: inout GroupDecision
     ) {
-        guard !partitions.isEmpty, isOn(decision) else { return }
+        guard !partitions.isEmpty, isOn else { return }
         let moves = removals(of: partitions, from: group)
         guard !moves.isEmpty else { return }
         // A topic's deletion must follow all samples that have its offsets. An expiry stays one event even if a sample falls into it.
@@ -186,7 +183,7 @@ final class OffsetHistoryRecorder {
 
     /// A client is about to delete the group.
     func noteDeletion(of group: String, by client: GroupClient?, _ decision: inout GroupDecision) {
-        guard isOn(decision) else { return }
+        guard isOn else { return }
         let former = history(of: group).entries.map(\.id)
         let isShort = isShortOfMemory
         let moves = removals(of: offsets(of: group).changes.map(\.partition), from: group)
@@ -274,12 +271,12 @@ final class OffsetHistoryRecorder {
 
     /// A sweep visits the groups that have a history, and those that may need their first sample.
     private func nextGroup(after cursor: NameCursor, _ decision: GroupDecision) -> String? {
-        let names = [cursor.peek(in: state.image.history), isOn(decision) ? cursor.peek(in: state.image.groups) : nil]
+        let names = [cursor.peek(in: state.image.history), isOn ? cursor.peek(in: state.image.groups) : nil]
         return names.compactMap { $0 }.min { Name($0) < Name($1) }
     }
 
     private func sweep(_ group: String, _ decision: inout GroupDecision) {
-        guard isOn(decision) else { return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision) }
+        guard isOn else { return log(.dropped(ids: history(of: group).entries.map(\.id)), of: group, &decision) }
         let table = offsets(of: group)
         let now = decision.wallTime
         if !isShortOfMemory {

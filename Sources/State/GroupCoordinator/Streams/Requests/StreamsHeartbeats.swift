@@ -34,9 +34,6 @@ package final class StreamsHeartbeats {
         _ decision: inout GroupDecision
     ) {
         do throws(MemberRefusal) {
-            guard decision.featureLevel >= .streamsGroups else {
-                throw MemberRefusal(.coordinatorLoadInProgress, "The cluster has not reached the feature level of streams groups yet.")
-            }
             let contents = try StreamsHeartbeatContents(request, state.limits)
             guard request.memberEpoch >= 0 else {
                 try leave(request, &decision)

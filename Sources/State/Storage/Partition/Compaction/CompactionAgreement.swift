@@ -44,9 +44,7 @@ package struct CompactionAgreement {
 
     /// Proposes the offset that all members have reached, if it has advanced.
     func proposeCleanedOffset() {
-        guard let leadership = partition.leadership, partition.settings.compaction != nil,
-            partition.replica.featureLevel >= FeatureLevel.compaction
-        else { return }
+        guard let leadership = partition.leadership, partition.settings.compaction != nil else { return }
         let configuration = partition.replica.configuration
         let log = partition.log
         let members = configuration.voters + configuration.outgoing + configuration.learners

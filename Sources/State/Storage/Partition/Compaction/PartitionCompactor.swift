@@ -91,9 +91,7 @@ package final class PartitionCompactor {
 
     /// What there is to compact; nil if the topic is not compacted.
     package func dirt(at now: WallTime) -> PartitionLog.Dirt? {
-        guard let compaction = partition.settings.compaction, partition.replica.featureLevel >= FeatureLevel.compaction else {
-            return nil
-        }
+        guard let compaction = partition.settings.compaction else { return nil }
         return log.dirt(
             youngest: compaction.youngest(at: now), stable: partition.cleanableEnd,
             wantedUpTo: tally.wantedUpTo > log.cleanedUpTo ? tally.wantedUpTo : 0, corrections: partition.environment.clock.corrections,

@@ -137,7 +137,6 @@ package struct CopiedLog {
 
     private func requireLeadership() throws(StorageError) {
         guard isLeading, partition.replica.term.leaderEpoch == leaderEpoch else { throw .notLeader(leader: nil) }
-        guard partition.replica.featureLevel >= FeatureLevel.mirrors else { throw .notReady(.featureLevel) }
     }
 
     // MARK: - Forwarded batches

@@ -40,8 +40,6 @@ package final class PartitionProducers {
             + "(`limits.record-log.producers-max` if that is set)")
     /// The estimated memory of one producer.
     private static let producerBytes = 320
-    /// The default limit while each checkpoint writes all producers. `ManifestReserve` holds that many.
-    private static let producersInManifestMax = 50_000
     /// How long an eviction stays in the health verdict, and how often evictions are logged.
     private static let evictionReported: Duration = .seconds(600)
     /// Also the time that a new leader leaves all producers for their retries, whatever their timestamps are.
@@ -168,9 +166,9 @@ package final class PartitionProducers {
 
     /// The number to log with a valid batch; nil unless the batch is the first of its transaction here.
     func transactionOpened(by batch: AppendBatch) -> UInt64? {
-        guard batch.isTransactional, let number = batch.transaction, partition.replica.featureLevel >= FeatureLevel.namedMarkers,
-            pendingState(of: batch.producerID)?.transactionStart == nil
-        else { return nil }
+        guard batch.isTransactional, let number = batch.transaction, pendingState(of: batch.producerID)?.transactionStart == nil else {
+            return nil
+        }
         return number
     }
 
@@ -249,7 +247,7 @@ package final class PartitionProducers {
         guard partition.settings.expiresProducers else { return evictIfFull(leadership) }
         leadership.producers.ages.note(end: partition.highWatermark, at: now, upTo: expiration)
         let silentBelow = leadership.producers.ages.end(atLeast: expiration, before: now)
-        if isLarge, partition.replica.featureLevel >= FeatureLevel.evictionByOffset {
+        if isLarge {
             guard leadership.commands.areSettled else { return }
             // This avoids a pass over the producers in each round.
             if silentBelow > leadership.producers.evictedBelow {
@@ -270,11 +268,9 @@ package final class PartitionProducers {
             partition.proposeQuietly(ProducerCommand.expireProducers(before: horizon))
         }
         // No horizon lies past the largest timestamp.
-        if partition.replica.featureLevel >= FeatureLevel.evictionByOffset,
-            partition.image.producers.states.contains(where: {
-                $0.lastTimestamp == .max && $0.newestOffset < silentBelow && $0.transactionStart == nil
-            })
-        {
+        if partition.image.producers.states.contains(where: {
+            $0.lastTimestamp == .max && $0.newestOffset < silentBelow && $0.transactionStart == nil
+        }) {
             partition.proposeQuietly(ProducerCommand.evictProducers(below: silentBelow))
         }
         evictIfFull(leadership)
@@ -319,9 +315,7 @@ package final class PartitionProducers {
         let budget = partition.limits.memory.producers / Self.producerBytes
         let others = partition.extraProducersOfOthers
         let spare = max(0, budget - others.led - min(others.followed, budget / 2))
-        let isInManifest = partition.replica.featureLevel < .checkpointPages
-        let most = isInManifest ? max(limits.producersAssured, Self.producersInManifestMax) : limits.producersMax
-        return min(most, limits.producersAssured + spare - spare / 8)
+        return min(limits.producersMax, limits.producersAssured + spare - spare / 8)
     }
 
     /// Nil unless this replica leads, and uses more of its capacity than `ratio`. A recent eviction counts as full use.
@@ -347,10 +341,8 @@ package final class PartitionProducers {
             partition.environment.log(
                 .warning, "\(partition.name) has \(count) producers, so it \(Self.limit.effect): \(Self.limit.remedy)")
         }
-        let isByOffset = partition.replica.featureLevel >= FeatureLevel.evictionByOffset
         proposeRemoval(leadership) { [pending = leadership.producers.pending] table in
             let idle: [ProducerState] = table.all.filter { $0.state.transactionStart == nil }.map { pending[$0.id] ?? $0.state }
-            guard isByOffset else { return .evictingByTimestamp(oldestEighthOf: idle) }
             return .evictProducers(below: idle.map(\.newestOffset).sorted()[idle.count / 8] + 1)
         }
     }

@@ -171,9 +171,7 @@ package struct PartitionRetention {
 
     /// See ``SharedRolls``.
     func proposeRollIfDue() {
-        guard partition.leadership?.retention.rolls.isDue(for: log) == true, partition.replica.featureLevel >= FeatureLevel.sharedRolls,
-            !partition.replica.members.isEmpty
-        else { return }
+        guard partition.leadership?.retention.rolls.isDue(for: log) == true, !partition.replica.members.isEmpty else { return }
         partition.proposeQuietly(RetentionCommand.rollSegment)
     }
 
@@ -206,10 +204,7 @@ package struct PartitionRetention {
     ///
     /// DeleteRecords can move the log start offset into a segment. So can retention, on a replica whose segments end elsewhere than the
     /// leader's.
-    package var deletedPrefix: DeletedPrefix? {
-        guard let prefix = log.deletedPrefix(below: partition.logStart) else { return nil }
-        return partition.replica.featureLevel >= FeatureLevel.compaction ? prefix : nil
-    }
+    package var deletedPrefix: DeletedPrefix? { log.deletedPrefix(below: partition.logStart) }
 
     /// Rewrites the first segment without its deleted records, on the compaction thread.
     /// - Parameter done: gets the prefix that needs no more work, on this core.

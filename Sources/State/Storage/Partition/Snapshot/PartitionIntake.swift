@@ -122,7 +122,8 @@ final class PartitionIntake: SnapshotIntake {
         guard let needs else { throw .unusable("received more records than are needed") }
         let batches = try parse(records, needs)
         do throws(RecordLogError) {
-            if mayHaveHoles { stage.beginWithHoles(at: min(needs.lowerBound, batches.first?.baseOffset ?? needs.lowerBound)) }
+            // The log that the records come from may have been compacted.
+            stage.beginWithHoles(at: min(needs.lowerBound, batches.first?.baseOffset ?? needs.lowerBound))
             if batches.isEmpty { stage.noteHole(upTo: needs.upperBound) } else { try stage.append(batches) }
             // As on the other replicas, this bounds the size of a segment's index of aborted transactions.
             if abortMarkers >= partition.limits.recordLog.abortedPerSegment {
@@ -135,9 +136,6 @@ final class PartitionIntake: SnapshotIntake {
             throw .unusable("the disk failed")
         }
     }
-
-    /// Whether the log that the records come from may have been compacted.
-    private var mayHaveHoles: Bool { partition.replica.featureLevel >= FeatureLevel.compaction }
 
     private func parse(_ records: ByteBuffer, _ needs: Range<Int64>) throws(SnapshotRefused) -> [LogBatch] {
         var batches: [LogBatch] = []
@@ -154,7 +152,7 @@ final class PartitionIntake: SnapshotIntake {
             let header = batch.header
             guard batch.hasValidChecksum else { throw .unusable("the batch at offset \(header.baseOffset) has a wrong checksum") }
             guard header.baseOffset >= least, header.nextOffset > header.baseOffset, header.nextOffset <= needs.upperBound,
-                !batches.isEmpty || (header.baseOffset <= needs.lowerBound || mayHaveHoles) && header.nextOffset > needs.lowerBound
+                !batches.isEmpty || header.nextOffset > needs.lowerBound
             else {
                 throw .unusable("received a batch with offsets \(header.baseOffset)...\(header.lastOffset), but requested \(needs)")
             }
@@ -166,7 +164,6 @@ final class PartitionIntake: SnapshotIntake {
             least = header.nextOffset
             rest.moveReaderIndex(forwardBy: header.sizeInBytes)
         }
-        guard !batches.isEmpty || mayHaveHoles else { throw .unusable("no records") }
         return batches
     }
 

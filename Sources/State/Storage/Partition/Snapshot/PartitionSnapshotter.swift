@@ -21,14 +21,13 @@ struct PartitionSnapshotter {
     func beginCheckpoint(_ mark: SnapshotMark) -> Checkpoint? {
         do throws(RecordLogError) {
             let image = partition.image
-            // Just after a start, the node may not know yet that the cluster has reached the level of its pages.
-            let level = max(partition.replica.featureLevel, partition.log.hasPageFiles ? .checkpointPages : .first)
-            if level >= .checkpointPages, partition.tableFile == nil, hasLargeTables {
+            let level = partition.replica.featureLevel
+            if partition.tableFile == nil, hasLargeTables {
                 partition.tableFile = TableFile(directory: partition.directory)
             }
             let tables = partition.tableFile
             let environment = partition.environment
-            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: level >= .checkpointPages) {
+            let job = try partition.log.beginCheckpoint(applied: AppliedPosition(mark.position), usesPages: true) {
                 let (reference, rest) = tables?.save(image, at: mark.position, in: environment) ?? (ByteBuffer(), image)
                 return Self.ownerState(mark.configuration, rest, at: level, after: reference)
             }

@@ -39,7 +39,7 @@ package final class AbortIndexer {
     }
 
     func proposeIndexing() {
-        guard holds == 0, partition.replica.featureLevel >= FeatureLevel.abortIndex else { return }
+        guard holds == 0 else { return }
         holds += 1
         partition.proposeQuietly(AbortIndexCommand.indexAborted) { [self] in holds -= 1 }
     }

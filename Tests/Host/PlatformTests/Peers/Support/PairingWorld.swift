@@ -43,7 +43,6 @@ struct PairingWorld {
         random = SeededRandom(seed: seed)
         self.reaches = reaches
         for node in 0..<2 { pairings.append(Pairing(choosesHere: node == 0, limits: PeerLimits(), random: random.fork())) }
-        for node in 0..<2 { pairings[node].enableForwarding() }
         for node in 0..<2 { start(node) }
     }
 
@@ -98,7 +97,6 @@ struct PairingWorld {
             pauses.removeAll { $0.node == node }
             isJoined[node] = false
             pairings[node] = Pairing(choosesHere: node == 0, limits: PeerLimits(), random: random.fork())
-            pairings[node].enableForwarding()
             start(node)
         }
     }

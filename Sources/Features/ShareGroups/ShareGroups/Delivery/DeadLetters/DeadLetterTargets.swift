@@ -72,9 +72,6 @@ struct DeadLetterTargets {
     func search(
         for write: DeadLetterWrite, in topic: TopicRecord, from start: Int64, done: @escaping (Result<DeadLetterFinding, Obstacle>) -> Void
     ) {
-        guard cluster.metadata.featureLevel >= FeatureLevel.deadLetterSearch else {
-            return done(.success(DeadLetterFinding(isWritten: false, next: nil)))
-        }
         let fail = { (reason: String) in done(.failure(Obstacle(reason: "partition \(topic.name)-\(write.partition) \(reason)"))) }
         guard let (partition, leader) = locate(write.partition, of: topic) else { return fail("has no leader") }
         let call = DeadLetterSearchCall(

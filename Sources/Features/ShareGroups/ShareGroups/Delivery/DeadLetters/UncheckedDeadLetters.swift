@@ -5,9 +5,7 @@ import KafkaProtocol
 
 /// Warns of dead-letter topics without an owner whose ACLs apply.
 struct UncheckedDeadLetters: SharedPart {
-    /// Below the feature level, no owner can be stored.
     func problems(in image: MetadataImage) -> [NodeProblem] {
-        guard image.featureLevel >= FeatureLevel.deadLetterOwners else { return [] }
         let groups = image.groupConfigs.compactMap { group, settings -> (name: String, topic: String)? in
             let topic = ShareDeliveryConfigs.deadLetterTopic.value(in: settings)
             return topic.isEmpty || !ShareDeliveryConfigs.deadLetterOwner.value(in: settings).isEmpty ? nil : (group, topic)

@@ -22,10 +22,12 @@ struct RestartOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("Restart with this command, which sh runs on this machine.", valueName: "line")) var command: String?
 
+    static let missingMethod = ValidationError("choose how to restart a node: give exactly one of --ssh, --compose and --command")
+
+    var methodCount: Int { [ssh, compose.first, command].count { $0 != nil } }
+
     func validate() throws {
-        guard [ssh, compose.first, command].count(where: { $0 != nil }) == 1 else {
-            throw ValidationError("choose how to restart a node: give exactly one of --ssh, --compose and --command")
-        }
+        guard methodCount <= 1 else { throw Self.missingMethod }
         if [ssh, unit, install, service, command].contains("") {
             throw ValidationError("--ssh, --unit, --install, --service and --command cannot be empty")
         }

@@ -13,14 +13,17 @@ struct UpgradeCluster: AsyncParsableCommand {
 
             {id} is replaced by a node's id, and {host} by the host that it advertises.
 
-            When the last node runs a new release, the feature level rises and you can no longer downgrade. To keep the current \
-            level, leave a node out with --node, or start the nodes with MARTLET_FEATURE_LEVEL_MAX.
+            At the end it compares the nodes' releases, and exits with status 1 if a restarted node was left behind.
+
+            You can roll back until the feature level rises, which it does a day after the last node was upgraded. --finalize raises \
+            it at once. To keep the level for longer, start the nodes with MARTLET_FEATURE_LEVEL_MAX.
 
             EXAMPLES
               martlet cluster upgrade --ssh 'root@{host}' --install 'apt-get install -y /tmp/martlet.deb'
               martlet cluster upgrade --ssh 'admin@kafka-{id}' --sudo --node 1 --dry-run
               martlet cluster upgrade --compose compose.yaml --bootstrap SSL://127.0.0.1:9093 --tls-ca ca.pem
               martlet cluster upgrade --command 'cluster/stop {id}; cluster/start {id}'
+              martlet cluster upgrade --finalize
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -46,7 +49,12 @@ struct UpgradeCluster: AsyncParsableCommand {
 
     @Flag(help: "Check the cluster and print the commands; change nothing.") var dryRun = false
 
+    @Flag(help: "Raise the feature level now, which ends the possibility of a rollback. With a way to restart nodes, after the last one.")
+    var finalize = false
+
     func validate() throws {
+        guard restart.methodCount == 1 || finalize else { throw RestartOptions.missingMethod }
+        guard restart.methodCount == 1 || nodes.isEmpty else { throw ValidationError("--node needs --ssh, --compose or --command") }
         for (name, seconds) in [("--patience", patience), ("--settle", settle)] where !(1...86_400).contains(seconds) {
             throw ValidationError("\(name) \(seconds): expected 1 to 86400 seconds")
         }
@@ -54,9 +62,16 @@ struct UpgradeCluster: AsyncParsableCommand {
     }
 
     func run() async throws {
+        if restart.methodCount == 1 { try await restartNodes() }
+        guard finalize, !dryRun || restart.methodCount == 0 else { return }
+        try await cluster.withClient { client in Console.line(try await FeatureLevelRise(client).finalize(isDryRun: dryRun)) }
+    }
+
+    private func restartNodes() async throws {
         try await cluster.withClient { client in
             let view = try await client.retrying { () async throws(KafkaClientError) in try await client.wholeCluster() }
             try view.requireDirectListener()
+            try await FeatureLevelRise(client).requireRollingUpgrade()
             let all = view.brokers.map(\.id)
             if let stranger = nodes.first(where: { !all.contains($0) }) {
                 throw ValidationError("--node \(stranger): the cluster has nodes \(UpgradeRun.list(all))")
@@ -72,7 +87,7 @@ struct UpgradeCluster: AsyncParsableCommand {
             let rules = UpgradeCourse.Rules(patience: .seconds(patience), settleTime: .seconds(settle), allowsOutage: allowOutage)
             var run = UpgradeRun(
                 UpgradeCourse(nodes: chosen, progress: entry.progress, rules: rules), entry: entry, lines: lines, view: view,
-                client: client, show: Console.line, note: Console.note)
+                client: client, finalizes: finalize, show: Console.line, note: Console.note)
             let isDone = if let file { try await run.carryOut(file) } else { await run.preview() }
             await run.close()
             if !isDone { throw ExitCode(1) }
