@@ -18,8 +18,6 @@ package final class S3Store: ObjectStore {
     /// Set if the store encrypts with KMS. An ETag is then no MD5 hash, so uploads carry a SHA-256 checksum, which not all stores accept.
     private let usesKMS: Atomic<Bool>
 
-    /// The consecutive pages without a name after which a listing counts as endless. Each skips up to 1,000 deleted objects.
-    private static let emptyPagesMax = 10_000
     /// The bytes at an object's end that are requested again if its response has no ETag.
     private static let comparedBytes = 256
 
@@ -56,7 +54,7 @@ package final class S3Store: ObjectStore {
     /// Checks that objects can be listed and created, by creating a small object twice.
     /// - Returns: whether the store rejects overwrites. If not, only the naming protects objects: the same name means the same records.
     package func probe() throws(ObjectStoreError) -> Bool {
-        _ = try list("topics/", after: nil)
+        _ = try listPage("topics/", token: nil)
         do throws(ObjectStoreError) {
             for _ in 0..<2 { try createReadme() }
             return false
@@ -171,33 +169,18 @@ package final class S3Store: ObjectStore {
         return response
     }
 
-    package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
+    package func listPage(_ prefix: String, token: String?) throws(ObjectStoreError) -> ObjectListing {
         let prefix = address.prefix + prefix
-        let after = after.map { address.prefix + $0 }
+        let continuation = token.map { "continuation-token=\(PercentEncoding.encode($0))&" } ?? ""
         // XML cannot hold every character of a name.
-        var query = "encoding-type=url&list-type=2&prefix=\(PercentEncoding.encode(prefix))"
-        if let after { query += "&start-after=\(PercentEncoding.encode(after))" }
-        var tokens: Set<String> = []
-        var page = try readPage(query)
-        while true {
-            guard !page.names.dropFirst().contains(where: { $0 == after }) else { throw .refused("its object listing ignores start-after") }
-            let names = page.names.filter { $0 != after && $0.utf8.starts(with: prefix.utf8) }
-            // A page may be empty though more follow, as where many objects were deleted from a bucket with versions.
-            guard names.isEmpty, let token = page.next else {
-                return names.map { String(decoding: $0.utf8.dropFirst(address.prefix.utf8.count), as: UTF8.self) }
-            }
-            guard tokens.insert(token).inserted, tokens.count <= Self.emptyPagesMax else {
-                throw .unavailable("its object listing does not advance")
-            }
-            page = try readPage("continuation-token=\(PercentEncoding.encode(token))&\(query)")
-        }
-    }
-
-    private func readPage(_ query: String) throws(ObjectStoreError) -> (names: [String], next: String?) {
-        try requests.retry { _ throws(ObjectStoreError) in
+        let query = "\(continuation)encoding-type=url&list-type=2&prefix=\(PercentEncoding.encode(prefix))"
+        let page = try requests.retry { _ throws(ObjectStoreError) in
             let response = try requests.send(.GET, nil, query: query)
             if let error = response.error(address) { throw error }
             return try response.page()
         }
+        let names = page.names.filter { $0.utf8.starts(with: prefix.utf8) }
+        return ObjectListing(
+            names: names.map { String(decoding: $0.utf8.dropFirst(address.prefix.utf8.count), as: UTF8.self) }, next: page.next)
     }
 }

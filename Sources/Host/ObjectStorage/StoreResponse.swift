@@ -18,7 +18,7 @@ struct StoreResponse {
 
     /// The names of objects in a list, and the token of the page that follows it.
     /// - Throws: if the listing is incomplete. S3 may send errors with status 200, and a restore must not mistake one for an empty archive.
-    func page() throws(ObjectStoreError) -> (names: [String], next: String?) {
+    func page() throws(ObjectStoreError) -> ObjectListing {
         let xml = XMLTexts(content)
         guard xml.isComplete, !xml.all("ListBucketResult").isEmpty else {
             throw .unavailable("its response is not a complete object listing")
@@ -26,8 +26,8 @@ struct StoreResponse {
         let names = xml.all("ListBucketResult", "Contents", "Key")
         let isTruncated = xml.first(named: "IsTruncated") == "true"
         let next = isTruncated ? xml.first(named: "NextContinuationToken") : nil
-        guard !isTruncated || next != nil || !names.isEmpty else { throw .unavailable("its object listing is truncated, without a token") }
-        return (xml.first(named: "EncodingType") == "url" ? names.map(PercentEncoding.decode) : names, next)
+        guard !isTruncated || next?.isEmpty == false else { throw .unavailable("its object listing is truncated, without a token") }
+        return ObjectListing(names: xml.first(named: "EncodingType") == "url" ? names.map(PercentEncoding.decode) : names, next: next)
     }
 
     /// The error that the response reports; nil for success.

@@ -17,6 +17,8 @@ from collections.abc import Callable, Iterator
 import pytest
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
+from adapters import Confluent
+from harness import restore as restoring
 from harness import store as s3
 from harness.archive import QUICK, archiving_node, wait_until_archived
 from harness.faulty_store import FaultyStore
@@ -147,6 +149,40 @@ def test_a_real_store_is_used_through_a_proxy_with_encryption_and_foreign_names(
     command = [binary(), "archive", "verify", "--archive", config["archive"], "--archive-endpoint", real_store.endpoint]
     done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE, env={**os.environ, **s3.VARIABLES})
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("protection", ["versions", "object-lock"])
+def test_an_archive_in_a_versioned_bucket_of_seaweedfs_is_restored(seaweed: RealStore, new_node: NewNode, protection: str) -> None:
+    bucket = s3.client(seaweed.endpoint)
+    if protection == "versions":
+        bucket.create_bucket(Bucket="kept")
+        bucket.put_bucket_versioning(Bucket="kept", VersioningConfiguration={"Status": "Enabled"})
+    else:
+        bucket.create_bucket(Bucket="kept", ObjectLockEnabledForBucket=True)
+        rule = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}}
+        bucket.put_object_lock_configuration(Bucket="kept", ObjectLockConfiguration=rule)
+    config = {**restoring.CONFIG, "archive": "s3://kept/test"}
+    lost = archiving_node(new_node, seaweed.endpoint, config)
+    Confluent(lost.address).create_topic("orders", 1, restoring.TIERED)
+    restoring.write(lost, "orders", [b"a", b"b", b"c"])
+    restoring.commit(lost, "readers", "orders", 2)
+    restoring.flush(lost)
+    lost.kill()
+    names = [entry["Key"] for entry in bucket.list_objects_v2(Bucket="kept", Prefix="test/recovery/")["Contents"]]
+    assert any(f"{name}-pending" in names for name in names), "the archive has two names that SeaweedFS stores in the opposite order"
+    if protection == "versions":
+        # A file that no index names is found only by the listing, here on its second page.
+        for number in range(1000):
+            bucket.put_object(Bucket="kept", Key=f"test/groups/a{number}", Body=b"")
+        bucket.put_object(Bucket="kept", Key="test/groups/z.json", Body=b"foreign")
+        assert "groups/z.json is not a file of offsets" in restoring.inspect(lost, "verify", status=1)
+        bucket.delete_object(Bucket="kept", Key="test/groups/z.json")
+    restoring.inspect(lost, "verify")
+
+    node = archiving_node(new_node, seaweed.endpoint, config)
+    restoring.restore(node)
+    assert restoring.values(node, "orders") == [b"a", b"b", b"c"] and restoring.committed(node, "readers", "orders") == 2
+    restoring.inspect(node, "verify")
 
 
 def test_reading_many_objects_keeps_no_file_open(store: FaultyStore, new_node: NewNode) -> None:

@@ -57,10 +57,12 @@ class SlowStore:
         name = path.removeprefix("/records").removeprefix("/")
         if not name:
             fields = dict(urllib.parse.parse_qsl(query))
-            first = bisect.bisect_right(self.names, max(fields["prefix"], fields.get("start-after", "")))
+            first = bisect.bisect_right(self.names, max(fields["prefix"], fields.get("continuation-token", "")))
             page = [key for key in self.names[first : first + 1000] if key.startswith(fields["prefix"]) and key in self.objects]
             keys = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in page)
-            return 200, f"<ListBucketResult><IsTruncated>false</IsTruncated>{keys}</ListBucketResult>".encode()
+            more = first + 1000 < len(self.names) and self.names[first + 1000].startswith(fields["prefix"])
+            token = f"<IsTruncated>true</IsTruncated><NextContinuationToken>{self.names[first + 999]}</NextContinuationToken>" if more else ""
+            return 200, f"<ListBucketResult>{token}{keys}</ListBucketResult>".encode()
         if method == "PUT":
             if name not in self.objects:
                 bisect.insort(self.names, name)

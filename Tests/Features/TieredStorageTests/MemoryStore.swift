@@ -2,7 +2,7 @@ import Environment
 import NIOCore
 import Synchronization
 
-/// A store that never fails, and lists three names a page.
+/// A store that never fails, and lists three names a page, out of order.
 final class MemoryStore: ObjectStore {
     private let objects = Mutex<[String: ByteBuffer]>([:])
 
@@ -17,8 +17,9 @@ final class MemoryStore: ObjectStore {
 
     func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { try read(name) }
 
-    func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
-        Array(objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > after ?? "" }.sorted() }.prefix(3))
+    func listPage(_ prefix: String, token: String?) -> ObjectListing {
+        let names = objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > token ?? "" }.sorted() }
+        return ObjectListing(names: names.prefix(3).reversed(), next: names.count > 3 ? names[2] : nil)
     }
 
     func remove(_ name: String) throws(ObjectStoreError) { objects.withLock { $0[name] = nil } }

@@ -161,7 +161,7 @@ import Testing
         func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { try base.create(name, content) }
         func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { try base.replace(name, content) }
         func read(_ name: String) throws(ObjectStoreError) -> ByteBuffer { try base.read(name) }
-        func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] { try base.list(prefix, after: after) }
+        func listPage(_ prefix: String, token: String?) -> ObjectListing { base.listPage(prefix, token: token) }
         func remove(_ name: String) throws(ObjectStoreError) { try base.remove(name) }
     }
 

@@ -62,7 +62,7 @@ struct S3StoreTests {
         let store = try ScriptedStore { _, _ in page }.open()
         let operations: [() throws -> Void] = [
             { try store.create("a", abc) }, { try store.replace("a", abc) }, { _ = try store.read("a") }, { try store.remove("a") },
-            { _ = try store.read("a", range: 1..<2) }, { _ = try store.readEnd("a", bytes: 1) }, { _ = try store.list("", after: nil) },
+            { _ = try store.read("a", range: 1..<2) }, { _ = try store.readEnd("a", bytes: 1) }, { _ = try store.names("") },
         ]
         for operation in operations {
             let error = #expect(throws: ObjectStoreError.self) { try operation() }
@@ -107,7 +107,7 @@ struct S3StoreTests {
         try store.create("a", abc)
         try store.replace("a", abc)
         _ = try store.read("a")
-        #expect(try store.list("", after: nil) == ["a"])
+        #expect(try store.names("") == ["a"])
         try store.remove("a")
         #expect(script.requests.count == 15 && script.pauses.count == 10)
     }
@@ -137,11 +137,11 @@ struct S3StoreTests {
         let listing = Self.listing(["p/a%26b", "p/a+b%2B%19", "p/%CC%81%zz%4"])
         let script = ScriptedStore { _, number in number == 0 ? listing : Self.stored }
         let store = try script.open()
-        #expect(try store.list("", after: "a &") == ["a&b", "a b+\u{19}", "\u{301}%zz%4"])
+        #expect(try store.listPage("", token: "a &").names == ["a&b", "a b+\u{19}", "\u{301}%zz%4"])
         _ = try store.read("x/a b?#")
         #expect(
             script.requests.map(\.url) == [
-                "http://store.invalid/b?encoding-type=url&list-type=2&prefix=p%2F&start-after=p%2Fa%20%26",
+                "http://store.invalid/b?continuation-token=a%20%26&encoding-type=url&list-type=2&prefix=p%2F",
                 "http://store.invalid/b/p/x/a%20b%3F%23",
             ])
     }
@@ -158,14 +158,31 @@ struct S3StoreTests {
 
     @Test func aListingContinuesPastEmptyPages() throws {
         let script = ScriptedStore { _, number in number < 3 ? Self.listing([], next: "t\(number)") : Self.listing(["p/a"]) }
-        #expect(try script.open().list("", after: nil) == ["a"])
+        #expect(try script.open().anyName("") == "a")
         #expect(script.requests.last?.url.contains("?continuation-token=t2&encoding-type") == true)
+    }
+
+    /// SeaweedFS sorts `1.versions` after `1-pending.versions`, and lists an object twice if it predates the bucket's versioning.
+    @Test func aListingMayHaveAnyOrderAndRepeatNames() throws {
+        let pages = [Self.listing(["p/1-pending", "p/1"], next: "t"), Self.listing(["p/1", "p/0", "other/2"])]
+        let script = ScriptedStore { request, _ in pages[request.url.contains("continuation-token=t&") ? 1 : 0] }
+        #expect(try script.open().names("") == ["0", "1", "1-pending"])
+        #expect(script.requests.count == 2 && !script.requests.contains { $0.url.contains("start-after") })
+    }
+
+    @Test func aTruncatedListingNeedsAToken() throws {
+        for token in ["", "<NextContinuationToken/>"] {
+            let text = "<ListBucketResult><IsTruncated>true</IsTruncated>\(token)<Contents><Key>p/a</Key></Contents></ListBucketResult>"
+            let store = try ScriptedStore { _, _ in StoreResponse(200, text) }.open()
+            #expect(throws: ObjectStoreError.unavailable("its object listing is truncated, without a token")) { try store.names("") }
+        }
     }
 
     @Test func noListingIsEndless() throws {
         let scripts: [ScriptedStore.Script] = [
             { _, _ in Self.listing(["p/a", "p/b"], next: "t") }, { _, _ in Self.listing([], next: "t") },
-            { _, number in Self.listing([number % 2 == 0 ? "p/a" : "p/b"]) },
+            { _, number in Self.listing(["p/\(number)"], next: "t\(number % 2)") },
+            { _, number in Self.listing([number % 2 == 0 ? "p/a" : "p/b"], next: "t\(number)") },
             { _, _ in StoreResponse(200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>") },
         ]
         for script in scripts { #expect(throws: ObjectStoreError.self) { try ScriptedStore(script).open().names("") } }

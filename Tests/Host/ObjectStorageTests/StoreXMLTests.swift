@@ -6,7 +6,7 @@ import Testing
 
 /// The forms in which a store may write its XML.
 struct StoreXMLTests {
-    private func page(_ text: String) throws(ObjectStoreError) -> (names: [String], next: String?) {
+    private func page(_ text: String) throws(ObjectStoreError) -> ObjectListing {
         try StoreResponse(status: 200, content: ByteBuffer(string: text)).page()
     }
 

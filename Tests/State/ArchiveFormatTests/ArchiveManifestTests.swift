@@ -38,7 +38,7 @@ private final class UnlistedStore: ObjectStore {
 
     func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { try read(name) }
 
-    func list(_ prefix: String, after: String?) -> [String] { [] }
+    func listPage(_ prefix: String, token: String?) -> ObjectListing { ObjectListing(names: []) }
 
     func remove(_ name: String) { objects.withLock { $0[name] = nil } }
 }

@@ -24,7 +24,7 @@ private final class OneObject: ObjectStore {
     func create(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { throw .refused("read-only") }
     func replace(_ name: String, _ content: ByteBuffer) throws(ObjectStoreError) { throw .refused("read-only") }
     func remove(_ name: String) throws(ObjectStoreError) { throw .refused("read-only") }
-    func list(_ prefix: String, after: String?) -> [String] { [] }
+    func listPage(_ prefix: String, token: String?) -> ObjectListing { ObjectListing(names: []) }
 }
 
 struct ArchivePartTests {

@@ -76,13 +76,16 @@ final class SimulatedStore: ObjectStore {
         try answer(.read(name), about: name) { bucket throws(ObjectStoreError) in try bucket.readEnd(name, bytes: bytes) }
     }
 
-    func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] {
-        let page = try answer(.list(prefix), about: prefix) { bucket throws(ObjectStoreError) in
-            Array(bucket.list(prefix, after: after).prefix(Self.pageMax))
+    func listPage(_ prefix: String, token: String?) throws(ObjectStoreError) -> ObjectListing {
+        var page = try answer(.list(prefix), about: prefix) { bucket throws(ObjectStoreError) in
+            let names = bucket.list(prefix, after: token)
+            let next = names.count > Self.pageMax ? names[Self.pageMax - 1] : nil
+            // Not every store lists in order.
+            return ObjectListing(names: names.prefix(Self.pageMax).reversed(), next: next)
         }
-        if state.withLock({ $0.listsNothing }) { return [] }
-        guard liesInListings, hasFault(0.2) else { return page }
-        return page.filter { _ in !hasFault(0.5) }
+        if state.withLock({ $0.listsNothing }) { return ObjectListing(names: []) }
+        if liesInListings, hasFault(0.2) { page.names.removeAll { _ in hasFault(0.5) } }
+        return page
     }
 
     func remove(_ name: String) throws(ObjectStoreError) {
@@ -149,6 +152,8 @@ final class SimulatedBucket: ObjectStore {
     }
 
     func list(_ prefix: String, after: String?) -> [String] { objects.keys.filter { $0.hasPrefix(prefix) && $0 > after ?? "" }.sorted() }
+
+    func listPage(_ prefix: String, token: String?) -> ObjectListing { ObjectListing(names: list(prefix, after: nil)) }
 
     func remove(_ name: String) {
         lose(name)

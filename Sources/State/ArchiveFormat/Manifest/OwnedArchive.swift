@@ -241,7 +241,9 @@ package final class OwnedArchive: ObjectStore {
 
     package func readEnd(_ name: String, bytes: Int) throws(ObjectStoreError) -> ByteBuffer { try base.readEnd(name, bytes: bytes) }
 
-    package func list(_ prefix: String, after: String?) throws(ObjectStoreError) -> [String] { try base.list(prefix, after: after) }
+    package func listPage(_ prefix: String, token: String?) throws(ObjectStoreError) -> ObjectListing {
+        try base.listPage(prefix, token: token)
+    }
 
     package func concurrently(_ count: Int, _ body: @escaping @Sendable (Int) -> Void) { base.concurrently(count, body) }
 }

@@ -24,10 +24,10 @@ package struct ArchiveClaim: Sendable {
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
     package func make(newArchiveID: String, at now: WallTime, in store: any ObjectStore) throws -> ArchiveOwner {
         if let owner = try ArchiveOwner.read(in: store) { return owner }
-        if let other = try store.list("topics/", after: nil).first {
+        if let other = try store.anyName("topics/") {
             // An archive of Martlet 0.2.0 has no owner. It is this cluster's if it has objects of one of its topics.
             let hasOwn = try (topics + deleted).contains {
-                try !store.list(ArchivePlace.prefix(ofTopic: $0.folder, id: $0.id), after: nil).isEmpty
+                try store.anyName(ArchivePlace.prefix(ofTopic: $0.folder, id: $0.id)) != nil
             }
             guard hasOwn else {
                 throw ObjectStoreError.notOwner(

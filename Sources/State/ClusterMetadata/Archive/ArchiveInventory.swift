@@ -1,3 +1,4 @@
+import Algorithms
 package import ArchiveFormat
 package import Environment
 import KafkaProtocol
@@ -14,7 +15,7 @@ package struct ArchiveInventory: Sendable {
 
         package var topic: ClusterManifest.Topic
         package var standing: Standing
-        /// The objects in the store's listing, by partition. Some stores leave objects out.
+        /// The objects in the store's listing, by partition, in any order. Some stores leave objects out.
         package var listed: [Int32: [ArchivedName]]
 
         /// Whether no cluster has described the topic, so that its settings come from the footers of its objects.
@@ -215,9 +216,8 @@ package struct ArchiveInventory: Sendable {
     /// Ignores every name that Martlet would not give to an object.
     private static func listObjects(in store: any ObjectStore) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
         var found: [Folder: [Int32: [ArchivedName]]] = [:]
-        var last: String?
-        while case let page = try store.list("topics/", after: last), !page.isEmpty {
-            last = page.last
+        var pages = ListingPages("topics/", in: store)
+        while let page = try pages.next() {
             for name in page {
                 let parts = name.split(separator: "/")
                 guard parts.count == 5, let partition = Int32(parts[3]), partition >= 0 else { continue }
@@ -228,6 +228,7 @@ package struct ArchiveInventory: Sendable {
             }
         }
         return found.filter { KafkaUUID($0.key.id) != nil && TopicName.problem($0.key.name) == nil }
+            .mapValues { $0.mapValues { Array($0.uniqued()) } }
     }
 
     /// Takes the settings from the newest footer. A restore or a verification reports the objects that cannot be read here.

@@ -50,7 +50,7 @@ package struct PendingRestore: Equatable, Sendable, CustomStringConvertible {
     /// - Returns: nil if it does.
     package func obstacle(in store: any ObjectStore) -> String? {
         do {
-            let hasObjects = try !store.list("topics/", after: nil).isEmpty
+            let hasObjects = try store.anyName("topics/") != nil
             let isSame = archiveID.isEmpty ? hasObjects : try ArchiveOwner.read(in: store)?.archiveID == archiveID
             guard isSame else { return "its endpoint, bucket and prefix do not hold that archive" }
             if !isReadOnly { try store.createReadme() }
