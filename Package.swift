@@ -253,7 +253,7 @@ let shareGroups = [
 
 let tieredStorage = [
     module("TieredStorage", ["KafkaMessages", "ArchiveFormat", "Storage"], exclude: readme),
-    module("ArchiveService", ["Node", "TieredStorage"], exclude: readme),
+    module("ArchiveService", ["Node", "TieredStorage", "ArchiveRestore"], exclude: readme),
     tests("TieredStorageTests", ["TieredStorage"]),
 ]
 

@@ -211,12 +211,12 @@ groups:
           description: martlet cluster status shows the details and what to do.
 
       - alert: MartletArchiveIncomplete
-        expr: max by (job, kind, affected_node) (martlet_health_problems{kind="archive_incomplete"}) > 0
+        expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"archive_incomplete|archive_not_restorable"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Node {{ $labels.affected_node }} has found that objects are missing from tiered storage."
-          description: martlet archive verify lists the missing offsets.
+          summary: "Node {{ $labels.affected_node }} has found that objects are missing from tiered storage, or that a restore would fail."
+          description: martlet archive verify lists the missing offsets, or the cause.
 
       - alert: MartletBackgroundWorkFailing
         expr: max by (job, kind, affected_node) (martlet_health_problems{kind=~"job_failing|not_compacted|not_archived|recovery_point_stalled|restore_incomplete|publishing_stalled|publishing_skipped|offsets_topic_stalled"}) > 0
@@ -314,7 +314,7 @@ groups:
             kind!~"replica_falling_behind",
             kind!~"damaged_data|replica_offline",
             kind!~"lost_history|second_cluster",
-            kind!~"archive_incomplete",
+            kind!~"archive_incomplete|archive_not_restorable",
             kind!~"erasure_overdue",
             kind!~"archive_not_owned|archive_misplaced|archive_ahead",
             kind!~"mirror_source_down|mirror_stalled|mirror_group_stuck|mirror_source_written",

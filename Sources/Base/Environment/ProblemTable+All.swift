@@ -52,6 +52,7 @@ extension NodeProblem.Kind {
         Self("lost_history", .degraded, mayStop: .affectedNode),
         Self("second_cluster", .degraded, mayStop: .anyNode),
         Self("archive_incomplete", .degraded, mayStop: .anyNode),
+        Self("archive_not_restorable", .degraded, mayStop: .anyNode),
         Self("recovery_point_stalled", .degraded, mayStop: .anyNode),
         Self("erasure_overdue", .degraded, mayStop: .anyNode),
         Self("archive_not_owned", .degraded, mayStop: .anyNode),

@@ -152,6 +152,9 @@ extension NodeProblem.Kind {
     /// Objects of a partition that the node leads, the recovery point or offset files are missing from tiered storage. Remedy: Put back
     /// what `martlet archive verify` lists, or see docs/operate/recovery.md. Alert: MartletArchiveIncomplete.
     package static let archiveIncomplete = Self("archive_incomplete", .degraded, mayStop: .anyNode)
+    /// The controller cannot list or read the archive as a restore does, or the cluster manifest is lost. Remedy: Fix the reported cause,
+    /// and check with `martlet archive verify`. A new controller replaces a lost manifest. Alert: MartletArchiveIncomplete.
+    package static let archiveNotRestorable = Self("archive_not_restorable", .degraded, mayStop: .anyNode)
     /// The controller cannot renew the recovery point, so a restore would go back further than it should. Remedy: Fix the reported cause,
     /// and run `martlet archive flush`. Every archived partition needs a leader. Alert: MartletBackgroundWorkFailing.
     package static let recoveryPointStalled = Self("recovery_point_stalled", .degraded, mayStop: .anyNode)

@@ -107,6 +107,17 @@ def test_the_nodes_report_a_lost_point_and_lost_offset_files_until_they_have_rep
     inspect(node, "verify")
 
 
+def test_an_archive_that_a_restore_cannot_list_is_in_the_verdict(new_node: NewNode, store: FaultyStore) -> None:
+    node = start_with_readers(new_node, store, {**CONFIG, "limits.archive.audit-interval-ms": "300"})
+    store.unlistable = "prefix=test%2Ftopics%2F"
+    assert "AccessDenied" in inspect(node, "verify", status=1)
+    until("the verdict says so", lambda: "a restore from the archive would fail" in node.martlet("cluster", "status", status=None), pause=0.2)
+    said = node.martlet("archive", "status", status=1)
+    assert "AccessDenied" in said and "healthy" not in said, said
+    store.unlistable = None
+    until("the problem is gone", lambda: node.martlet("archive", "status", status=None).count("healthy") == 2, pause=0.2)
+
+
 def test_offsets_without_a_first_recovery_point_need_the_operators_consent(new_node: NewNode, store: FaultyStore) -> None:
     lost = start_with_readers(new_node, store, CONFIG)
     lost.kill()

@@ -55,6 +55,8 @@ class FaultyStore:
         """Writes with this access key get AccessDenied."""
         self.unlisted: str | None = None
         """Listings leave out the names with this text."""
+        self.unlistable: str | None = None
+        """Listings whose query ends with this text get AccessDenied."""
         self.conditions = "known"
         """If-None-Match is "known", "ignored" or "refused"."""
         self.key: str | None = None
@@ -94,6 +96,8 @@ class FaultyStore:
             if self.is_read_only and request.command != "GET" and "Boto" not in request.headers.get("User-Agent", ""):
                 fault = "AccessDenied"
             if self.reader_key and request.command != "GET" and f"Credential={self.reader_key}/" in request.headers["Authorization"]:
+                fault = "AccessDenied"
+            if self.unlistable and request.path.endswith(self.unlistable):
                 fault = "AccessDenied"
             status, content = self._answer(request, sent, fault)
         if self.unlisted and "list-type" in request.path:

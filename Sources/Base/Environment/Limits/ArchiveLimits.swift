@@ -1,6 +1,7 @@
 /// Limits of what goes to the archive and comes from there.
 public struct ArchiveLimits: Sendable {
-    /// How often a partition's leader checks that all its objects are still in the store. Each check lists the partition's objects.
+    /// How often a partition's leader checks that all its objects are still in the store, and the controller that a restore could
+    /// read the archive. Each check lists the objects.
     /// Setting: operational.
     public var auditInterval: Duration = .seconds(21_600)
     /// Maximum bytes of records in one object. A larger record batch gets its own object. Setting: tuning.

@@ -30,8 +30,7 @@ package struct ArchivedOffsets {
         self.inventory = inventory
         // A later owner has replaced the files. Only an archive of Martlet 0.2.0 has no recovery point to use instead.
         guard readsFiles, inventory.source == inventory.owner || inventory.source == nil else { return }
-        let (indexed, lostIndexes) = try Self.readIndexes(of: inventory, in: store)
-        let names = indexed.union(try store.names(OffsetFile.prefix).filter(OffsetFile.isName)).sorted()
+        let (names, indexed, lostIndexes) = try Self.findFiles(of: inventory, in: store)
         var missing: Set<String> = []
         for (name, content) in zip(names, try store.mapConcurrently(names) { try store.readIfPresent($0) }) {
             if let content {
@@ -43,6 +42,14 @@ package struct ArchivedOffsets {
         // A running owner may have deleted a group since its index was read.
         if !missing.isEmpty { missing.formIntersection(try Self.readIndexes(of: inventory, in: store).names) }
         indexedLosses += lostIndexes + missing.sorted().map { "the offset file \($0.plain()) is missing" }
+    }
+
+    /// The names of all offset files, sorted, and those of them that the owner's indexes have. Reads none of the files. Blocks.
+    package static func findFiles(
+        of inventory: ArchiveInventory, in store: any ObjectStore
+    ) throws -> (names: [String], indexed: Set<String>, lostIndexes: [String]) {
+        let (indexed, lostIndexes) = try readIndexes(of: inventory, in: store)
+        return (indexed.union(try store.names(OffsetFile.prefix).filter(OffsetFile.isName)).sorted(), indexed, lostIndexes)
     }
 
     private static func readIndexes(of inventory: ArchiveInventory, in store: any ObjectStore) throws -> (

@@ -91,6 +91,7 @@ package struct RecoveryPointFeature: NodeFeature {
             RecoverySteps(context),
             context.isHome ? RecoveryPointTaker(context, status: status) : nil,
             ArchiveAuditor(context, status: status, features: context.partitionFeatures),
+            context.isHome ? status.store.map { RestoreAuditor(context, store: $0) } : nil,
         ]
     }
 

@@ -5,7 +5,7 @@ package import Environment
 
 extension LimitKeys {
     package static let keys: [String: LimitKey] = [
-        "limits.archive.audit-interval-ms": LimitKey(place: .duration(\.archive.auditInterval), isTuning: false, meaning: "How often a partition's leader checks that all its objects are still in the store. Each check lists the partition's objects."),
+        "limits.archive.audit-interval-ms": LimitKey(place: .duration(\.archive.auditInterval), isTuning: false, meaning: "How often a partition's leader checks that all its objects are still in the store, and the controller that a restore could read the archive. Each check lists the objects."),
         "limits.archive.copies-bytes-max": LimitKey(place: .bytes64(\.archive.copiesBytesMax), isTuning: false, meaning: "Bytes of archived records that a node caches on its disk for consumers. At the limit the least recently read are evicted."),
         "limits.archive.delay-max-ms": LimitKey(place: .duration(\.archive.delayMax), isTuning: false, meaning: "The longest that records wait before they are uploaded, however few they are. This bounds what is lost if all machines are lost."),
         "limits.archive.heartbeat-interval-ms": LimitKey(place: .duration(\.archive.heartbeatInterval), isTuning: false, meaning: "How often the controller writes a heartbeat to the archive. A restore waits for two missed ones before it takes the archive over."),

@@ -71,9 +71,11 @@ package struct ArchiveInventory: Sendable {
     }
 
     /// Blocks.
-    /// - Parameter ownerEpoch: describe the archive as this earlier owner left it. 0 stands for Martlet 0.2.0.
+    /// - Parameters:
+    ///   - ownerEpoch: describe the archive as this earlier owner left it. 0 stands for Martlet 0.2.0.
+    ///   - keepsListing: if false, ``Entry/listed`` is empty for the manifest's topics. That saves memory, but no request.
     /// - Throws: `ObjectStoreError`, `ArchiveObjectError`, `EntryCodingError`.
-    package init(reading store: any ObjectStore, ownerEpoch: UInt32? = nil) throws {
+    package init(reading store: any ObjectStore, ownerEpoch: UInt32? = nil, keepsListing: Bool = true) throws {
         let latest = try ArchiveOwner.read(in: store)
         var owner = latest
         if let ownerEpoch, ownerEpoch < latest?.epoch ?? 0 {
@@ -86,7 +88,8 @@ package struct ArchiveInventory: Sendable {
         handover = try owner.flatMap { try Handover.read(of: $0, in: store) }
         let manifest = latest == nil ? nil : try ClusterManifest.read(ownerEpoch: owner?.epoch ?? 0, in: store)
         self.manifest = manifest
-        var listed = try Self.listObjects(in: store)
+        let skipped = keepsListing ? [] : manifest?.topics ?? []
+        var listed = try Self.listObjects(in: store, skipping: Set(skipped.map { Folder(name: $0.folder, id: $0.id) }))
         var entries = (manifest?.topics ?? []).map { topic in
             Entry(topic: topic, standing: .current, listed: listed.removeValue(forKey: Folder(name: topic.folder, id: topic.id)) ?? [:])
         }
@@ -214,7 +217,9 @@ package struct ArchiveInventory: Sendable {
     // MARK: - Without a manifest
 
     /// Ignores every name that Martlet would not give to an object.
-    private static func listObjects(in store: any ObjectStore) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
+    private static func listObjects(
+        in store: any ObjectStore, skipping skipped: Set<Folder>
+    ) throws(ObjectStoreError) -> [Folder: [Int32: [ArchivedName]]] {
         var found: [Folder: [Int32: [ArchivedName]]] = [:]
         var pages = ListingPages("topics/", in: store)
         while let page = try pages.next() {
@@ -223,7 +228,7 @@ package struct ArchiveInventory: Sendable {
                 guard parts.count == 5, let partition = Int32(parts[3]), partition >= 0 else { continue }
                 let folder = Folder(name: String(parts[1]), id: String(parts[2]))
                 let place = ArchivePlace(topic: folder.name, topicID: folder.id, partition: partition)
-                guard let object = place.parts(of: name), place.name(of: object) == name else { continue }
+                guard !skipped.contains(folder), let object = place.parts(of: name), place.name(of: object) == name else { continue }
                 found[folder, default: [:]][partition, default: []].append(object)
             }
         }

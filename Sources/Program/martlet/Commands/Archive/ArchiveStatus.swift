@@ -33,7 +33,8 @@ struct ArchiveStatus: AsyncParsableCommand {
     /// The problems of the archive as a whole, with the state that each gives to the topics. The worst comes first.
     private static let problemStates: [(kind: NodeProblem.Kind, state: String)] = [
         (.archiveNotOwned, "not owned"), (.archiveMisplaced, "not owned"), (.archiveAhead, "not owned"),
-        (.restoreIncomplete, "incomplete"), (.archiveIncomplete, "incomplete"), (.recoveryPointStalled, "failing"),
+        (.restoreIncomplete, "incomplete"), (.archiveIncomplete, "incomplete"), (.archiveNotRestorable, "failing"),
+        (.recoveryPointStalled, "failing"),
     ]
 
     func run() async throws {
